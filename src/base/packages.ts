@@ -73,7 +73,12 @@ export function loadSeparateCopy<T>(name: string): T {
   return fresh;
 }
 
-export function missingPackage(name: string): LockbenchError {
+/** Returns the error for a lock whose package is not installed. Null if nothing is missing. Slow for Python, which it starts. */
+export function missingLibrary({ library }: { readonly library?: string }): LockbenchError | null {
+  return library === undefined || installedPackage(library) !== null ? null : missingPackage(library);
+}
+
+function missingPackage(name: string): LockbenchError {
   if (isPythonPackage(name)) return missingPythonPackage(name);
   return new LockbenchError(
     'NO_LIBRARY',

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
+import { missingLibrary } from '../base/packages.js';
 import { freshSeed } from '../base/random.js';
 import { openCatalogue, type Catalogue } from '../plan/catalogue.js';
 import { optionsOf } from '../plan/command-options.js';
@@ -112,8 +113,8 @@ function strategiesOf(file: string | undefined, given: RawOptions): readonly str
 }
 
 /** Returns the most common locks first, because the recommendation prefers the first one of several fast locks. */
-function installedLocks({ strategies, missing }: Catalogue): readonly string[] {
-  const installed = strategies.flatMap(({ name, topology }) => (topology === 'none' || missing.has(name) ? [] : name));
+function installedLocks({ strategies }: Catalogue): readonly string[] {
+  const installed = strategies.flatMap((lock) => (lock.topology === 'none' || missingLibrary(lock) ? [] : lock.name));
   return [...usual.filter((name) => installed.includes(name)), ...installed.filter((name) => !usual.includes(name))];
 }
 

@@ -1,6 +1,6 @@
 import { isBreak, type Simulation, type StrategyPlan } from '../contract/index.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { openCatalogue } from '../plan/catalogue.js';
+import { catalogueFor } from '../plan/catalogue.js';
 import { allOptions } from '../plan/command-options.js';
 import type { RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';
@@ -51,7 +51,7 @@ export async function planOfLock(
   { env, client, nodes, topology, replicas }: ServerOptions,
 ): Promise<StrategyPlan> {
   const raw: RawOptions = { strategy: lock, env, client, nodes, topology, replicas };
-  const [strategy] = resolvePlan(raw, await openCatalogue(raw), 0).strategies;
+  const [strategy] = resolvePlan(raw, await catalogueFor(raw), 0).strategies;
   return strategy!;
 }
 

@@ -14,6 +14,7 @@ import {
 } from '../contract/index.js';
 import { addressesOf, withEarlierNames } from '../base/earlier-names.js';
 import { omit } from '../base/omit.js';
+import { missingLibrary } from '../base/packages.js';
 import { loadPluginFile } from '../base/plugins.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { openCatalogue as openCurrentCatalogue, type Catalogue as CurrentCatalogue } from '../plan/catalogue.js';
@@ -30,6 +31,8 @@ interface WithEngine {
 
 export interface Catalogue extends CurrentCatalogue {
   readonly strategies: readonly (LockStrategy & WithEngine)[];
+  /** Errors for locks whose package is not installed. The key is the name of the lock. */
+  readonly missing: ReadonlyMap<string, LockbenchError>;
 }
 
 export interface EarlierPlan extends Omit<Plan, 'external' | 'strategies'> {
@@ -56,7 +59,12 @@ export async function openCatalogue(given: RawOptions | readonly string[] = {}):
     const file = resolve(path);
     files.set(path, { file, strategy: checkStrategy(path, await loadPluginFile<LockStrategy>('strategy', file)) });
   }
-  return { ...catalogue, files, strategies: catalogue.strategies.map(withEngine) };
+  const missing = new Map<string, LockbenchError>();
+  for (const strategy of catalogue.strategies) {
+    const error = missingLibrary(strategy);
+    if (error !== null) missing.set(strategy.name, error);
+  }
+  return { ...catalogue, files, missing, strategies: catalogue.strategies.map(withEngine) };
 }
 
 type CurrentArguments = readonly [seed: number, external?: Addresses];

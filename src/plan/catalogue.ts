@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import { LockbenchError, type Fault, type LoadShape, type LockStrategy, type Workload } from '../contract/index.js';
-import { installedPackage, missingPackage } from '../base/packages.js';
+import type { Fault, LoadShape, LockStrategy, Workload } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
@@ -11,8 +10,6 @@ import { isCommand, isPath, parseStrategies } from './strategy-text.js';
 
 export interface Catalogue {
   readonly strategies: readonly LockStrategy[];
-  /** Errors for locks whose npm package is not installed. The key is the name of the lock. */
-  readonly missing: ReadonlyMap<string, LockbenchError>;
   /** Locks from the user's own files. The key is the path as the user typed it. */
   readonly files: ReadonlyMap<string, { readonly file: string; readonly strategy: StrategyDescription }>;
   readonly workloads: readonly Workload[];
@@ -68,13 +65,5 @@ async function loadCatalogue(
     plugins<LoadShape>('load shape'),
     plugins<Fault>('fault'),
   ]);
-  return { strategies, missing: missingLibraries(strategies), files, workloads, shapes, faults };
-}
-
-function missingLibraries(strategies: readonly LockStrategy[]): ReadonlyMap<string, LockbenchError> {
-  return new Map(
-    strategies.flatMap(({ name, library }) =>
-      library === undefined || installedPackage(library) !== null ? [] : [[name, missingPackage(library)] as const],
-    ),
-  );
+  return { strategies, files, workloads, shapes, faults };
 }

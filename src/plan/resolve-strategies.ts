@@ -10,6 +10,7 @@ import {
   type Topology,
   type TopologyKind,
 } from '../contract/index.js';
+import { missingLibrary } from '../base/packages.js';
 import { formatSettingMs } from '../base/units.js';
 import type { Catalogue } from './catalogue.js';
 import { parseField, defaultValues, readOptions, type GivenOptions } from './read-options.js';
@@ -114,8 +115,8 @@ function resolveStrategy(
   const found = isPath(text.name) ? catalogue.files.get(text.name) : undefined;
   const strategy = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
   if (strategy === undefined) return null;
-  const missing = found === undefined ? catalogue.missing.get(text.name) : undefined;
-  if (missing !== undefined) throw missing;
+  const missing = found === undefined ? missingLibrary(strategy) : null;
+  if (missing !== null) throw missing;
   const { options, topology, client, retry, fencing } = settingsOf(text, given, strategy, problems);
   if (options === null) return null;
   const judgement = callJudge(strategy, options, topology);

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { missingLibrary } from '../base/packages.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { findOptions, situations } from './scorecard-tests.js';
 
 const catalogue = await openCatalogue();
 const names = catalogue.faults.map(({ name }) => name);
-const installed = catalogue.strategies.filter(({ name }) => !catalogue.missing.has(name));
+const installed = catalogue.strategies.filter((lock) => missingLibrary(lock) === null);
 
 describe('the scorecard', () => {
   it.each(names)('can test %s with at least one lock', (name) => {
