@@ -58,6 +58,8 @@ class LongestFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     exclude: ['**/node_modules/**'],
+    // The tests start thousands of processes, and each would read these certificates. Only npm needs them.
+    env: { NODE_EXTRA_CA_CERTS: '', REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '' },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
     reporters: ['default', closingLine],
     tags: [{ name: slow, description: 'Takes seconds, or is one of many cases of the same.' }],

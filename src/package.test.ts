@@ -15,7 +15,8 @@ const timeout = 300_000;
 afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
 
 function run(program: string, words: readonly string[], cwd: string): string {
-  return execFileSync(program, words, { cwd, encoding: 'utf8', stdio: 'pipe' });
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] };
+  return execFileSync(program, words, { cwd, env, encoding: 'utf8', stdio: 'pipe' });
 }
 
 /** Installs `address` in an empty folder, and returns the folder. Skips the test if npm cannot reach its registry. */

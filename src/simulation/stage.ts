@@ -60,7 +60,8 @@ export class Stage {
   /** Starts a new process that plays stories, and ends it after `use`. */
   async withPlayer<T>(signal: AbortSignal, use: (player: Player) => Promise<T>): Promise<T> {
     const main = new URL('./player-main.js', import.meta.url);
-    const env = { ...process.env, ...this.variables, TZ: 'UTC' };
+    // Stories have no TLS, and Node.js would read all certificates at its start.
+    const env = { ...process.env, ...this.variables, TZ: 'UTC', NODE_EXTRA_CA_CERTS: '' };
     const child = new RequestChild<PlayerRequest, PlayerAnswer>('the simulation', main, { env, quiet: true });
     const kill = (): void => void child.kill();
     signal.addEventListener('abort', kill);
