@@ -40,6 +40,7 @@ export async function simulateCell(
       troubles,
       supply: new StorySupply(1, stories),
       signal,
+      isUnread: true,
       onProgress: () => {},
     });
     const { refusedWrites = 0 } = simulation;

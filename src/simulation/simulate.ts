@@ -11,6 +11,7 @@ import {
   type StrategyPlan,
   type Trouble,
 } from '../contract/index.js';
+import type { StoryRequest } from './player.js';
 import type { LockFacts } from './player-main.js';
 import { realTimeHint, withWayOut } from './refusal.js';
 import { Stage, type Player } from './stage.js';
@@ -46,6 +47,8 @@ export interface SimulationRequest {
   readonly signal: AbortSignal;
   /** Set to also return a story in which the storage refuses a late write. Default: false */
   readonly explainsRefusals?: boolean;
+  /** Set if nobody reads the story of a mistake. It is then not made shorter, which saves time. Default: false */
+  readonly isUnread?: boolean;
   /** Receives the number of stories that were played so far. */
   onProgress(played: number): void;
 }
@@ -85,10 +88,14 @@ export async function simulate(request: SimulationRequest): Promise<Simulation> 
   };
   // An earlier story can leave something behind in the modules of the lock. Only a new process proves the finding.
   const confirm = async (number: number, isWanted: (story: Story) => boolean): Promise<Story | null> => {
-    const shortest = await stage.withPlayer(signal, (player) => player.shorten(number));
-    if (shortest === null) return null;
-    for (const request of [shortest, { number }]) {
-      const story = await stage.withPlayer(signal, (player) => player.tell(request));
+    const candidates: StoryRequest[] = [{ number }];
+    if (request.isUnread !== true) {
+      const shortest = await stage.withPlayer(signal, (player) => player.shorten(number));
+      if (shortest === null) return null;
+      candidates.unshift(shortest);
+    }
+    for (const candidate of candidates) {
+      const story = await stage.withPlayer(signal, (player) => player.tell(candidate));
       if (isWanted(story)) return story;
     }
     return null;
