@@ -53,6 +53,17 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     },
   );
 
+  it('counts a restart as a hit, although the holder notices it at once', { tags: ['slow'], retry: 0 }, async () => {
+    const restarts = ['--fault', 'restart@200ms', '--persistence', 'always', '--trials', '3', '--duration', '2s'];
+    const { out, err } = await bench(['--strategy', 'postgres', ...restarts, '--warmup', '0', '--format', 'json'])
+      .ended;
+    const faults = (JSON.parse(out) as Result).runs.flatMap((run) => run.faults);
+    expect(
+      faults.map(({ whyNoEffect }) => whyNoEffect),
+      err,
+    ).toEqual([null, null, null]);
+  });
+
   it('runs on an external server, and leaves no locks there', { tags: ['slow'] }, async () => {
     const own = await postgres();
     try {

@@ -31,11 +31,11 @@ export default {
   },
   needs: { ownServers: true },
   async strike(lab) {
-    const { hitServers, when, markHit, probe } = await waitForHeldLock(lab);
+    const { hitServers, when, killAll, probe } = await waitForHeldLock(lab);
     const atMs = lab.nowMs();
     const downMs = Math.max(lab.fault.durationMs ?? 0, lab.ttlMs * downTtls);
     const leftMs = (): number => atMs + downMs - lab.nowMs();
-    for (const server of hitServers) {
+    await killAll(async (server) => {
       await server.kill();
       // Waits for the planned restart time even if the run ends earlier. Some contenders may still have locks, and a
       // server that restarts too early would grant these locks again.
@@ -47,8 +47,7 @@ export default {
         await delay(Math.max(0, leftMs()));
         await server.start('empty');
       });
-    }
-    markHit();
+    });
     return {
       what: `lockbench killed ${names(hitServers)} ${when}; a restart without data was planned for ${Math.round(downMs)} ms later`,
       atMs,

@@ -15,6 +15,8 @@ export interface HeldLockTarget {
    * time.
    */
   markHit(): void;
+  /** Calls `kill` for each of `hitServers`, and `markHit` at the right moment. */
+  killAll(kill: (server: FaultServer) => Promise<void>): Promise<void>;
   /**
    * Returns why the fault did not test the lock, for example because the lock had already been released. Returns null
    * if the fault did test the lock.
@@ -200,12 +202,20 @@ export function aimAt(
   let isInside = true;
   let wasHeld = true;
   void holder.over.then(() => (isInside = false));
+  const markHit = (): void => {
+    wasHeld = isInside && isHeld(lab, holder);
+  };
   return {
     holder,
     hitServers,
     when: `while ${describeHolder(holder)}${where}${more}`,
-    markHit: () => {
-      wasHeld = isInside && isHeld(lab, holder);
+    markHit,
+    async killAll(kill) {
+      // A holder whose lease is its session can notice the kill, and stop, before all processes of the server have ended.
+      const noticesKill = lab.claims.lease === 'session';
+      if (noticesKill) markHit();
+      await Promise.all(hitServers.map(kill));
+      if (!noticesKill) markHit();
     },
     probe: () => Promise.resolve(wasHeld ? why : 'the client no longer had the lock when the fault hit the servers'),
   };

@@ -31,14 +31,13 @@ export function hitsClusterPrimary({ topology, targets }: FaultLab): boolean {
 }
 
 export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Promise<InjectedFault> {
-  const { holder, hitServers, when, markHit, probe } = held;
+  const { holder, hitServers, when, killAll, probe } = held;
   const keys = await Promise.all(hitServers.map((server) => keysOfLock(lab.keyPrefix + holder.key, server)));
   const [key = ''] = keys.flat();
   // Only the primary that stores the key returns its value. All other servers return an error.
   const lock = await Promise.any(hitServers.map((server) => server.call('DUMP', key))).catch(() => null);
   const atMs = lab.nowMs();
-  await Promise.all(hitServers.map((server) => killUntilFaultEnds(lab, server)));
-  markHit();
+  await killAll((server) => killUntilFaultEnds(lab, server));
   const others = lab.servers.filter((server) => !hitServers.includes(server));
   const promotion = await awaitPromotion(lab, others, key);
   const killed = { what: `lockbench killed ${names(hitServers)}`, server: hitServers[0]! };

@@ -2,10 +2,9 @@ import type { FaultLab, FaultServer, RestartData, InjectedFault } from '../../co
 import { waitForHeldLock, names } from './aim.js';
 
 export async function restartServers(lab: FaultLab, data: RestartData, how: string): Promise<InjectedFault> {
-  const { hitServers, when, markHit, probe } = await waitForHeldLock(lab);
+  const { hitServers, when, killAll, probe } = await waitForHeldLock(lab);
   const atMs = lab.nowMs();
-  await Promise.all(hitServers.map((server) => killUntilFaultEnds(lab, server)));
-  markHit();
+  await killAll((server) => killUntilFaultEnds(lab, server));
   const starts = await Promise.all(hitServers.map((server) => server.start(data)));
   const lostBytes = starts.reduce((sum, one) => sum + one.lostBytes, 0);
   const bytes = data === 'synced' ? `; the servers lost ${lostBytes} bytes that were not on disk` : '';
