@@ -3,54 +3,95 @@
  * a story that is played again is the same. Add the paths of your own lock files to measure them instead.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { Redis } from 'ioredis';
+import { startServer } from '../src/backends/redis/client/testing.js';
 import { nowMs } from '../src/base/clock.js';
+import { median } from '../src/base/statistics.js';
 import { planOfLock, simulateLock } from '../src/cli/simulate-lock.js';
 import { troubles, type Story } from '../src/contract/index.js';
-import { Stage } from '../src/simulation/stage.js';
+import { Stage, type Player } from '../src/simulation/stage.js';
 
 const usual = ['single', 'redis-semaphore', 'single-del'];
 const stories = 1_000;
+const turns = 5;
 const repeated = Number(process.env['STORIES'] ?? 500);
 const seeds = 20;
 const options = { client: 'ioredis' } as const;
 const given = process.argv.slice(2);
 
-/** Plays the same stories in a new process, and returns everything that happened. */
-async function play(lock: string): Promise<readonly Story[]> {
+async function withPlayer<T>(lock: string, use: (player: Player) => Promise<T>): Promise<T> {
   const stage = await Stage.open(await planOfLock(lock, options), troubles);
-  try {
-    return await stage.withPlayer(new AbortController().signal, async (player) => {
-      const told: Story[] = [];
-      for (let number = 1; number <= repeated; number += 1) told.push(await player.tell({ number }));
-      return told;
-    });
-  } finally {
-    await stage.close();
-  }
+  return stage.withPlayer(new AbortController().signal, use).finally(() => stage.close());
+}
+
+/** Plays the same stories in a new process, and returns everything that happened. */
+function play(lock: string): Promise<readonly Story[]> {
+  return withPlayer(lock, async (player) => {
+    const told: Story[] = [];
+    for (let number = 1; number <= repeated; number += 1) told.push(await player.tell({ number }));
+    return told;
+  });
+}
+
+/** Opens the two connections of a story, and sends as many commands, but without a lock and without a simulation. */
+async function sendCommands(port: number, commands: number): Promise<void> {
+  const clients = [new Redis(port, '127.0.0.1'), new Redis(port, '127.0.0.1')];
+  for (let sent = 0; sent < commands; sent += 1) await clients[sent % 2]!.set('key', 'token', 'PX', 1_000, 'NX');
+  for (const client of clients) client.disconnect();
+}
+
+/** Measures stories and their bare commands by turns. Only stories with one server tell their commands. */
+async function speedOf(lock: string, told: readonly Story[]): Promise<string> {
+  const commands = Math.round(
+    told.flatMap(({ events }) => events).filter(({ kind }) => kind === 'command').length / told.length,
+  );
+  const perSecond = async (work: () => Promise<unknown>): Promise<number> => {
+    const startMs = nowMs();
+    await work();
+    return (1000 * stories) / (nowMs() - startMs);
+  };
+  const played: number[] = [];
+  const bare: number[] = [];
+  const server = await startServer();
+  await withPlayer(lock, async (player) => {
+    for (let next = 1; played.length < turns;) {
+      played.push(
+        await perSecond(async () => {
+          for (const end = next + stories; next < end;)
+            next += (await player.search(next, Math.min(100, end - next))).played;
+        }),
+      );
+      if (commands > 0)
+        bare.push(
+          await perSecond(async () => {
+            for (let story = 0; story < stories; story += 1) await sendCommands(server.endpoint.port, commands);
+          }),
+        );
+    }
+  }).finally(() => server.stop());
+  const speed = `${median(played).toFixed(0)} stories per second`;
+  if (bare.length === 0) return speed;
+  const ratio = median(bare.map((one, turn) => one / played[turn]!));
+  return `${speed}. A story takes ${ratio.toFixed(1)} times as long as its ${commands} commands with ioredis alone (${median(bare).toFixed(0)} per second)`;
 }
 
 async function breakingTimes(lock: string): Promise<readonly number[]> {
   const times: number[] = [];
   for (let seed = 0; seed < seeds; seed += 1) {
     const startMs = nowMs();
-    const { found } = await simulateLock(lock, { ...options, stories, seed });
-    times.push(found === null ? Infinity : nowMs() - startMs);
+    const { isBroken } = await simulateLock(lock, { ...options, stories, seed });
+    times.push(isBroken ? nowMs() - startMs : Infinity);
   }
   return times.toSorted((a, b) => a - b);
 }
 
 for (const lock of given.length > 0 ? given : usual) {
-  // The start of the servers and of Node.js is not part of the speed.
-  const startMs = nowMs();
-  await simulateLock(lock, { ...options, stories: 1 });
-  const startedMs = nowMs();
   const { isBroken, found } = await simulateLock(lock, { ...options, stories });
-  const perSecond = (1000 * stories) / Math.max(1, nowMs() - startedMs - (startedMs - startMs));
+  const [first, again] = [await play(lock), await play(lock)];
   const times = isBroken ? await breakingTimes(lock) : [];
   const result = isBroken
     ? `${found!.mistake}, found after ${(times[0]! / 1000).toFixed(1)} to ${(times.at(-1)! / 1000).toFixed(1)} s with ${seeds} seeds`
-    : `${stories} stories without a mistake, ${perSecond.toFixed(0)} per second`;
-  const [first, again] = [await play(lock), await play(lock)];
+    : `no mistake, ${await speedOf(lock, first)}`;
   const different = first.filter((story, at) => !isDeepStrictEqual(story, again[at])).length;
   process.stdout.write(`${lock}: ${result}. Played twice: ${different} of ${repeated} stories differ\n`);
 }
