@@ -146,3 +146,9 @@ describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () =
     },
   );
 });
+
+it('prints no stack traces of ioredis while a server is dead', { tags: ['slow'] }, async () => {
+  const { err } = await run(correct, '--fault', 'kill@100ms+700ms', '--duration', '1s', '--workers', '1');
+  expect(err.match(/^the ioredis client of your lock reports: .*E[A-Z]+/gm), err).toHaveLength(1);
+  expect(err).not.toMatch(/^ +at /m);
+});

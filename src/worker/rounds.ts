@@ -1,5 +1,6 @@
 import { loadPlugin, loadStrategy } from '../base/plugins.js';
 import { loadBackend } from '../backends/clients.js';
+import { shortenClientWarnings } from './client-warnings.js';
 import { connect, type Connection } from './connection.js';
 import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
 import { WorkerRound } from './work.js';
@@ -25,6 +26,7 @@ export class RoundRunner {
   }
 
   async #connect(task: WorkerTask): Promise<Connection> {
+    if (task.strategy.file !== null) shortenClientWarnings();
     const connection = await connect(task);
     // Without a listener, Node would end this worker, and the run would say nothing about the lock.
     process.on('unhandledRejection', (error) => {
