@@ -57,8 +57,10 @@ async function speedOf(lock: string, told: readonly Story[]): Promise<string> {
     for (let next = 1; played.length < turns;) {
       played.push(
         await perSecond(async () => {
-          for (const end = next + stories; next < end;)
-            next += (await player.search(next, Math.min(100, end - next))).played;
+          for (const end = next + stories; next < end;) {
+            const answer = await player.search(next, Math.min(100, end - next));
+            next += answer.played;
+          }
         }),
       );
       if (commands > 0)

@@ -71,7 +71,7 @@ const restricted: readonly { readonly use: RegExp; readonly allowed: readonly st
     allowed: ['src/base', 'src/simulation/virtual-globals.ts'],
   },
   { use: /\bset(Timeout|Interval|Immediate)\(/, allowed: ['src/base', 'src/simulation'] },
-  { use: /\bconsole\./, allowed: ['src/cli'] },
+  { use: /\bconsole\./, allowed: ['src/cli', 'src/worker/client-warnings.ts'] },
   {
     use: /\bprocess\.exit\(/,
     allowed: [
