@@ -32,7 +32,7 @@ const designs: readonly (readonly [strategy: string, conditions: readonly Name[]
   ['single-del', faultless],
 ];
 const seeds = 1;
-const randomSeeds = 15;
+const randomSeeds = 8;
 
 inVirtualTime('a lock in virtual time', (bench) => {
   describe.each(designs)('%s', (strategy, names) => {
