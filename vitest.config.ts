@@ -58,8 +58,13 @@ class LongestFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     exclude: ['**/node_modules/**'],
-    // The tests start thousands of processes, and each would read these certificates. Only npm needs them.
-    env: { NODE_EXTRA_CA_CERTS: '', REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '' },
+    env: {
+      // The tests start thousands of processes, and each would read these certificates. Only npm needs them.
+      NODE_EXTRA_CA_CERTS: '',
+      REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
+      // Most tests with a lock file are not about its stories. The others remove this variable.
+      BENCH_STORIES: '22',
+    },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
     reporters: ['default', closingLine],
     tags: [{ name: slow, description: 'Takes seconds, or is one of many cases of the same.' }],

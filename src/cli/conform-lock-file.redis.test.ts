@@ -1,11 +1,12 @@
 /** Tests what `bench conform` says about a user's lock file. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import type { ConformDocument } from '../conform/results.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
+afterEach(() => vi.unstubAllEnvs());
 
 const mine = (command: string): string =>
   `"return redis.call('get', KEYS[1]) == ARGV[1] and redis.call(${command}) or 0"`;
@@ -88,6 +89,7 @@ function conform(source: string, ...args: readonly string[]): Promise<Ended> {
 
 describe('bench conform with a lock file', () => {
   it('finds no mistake in a correct lock, and names its limits', { tags: ['slow'] }, async () => {
+    vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\nmine: a job that takes longer than the TTL/);
@@ -134,6 +136,7 @@ describe('bench conform with a lock file', () => {
       'two clients had the lock at the same time. The clocks of the app servers differ',
     ],
   ])('fails if the lock %s', { tags: ['slow'] }, async (_, source, mistake) => {
+    vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(source);
     expect(code, out + err).toBe(5);
     expect(out.replaceAll('\n', ' ')).toContain(`mine: ${mistake}`);

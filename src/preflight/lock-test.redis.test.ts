@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import { serverUrl } from '../base/lock-file.js';
 import { startServer, type TestServer } from '../backends/redis/client/testing.js';
@@ -170,5 +170,32 @@ describe('the test of a lock with a mistake', options, () => {
     const result = await test(lockFile(jobs(`await job(); await ${free};`)));
     expect(mistakesIn(result)).toEqual([]);
     expect(notesIn(result)).toContain('kept-after-failure');
+  });
+});
+
+describe('the number of stories', options, () => {
+  afterEach(() => vi.unstubAllEnvs());
+  const lateExpiry = lockFile(
+    handles(
+      'if ((await redis.setnx(key, token)) !== 1) return null; await redis.pexpire(key, ttlMs); return { key, token };',
+    ),
+  );
+
+  eachCase(
+    0,
+    [
+      [undefined, ['story']],
+      ['11', []],
+    ] as const,
+    'decides whether a rare mistake is found: BENCH_STORIES=%s',
+    async (text, mistakes) => {
+      vi.stubEnv('BENCH_STORIES', text);
+      expect(mistakesIn(await test(lateExpiry))).toEqual(mistakes);
+    },
+  );
+
+  it.each(['0', 'many', '20,5'])('cannot be %s', async (text) => {
+    vi.stubEnv('BENCH_STORIES', text);
+    await expect(test(lateExpiry)).rejects.toThrow(`BENCH_STORIES: got "${text}", expected a whole number`);
   });
 });

@@ -1,7 +1,14 @@
 /** Tests a lock from a user's file before it is measured. Mistakes are reported only if a second test confirms them. */
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { envAdvice, otherServersText } from '../base/server-use.js';
-import { isBreak, LockbenchError, type LockFinding, type LockTest, type StrategyPlan } from '../contract/index.js';
+import {
+  isBreak,
+  LockbenchError,
+  troubles,
+  type LockFinding,
+  type LockTest,
+  type StrategyPlan,
+} from '../contract/index.js';
 import { lockWords } from '../simulation/refusal.js';
 import { simulate, StorySupply } from '../simulation/simulate.js';
 import { ClientProcess, type ClientSetup } from './client-process.js';
@@ -12,7 +19,7 @@ import { Trial, type TrialResult } from './trial.js';
 /** Usual duration in ms of the test of a lock without mistakes. */
 export const lockTestMs = 5_000;
 const maxTrials = 3;
-const storiesPerTest = 330;
+const usualStories = 330;
 const shortestTtlMs = 1_000;
 /**
  * If a client was blocked for a longer share of the TTL, the lock may have lost its lease because of that. The next trial
@@ -36,6 +43,7 @@ interface DoneTrial extends TrialResult {
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
   const { strategy, endpoints, signal } = request;
+  const stories = storiesPerTest();
   const keys = await LockKeys.open(strategy, endpoints);
   try {
     const trials: DoneTrial[] = [];
@@ -45,11 +53,22 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       trials.push(await runTrial(request, keys, trials.length + 1, shortestTtlMs * (disturbed + 1)));
     }
     const test = conclude(trials, endpoints, strategy);
-    const story = await findStory(request, test);
+    const story = await findStory(request, test, stories);
     return story === null ? test : { ...test, findings: [story, ...test.findings] };
   } finally {
     await keys.close();
   }
+}
+
+function storiesPerTest(): number {
+  const text = process.env['BENCH_STORIES']?.trim() ?? '';
+  const count = text === '' ? usualStories : Number(text.replace(/[,_ ](?=\d{3}(\D|$))/g, ''));
+  if (Number.isSafeInteger(count) && count >= troubles.length) return count;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `BENCH_STORIES: got ${JSON.stringify(text)}, expected a whole number of at least ${troubles.length}, which is one story for each trouble`,
+    `Remove this environment variable to play ${usualStories} stories.`,
+  );
 }
 
 /**
@@ -59,11 +78,12 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
 async function findStory(
   { strategy, signal }: LockTestRequest,
   { findings, usedServers: used }: LockTest,
+  stories: number,
 ): Promise<LockFinding | null> {
   // A lock that uses other servers than it should would not find them in the simulation.
   const isPossible = used?.length === strategy.topology.nodes;
   if (!isPossible || findings.some(({ isMistake }) => isMistake)) return null;
-  const request = { strategy, supply: new StorySupply(1, storiesPerTest), signal, onProgress() {} };
+  const request = { strategy, supply: new StorySupply(1, stories), signal, onProgress() {} };
   try {
     const { found } = await simulate(request);
     if (found === null) return null;
