@@ -107,7 +107,11 @@ export default {
       help: 'how the failover starts. lagging: kill the primary before a replica stores the newest lock; kill: kill the primary at any time; command: run SENTINEL FAILOVER',
     },
   },
-  scorecard: { predictions: losesLock('The new primary does not know the lock.') },
+  scorecard: {
+    // The lock must be free when the replicas lose their connection, also on a busy machine.
+    options: { contenders: 1, think: '80ms' },
+    predictions: losesLock('The new primary does not know the lock.'),
+  },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   defaults: failoverDefaults,
   refuses: refuseWithoutSentinels,

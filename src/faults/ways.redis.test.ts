@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Fault } from '../contract/index.js';
 import { listPlugins } from '../base/plugins.js';
 import { clientsUnder, expectedCases, missing, tagsOf } from './expected.testing.js';
-import { expectCase, leftBehind } from './testing.js';
+import { expectCase, leftBehind, runPlan } from './testing.js';
 
 const faults = await listPlugins<Fault>('fault');
 
@@ -19,3 +19,10 @@ describe.each(faults.filter(({ hits }) => hits !== 'servers').map(({ name }) => 
         );
   },
 );
+
+it('does not say that a lock waits for its replicas if it is only never free', { tags: ['slow'] }, async () => {
+  const alwaysTaken = { hold: '270ms', think: '0', retry: 'uniform:1ms-2ms', ttl: '12s', duration: '8s' };
+  const { runs } = await runPlan({ strategy: 'failover-sentinel', fault: 'sentinel-failover@100ms', ...alwaysTaken });
+  const [{ what, whyNoEffect }] = runs[0].faults;
+  expect(whyNoEffect ?? what).toMatch(/the lock was never free|the run ended|^client \S+ got the lock/);
+});

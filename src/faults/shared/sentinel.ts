@@ -40,16 +40,24 @@ export async function cutOffReplicas(
   const link = lab.replicationLink(replicas[0]!);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   let maxTried = 0;
+  /** True if a client got a lock that no replica knew, but a replica still had an earlier one. */
+  let hasMissed = false;
   for (;;) {
     const atMs = lab.nowMs();
     await link.set(cut);
     const watch = watchPrimary(lab);
     const holder = await keepHolderInside(lab, maxCutMs);
     maxTried = Math.max(maxTried, watch());
-    if (holder === null && lab.nowMs() > untilMs) return { atMs, holder, grantsOnPrimary: maxTried };
+    if (lab.nowMs() > untilMs && holder === null) {
+      if (!hasMissed) return { atMs, holder, grantsOnPrimary: maxTried };
+      throw new Error(
+        'the lock was never free when the replicas lost their connection. Use longer pauses, such as --think 100ms',
+      );
+    }
     const name = holder === null ? null : lab.keyPrefix + holder.key;
     const known = name === null ? [] : await Promise.all(replicas.map((replica) => replica.call('GET', name)));
     if (holder !== null && known.every((value) => value === null)) return { atMs, holder, grantsOnPrimary: maxTried };
+    if (name !== null) hasMissed ||= !known.includes(await lab.servers[0]!.call('GET', name));
     holder?.letGo();
     await link.set({ requests: 'pass', replies: 'pass' });
     await lab.sleep(pauseMs);
