@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Topology, LockbenchError } from '../../contract/index.js';
 import { allOrNone, runningServersOf, type RunningServers, type ServerHost, type ServerNeeds } from './host.js';
@@ -8,7 +9,7 @@ import { explainFailure, Preloads, verifyLoaded, type ShimNeeds } from './preloa
 import { ProcessControl, type ServerSlot } from './process-control.js';
 import { rolesOf, sentinelRolesOf, startOrder, type Role } from './roles.js';
 import { startServer, type ServerProcess, type ServerProgram, type ServerOptions } from './server-process.js';
-import { openGuardian, type Guardian, makeRunFolder, removeRunFolder } from './guardian.js';
+import { openGuardian, type Guardian, makeRunFolder } from './guardian.js';
 
 interface Started {
   readonly slot: ServerSlot;
@@ -153,7 +154,8 @@ class ServerPool {
   async #close(): Promise<void> {
     for (const fleet of this.#fleets) fleet.stopReporting();
     await stopAll(this.#running);
-    removeRunFolder(this.folder);
+    // Removing the data of PostgreSQL can take seconds, and other runs in this process must not stand still.
+    await rm(this.folder, { recursive: true, force: true });
     await this.#guardian.close();
   }
 }
