@@ -148,9 +148,16 @@ async function tryOnce(test: Test, { signal, out, lockTests }: CellOptions): Pro
   }
 }
 
-function outcomeOf(run: RunResult, test: Test): readonly [ScorecardCell['outcome'], why: string] {
+export function outcomeOf(
+  run: RunResult,
+  test: Pick<Test, 'isInstant' | 'plan'>,
+): readonly [ScorecardCell['outcome'], why: string] {
   const wasGrantedLate = run.verdicts.some(({ check, verdict }) => check === 'granted-in-time' && verdict === 'fail');
   if (heldTwice(run) === 'BROKEN' || wasGrantedLate) return ['BROKEN', ''];
+  // If lockbench stood still, two holders are not counted, and their harm would look like a late write.
+  const { evidence = [] } = run.verdicts.find(({ check }) => check === 'assumptions') ?? {};
+  if (evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms'))
+    return ['not decided', 'the machine was so busy that lockbench stood still'];
   if (run.harm !== null && run.harm.count > 0) return ['late write', ''];
   const idle = run.faults.find(({ effective }) => !effective);
   if (idle !== undefined) return ['not decided', idle.whyNoEffect ?? 'the fault had no effect'];
@@ -171,7 +178,10 @@ const stuckMs = 1000;
 const stuckShare = 0.8;
 
 /** Returns whether no client could get the lock until the fault ended, or until the end of the run. */
-function isStuck({ name, longestGap, startedMs, healedMs }: FaultRecord, { isInstant, plan }: Test): boolean {
+function isStuck(
+  { name, longestGap, startedMs, healedMs }: FaultRecord,
+  { isInstant, plan }: Pick<Test, 'isInstant' | 'plan'>,
+): boolean {
   if (longestGap === null || longestGap.ms <= stuckMs) return false;
   // On a busy machine, the servers can be back long before lockbench notices it.
   const plannedMs = plan.faults.find((one) => one.name === name)?.durationMs ?? Infinity;
