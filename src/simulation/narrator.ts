@@ -4,6 +4,7 @@ import type { OverlapCause, Scene, SceneBar, StoryEvent } from '../contract/inde
 import type { LockState } from './lock-state.js';
 import { isSetup, type Network, type SentCommand } from './network.js';
 import { SceneRecorder, type OpenBar } from './scene-recorder.js';
+import type { Sender } from './sim-socket.js';
 import { serversText } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
@@ -38,6 +39,8 @@ export class Narrator {
   readonly #scene: SceneRecorder;
   /** The process that has changed the lock on each server last. */
   readonly #changedBy = new Map<number, SimProcess>();
+  /** The line that has started the running `setImmediate`, because node-redis sends its commands from there. */
+  #immediateLine: number | null = null;
   #hasEnded = false;
 
   constructor(private readonly setup: NarratorSetup) {
@@ -50,8 +53,19 @@ export class Narrator {
       })),
     ];
     this.#scene = new SceneRecorder(time, lanes, state.key);
-    for (const server of state.servers)
-      server.senderOf = () => ({ client: running.getStore() ?? this.#onlyCaller(), line: lineOf(new Error()) });
+    const senderOf = (): Sender => ({
+      client: running.getStore() ?? this.#onlyCaller(),
+      line: lineOf(new Error()) ?? this.#immediateLine,
+    });
+    for (const server of state.servers) server.senderOf = senderOf;
+    time.wrapImmediate = (run) => {
+      const { line } = senderOf();
+      return () => {
+        this.#immediateLine = line;
+        run();
+        this.#immediateLine = null;
+      };
+    };
   }
 
   get drawing(): Omit<Scene, 'steps'> {

@@ -1,6 +1,6 @@
 /** One Redis server, and the simulated network between it and the clients, with the things that can go wrong there. */
 import { notSimulated } from './refusal.js';
-import { readRequests, request } from './resp.js';
+import { readRequests, type Commands } from './resp.js';
 import type { ServerConnection } from './server-connection.js';
 import type { ServerLink, StoredKey } from './server-link.js';
 import type { Sender, SimSocket, SocketNetwork } from './sim-socket.js';
@@ -32,15 +32,14 @@ export interface SentCommand {
   readonly hasEffect: boolean;
 }
 
-export type Commands = readonly (readonly string[])[];
-
 /** The effect of a trouble on a command. */
 export type Interference = 'refuse' | 'lose-command' | 'lose-answer' | 'go-silent' | 'die';
 
 /** Redis answers this for a moment after a restart. */
 const refusal = '-LOADING Redis is loading the dataset in memory\r\n';
 /** Commands for which the simulation must do more than to pass them on. */
-const specialCommands = /^(B[LRZ]|XREAD|WAIT|QUIT|SELECT|P?SUBSCRIBE)/i;
+const specialCommands = /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE)/i;
+const dayMs = 86_400_000;
 const unknownSender: Sender = { client: null, line: null };
 
 /** Returns whether clients send a command when they connect. It says nothing about the lock, and its answer can change. */
@@ -79,6 +78,8 @@ export class Network implements SocketNetwork {
   readonly refused = new Set<SimProcess>();
   /** Number of replicas that get the changes of this server, and confirm them. */
   replicas = 0;
+  /** Time of the last start of the server. */
+  #startedMs = -dayMs;
   /** Log of all commands. A replica, or a server that has lost its power, executes a part of them again. */
   readonly #changes: { readonly atMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
   /** Commands that have arrived while the server was silent. */
@@ -129,7 +130,8 @@ export class Network implements SocketNetwork {
 
   restart(forMs: number, keepsData: boolean): void {
     this.downUntilMs = this.time.nowMs + forMs;
-    this.call('SCRIPT', 'FLUSH');
+    this.#startedMs = this.downUntilMs;
+    this.server.forgetScripts();
     if (!keepsData) this.call('FLUSHALL');
     this.disconnect(null);
   }
@@ -148,7 +150,7 @@ export class Network implements SocketNetwork {
       if (!connections.has(socket)) connections.set(socket, on.take());
       on.setTime(epochMs + atMs);
       on.select(socket.database);
-      for (const words of commands.filter(isCopied)) on.execute(connections.get(socket)!, request(...words), [words]);
+      for (const words of commands.filter(isCopied)) on.execute(connections.get(socket)!, [words]);
     }
     for (const connection of connections.values()) on.giveBack(connection);
   }
@@ -199,10 +201,8 @@ export class Network implements SocketNetwork {
     if (interference === 'go-silent') socket.isSilent = true;
     this.#setServerTime();
     const isSpecial = commands.some((words) => specialCommands.test(words[0]!));
-    const sent = isSpecial
-      ? commands.map((words) => request(...this.#adapt(socket, words))).join('')
-      : arrived.slice(0, used);
-    const answers = server.execute(socket.connection, sent, commands);
+    const sent = isSpecial ? commands.map((words) => this.#adapt(socket, words)) : commands;
+    const answers = server.execute(socket.connection, sent);
     if (!commands.every(isSetup)) server.select(socket.database);
     this.#changes.push({ atMs: time.nowMs, socket, commands });
     for (const [at, words] of commands.entries()) {
@@ -226,6 +226,8 @@ export class Network implements SocketNetwork {
       case 'SELECT':
         socket.database = first;
         return words;
+      case 'INFO':
+        return ['ECHO', this.#info()];
       case 'QUIT':
         // The real connection stays open for the next client. UNWATCH has the same answer.
         time.schedule(0, null, () => socket.hangUp());
@@ -244,6 +246,12 @@ export class Network implements SocketNetwork {
           throw notSimulated('a lock that uses keyspace notifications');
     }
     return words;
+  }
+
+  /** Returns the answer to `INFO`. Most fields of the real answer differ in every run. */
+  #info(): string {
+    const uptime = Math.max(0, Math.floor((this.time.nowMs - this.#startedMs) / 1000));
+    return [...this.server.info, `uptime_in_seconds:${uptime}`, `connected_slaves:${this.replicas}`, ''].join('\r\n');
   }
 
   #deliverMessages(): void {

@@ -46,8 +46,8 @@ interface Playable {
 
 export class StoryPlayer {
   readonly #world: World;
-  /** One copy of the lock file for each process. Empty if the next story must load new ones. */
-  #modules: LockModule[] = [];
+  /** One copy of the lock file for each process, by its number. The next story loads the missing ones. */
+  readonly #modules = new Map<number, LockModule>();
   /** True if each story needs new copies, because the file keeps something, such as a client in a variable of its module. */
   #isStateful = false;
   #stored: StoredLock = { lockKey: null, leaseMs: 0, isReleased: false };
@@ -112,8 +112,8 @@ export class StoryPlayer {
 
   /** `isTold`: whether the result has the events of the story. */
   async play(request: StoryRequest, isTold: boolean): Promise<Story> {
-    if (isTold) this.#modules = [];
-    const hasNewModules = this.#isStateful || this.#modules.length === 0;
+    if (isTold) this.#modules.clear();
+    const hasNewModules = this.#isStateful || this.#modules.size === 0;
     const story = await this.#play(request, isTold);
     if (story.mistake === null || hasNewModules) return story;
     // An earlier story may have caused the mistake.
@@ -145,7 +145,8 @@ export class StoryPlayer {
     const { mistake, narrator } = story;
     const { refusedWrites } = story.holders;
     // A call that has not returned can leave something in the module, such as an entry in a list of held locks.
-    if (mistake !== null || processes.some(({ isDead }) => isDead)) this.#modules = [];
+    for (const process of processes)
+      if (mistake !== null || !story.hasFinished(process)) this.#modules.delete(process.number);
     return {
       number,
       trouble,
@@ -160,10 +161,10 @@ export class StoryPlayer {
   async #begin(number: number, { variant }: StoryShape): Promise<Processes> {
     const world = this.#world;
     const processes = [new SimProcess(1), new SimProcess(2)] as const;
-    // Loading has its own random numbers, so that a story is the same with new and with old copies of the lock file.
     world.reset(seededRandom(0, 'load'));
     if (this.options.hasReplicas) world.servers[0]!.replicas = world.servers.length - 1;
-    if (this.#isStateful || this.#modules.length === 0) await this.#loadModules(processes);
+    if (this.#isStateful) this.#modules.clear();
+    for (const process of processes) if (!this.#modules.has(process.number)) await this.#loadModule(process);
     // The random numbers have a seed of 32 bits.
     world.seed(
       seededRandom(number % seeds, `story${Math.floor(number / seeds) || ''}${variant === 0 ? '' : `/${variant}`}`),
@@ -178,17 +179,18 @@ export class StoryPlayer {
     await this.#world.end();
   }
 
-  async #loadModules(processes: Processes): Promise<void> {
+  async #loadModule(process: SimProcess): Promise<void> {
     const world = this.#world;
     world.onCrash = () => {};
-    this.#modules = [];
+    // Loading has its own random numbers, so that a story is the same with new and with old copies of the lock file.
+    world.seed(seededRandom(process.number, 'load'));
     // Time passes if the file waits for its connection while it is loaded.
-    for (const process of processes)
-      this.#modules.push(await world.settled(world.time.runIn(process, () => this.options.load(() => world.random()))));
+    const loading = world.time.runIn(process, () => this.options.load(() => world.random()));
+    this.#modules.set(process.number, await world.settled(loading));
     if (!world.time.isIdle || world.servers.some(({ sockets }) => sockets.size > 0)) this.#isStateful = true;
   }
 
   #open(process: SimProcess): ModuleLock | Promise<ModuleLock> {
-    return this.#modules[process.number - 1]!({ urls: virtualUrls(this.options.servers.length) });
+    return this.#modules.get(process.number)!({ urls: virtualUrls(this.options.servers.length) });
   }
 }

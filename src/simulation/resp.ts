@@ -6,9 +6,12 @@ import { notSimulated } from './refusal.js';
 
 const lineEnd = '\r\n';
 
+/** The words of each command. */
+export type Commands = readonly (readonly string[])[];
+
 export interface Requests {
-  /** The words of each complete request. */
-  readonly commands: readonly (readonly string[])[];
+  /** The complete requests. */
+  readonly commands: Commands;
   /** Number of bytes that these requests use. */
   readonly bytes: number;
 }

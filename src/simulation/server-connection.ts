@@ -14,6 +14,10 @@ const chunk = Buffer.allocUnsafe(65_536);
 export class ServerConnection {
   /** True if answers can arrive at any time, for example after SUBSCRIBE. */
   isListening = false;
+  /** The settings that the client has sent so far, such as `HELLO 3`. Null after its first command that is no greeting. */
+  settings: string | null = '';
+  /** False if an additional command could disturb the client, for example in a transaction. */
+  isPlain = true;
   /** The number by which the server knows this connection. */
   readonly id: number;
   #inbox = '';
@@ -42,6 +46,13 @@ export class ServerConnection {
   /** Sends a request together with the next one, which saves a round trip. */
   defer(bytes: string): void {
     this.#deferred.push(bytes);
+  }
+
+  /** Prepares the connection for the next client, together with the next request. */
+  reset(): void {
+    this.settings = '';
+    this.isPlain = true;
+    this.#deferred = [request('RESET')];
   }
 
   write(bytes: string): void {

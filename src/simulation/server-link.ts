@@ -3,8 +3,9 @@ import { closeSync, openSync } from 'node:fs';
 import { socketName } from '../backends/redis/redis-process.js';
 import { frozenClock } from '../backends/shared/preload/clock.js';
 import { LockbenchError } from '../contract/errors.js';
+import { KnownScripts } from './known-scripts.js';
 import { notSimulated } from './refusal.js';
-import { request } from './resp.js';
+import { request, type Commands } from './resp.js';
 import { ServerConnection } from './server-connection.js';
 import type { VirtualServer } from './virtual-servers.js';
 
@@ -17,6 +18,15 @@ const listKeys = `local found = redis.call('keys', '*')
 for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key end
 return found`;
 const spareConnections = 24;
+/** Limit for stored scripts and greetings, because a lock can put a new token into each of them. */
+const mostStored = 200;
+/** Fields of `INFO` that are the same in every run. */
+const fixedFields = /^((redis|valkey)_version|(redis|server)_mode|loading|role|maxmemory_policy|cluster_enabled):/;
+
+/** Returns whether a new connection always gets the same answer to a command. */
+function isGreeting([name = '', first = '']: readonly string[]): boolean {
+  return /^(HELLO|PING|ECHO|COMMAND)$/i.test(name) || /^(CLIENT (SET|MAINT)|SCRIPT LOAD)/i.test(`${name} ${first}`);
+}
 
 export interface StoredKey {
   readonly name: string;
@@ -37,8 +47,17 @@ function keysIn(answer: string): readonly StoredKey[] {
 
 export class ServerLink {
   readonly #used = new Set<ServerConnection>();
-  /** The last answer to `leftMs`, in the time of the server. Null if a command may have changed the key. */
-  #known: { readonly key: string; readonly endMs: number } | null = null;
+  /** The key of the last call of `leftMs`. */
+  #lockKey: string | null = null;
+  /** The expiry of `#lockKey`, in the time of the server. Null if a command may have changed the key. */
+  #lockEndMs: number | null = null;
+  /** Answers of the real server to greetings, by the settings of the connection and the request. */
+  readonly #greetings = new Map<string, readonly string[]>();
+  #scripts = new KnownScripts();
+  /** True if the keys of the last story are still there. They are deleted together with the next command. */
+  #hasOldKeys = false;
+  /** The lines of `INFO` that are the same in every run. */
+  info: readonly string[] = [];
   #database = '0';
   #epochMs = 0;
   #setMs = -1;
@@ -69,6 +88,10 @@ export class ServerLink {
     );
     link.#setClock = frozenClock(clockFile, () => link.#serverMs());
     link.#checkClock();
+    link.info = link
+      .call('INFO')
+      .split('\r\n')
+      .filter((line) => fixedFields.test(line));
     return link;
   }
 
@@ -105,7 +128,9 @@ export class ServerLink {
   #write(connection: ServerConnection, bytes: string): void {
     if (this.#epochMs !== this.#setMs) this.#setClock(this.#epochMs);
     this.#setMs = this.#epochMs;
-    this.#known = null;
+    this.#lockEndMs = null;
+    if (this.#hasOldKeys) connection.defer(request('FLUSHALL'));
+    this.#hasOldKeys = false;
     connection.write(bytes);
   }
 
@@ -120,12 +145,15 @@ export class ServerLink {
 
   /** Returns the time in ms until a key expires: 0 if it does not exist, and Infinity if it never expires. */
   leftMs(key: string): number {
-    const nowMs = Math.floor(this.#epochMs);
-    if (this.#known?.key !== key) {
-      const ms = Number(this.call('PTTL', key).slice(1));
-      this.#known = { key, endMs: ms === -1 ? Infinity : nowMs + ms };
-    }
-    return Math.max(0, this.#known.endMs - nowMs);
+    if (key !== this.#lockKey || this.#lockEndMs === null) this.#noteExpiry(this.call('PTTL', key));
+    this.#lockKey = key;
+    return Math.max(0, this.#lockEndMs! - Math.floor(this.#epochMs));
+  }
+
+  /** `answer`: the answer to `PTTL`. */
+  #noteExpiry(answer: string): void {
+    const ms = Number(answer.slice(1));
+    this.#lockEndMs = ms === -1 ? Infinity : Math.floor(this.#epochMs) + ms;
   }
 
   take(): ServerConnection {
@@ -139,7 +167,11 @@ export class ServerLink {
   giveBack(connection: ServerConnection): void {
     if (!this.#used.delete(connection)) return;
     this.spare.push(connection);
-    if (!connection.isListening) return connection.defer(request('RESET'));
+    if (connection.isListening) this.#stopListening(connection);
+    connection.reset();
+  }
+
+  #stopListening(connection: ServerConnection): void {
     connection.isListening = false;
     this.#write(connection, request('RESET'));
     // A connection that waits for an answer, for example to BLPOP, would not execute `RESET`.
@@ -148,10 +180,37 @@ export class ServerLink {
   }
 
   /** Executes commands, and returns the answer to each. A listening connection has one text with all answers so far. */
-  execute(connection: ServerConnection, bytes: string, commands: readonly (readonly string[])[]): readonly string[] {
-    this.#write(connection, bytes);
-    if (commands.some((words) => slowCommands.test(words[0]!))) connection.isListening = true;
-    return connection.isListening ? [this.#answersSoFar(connection)] : commands.map(() => connection.read());
+  execute(connection: ServerConnection, commands: Commands): readonly string[] {
+    let bytes = '';
+    for (const words of commands) bytes += request(...this.#scripts.translate(words));
+    if (connection.settings !== null && commands.every(isGreeting)) return this.#greet(connection, bytes, commands);
+    connection.settings = null;
+    return this.#send(connection, bytes, commands);
+  }
+
+  /** Asks the server only once for each greeting, because each story opens new connections. */
+  #greet(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
+    const key = `${connection.settings} ${bytes}`;
+    const settings = commands.filter(([name]) => /^(HELLO|CLIENT)$/i.test(name!)).map((words) => request(...words));
+    connection.settings += settings.join('');
+    const known = this.#greetings.get(key);
+    if (known === undefined) this.#greetings.set(key, this.#send(connection, bytes, commands));
+    else for (const setting of settings) connection.defer(setting);
+    return this.#greetings.get(key)!;
+  }
+
+  #send(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
+    for (const [name = ''] of commands) {
+      connection.isListening ||= slowCommands.test(name);
+      connection.isPlain &&= !/^(MULTI|WATCH|SELECT|CLIENT)$/i.test(name) || connection.settings !== null;
+    }
+    // Stories often ask for the expiry of the lock after a command. Asking in the same request saves a round trip.
+    const key = connection.isPlain && !connection.isListening ? this.#lockKey : null;
+    this.#write(connection, key === null ? bytes : bytes + request('PTTL', key));
+    if (connection.isListening) return [this.#answersSoFar(connection)];
+    const answers = commands.map(() => connection.read());
+    if (key !== null) this.#noteExpiry(connection.read());
+    return answers;
   }
 
   #answersSoFar(connection: ServerConnection): string {
@@ -173,8 +232,17 @@ export class ServerLink {
   reset(): void {
     for (const connection of this.#used) this.giveBack(connection);
     this.select('0');
-    this.control.defer(request('FLUSHALL'));
+    this.#hasOldKeys = true;
+    this.#lockEndMs = null;
+    this.forgetScripts();
+    if (this.#scripts.loadedCount + this.#greetings.size < mostStored) return;
     this.call('SCRIPT', 'FLUSH');
+    this.#scripts = new KnownScripts();
+    this.#greetings.clear();
+  }
+
+  forgetScripts(): void {
+    this.#scripts.forget();
   }
 
   close(): void {

@@ -138,6 +138,13 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         },
       ],
       [
+        'a new script for each attempt, which it loads if the server does not know it',
+        before(`const script = 'return "' + token + '"';
+          const hash = (await import('node:crypto')).createHash('sha1').update(script).digest('hex');
+          if ((await redis.script('EXISTS', hash))[0] === 0) await redis.script('LOAD', script);
+          await redis.evalsha(hash, 0)`),
+      ],
+      [
         'a fencing token',
         { acquire: `if (!(${take})) return null; return { key, token, fence: await redis.incr(key + ':fence') };` },
       ],
@@ -307,6 +314,28 @@ export async function withLock(key, ttlMs, job) {
       expect(await simulateLock('single-del', { client, stories })).toMatchObject({ found: { mistake: 'overlap' } });
     },
   );
+
+  it('tells a lock how long the server has been running', { tags: ['slow'] }, async () => {
+    const acquire = `if (!(${take})) return null;
+      const [, seconds] = /uptime_in_seconds:(\\d+)/.exec(await redis.info());
+      return seconds * 1000 > ttlMs && { key, token };`;
+    const options = { fault: 'restart-empty', stories: 33 };
+    expect((await play({}, options)).found?.mistake).toBe('overlap');
+    expect((await play({ acquire }, options)).found).toBeNull();
+  });
+
+  it('names the lines of a lock with node-redis', { tags: ['slow'] }, async () => {
+    const { message } = await play(`import { createClient } from 'redis';
+export default async () => {
+  const client = await createClient({ url: process.env.REDIS_URL }).on('error', () => {}).connect();
+  return {
+    acquire: async (key, ttlMs) => (await client.set(key, 'me', { NX: true, PX: ttlMs })) === 'OK' && { key },
+    release: ({ key }) => client.del(key),
+  };
+};`);
+    expect(message).toMatch(/sends DEL the-lock → 1 {2}\(line 6\)/);
+    expect(message).toMatch(/sends SET the-lock .* OK {2}\(line 5\)/);
+  });
 
   it('blames a missing timeout on the client, and not on the lock', async () => {
     const { found, isBroken, message } = await play({ options: '{}' }, { stories: 11 });

@@ -139,6 +139,11 @@ export class PlayedStory {
     return this.setup.time.nowMs - this.#startMs - this.#troubles.skippedMs;
   }
 
+  /** Returns whether all calls of the lock in a process have returned. */
+  hasFinished(process: SimProcess): boolean {
+    return !process.isDead && this.#clientsIn(process).every((client) => !this.#active.has(client));
+  }
+
   begin(): void {
     for (const client of this.#clients) this.#start(client, (lock) => this.#live(lock, client));
     const { time, trouble } = this.setup;

@@ -1,7 +1,8 @@
 /** Lets one thing go wrong in a story. */
 import type { Trouble } from '../contract/index.js';
 import { majorityOf } from './lock-state.js';
-import { isSetup, slowNetwork, type Commands, type Interference, type Network } from './network.js';
+import { isSetup, slowNetwork, type Interference, type Network } from './network.js';
+import type { Commands } from './resp.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
 export const ttlMs = 1_000;

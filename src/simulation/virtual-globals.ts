@@ -142,7 +142,9 @@ function installTimers(globals: Replacements, time: VirtualTime): void {
   // the process that has started it is paused or dead.
   const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
     const { current } = time;
-    return time.runIn(null, () => new VirtualTimer(time, 0, () => time.runIn(current, () => fn(...args)), false));
+    const call = (): void => time.runIn(current, () => fn(...args));
+    const run = time.wrapImmediate?.(call) ?? call;
+    return time.runIn(null, () => new VirtualTimer(time, 0, run, false));
   };
   const clear = (timer: unknown): void => {
     (timer instanceof VirtualTimer ? timer : numberedTimers.get(Number(timer)))?.close();

@@ -206,7 +206,7 @@ export class VirtualRun {
       });
     if (flushScriptsEveryMs !== undefined)
       this.#again(flushScriptsEveryMs, () => {
-        servers[Math.floor(world.random() * servers.length)]!.call('SCRIPT', 'FLUSH');
+        servers[Math.floor(world.random() * servers.length)]!.server.forgetScripts();
         return 0;
       });
     for (const { process } of this.#workers)
