@@ -91,3 +91,12 @@ export function processesIn(room: string): number[] {
 export function runFolders(room: string): string[] {
   return readdirSync(join(room, 'results')).map((name) => join(room, 'results', name));
 }
+
+/** Returns the title and the text of each known error in docs/track-record.md. */
+export function trackRecord(): (readonly [title: string, section: string])[] {
+  const text = readFileSync(new URL('../../../docs/track-record.md', import.meta.url), 'utf8');
+  return text
+    .split('\n### ')
+    .slice(1)
+    .map((section) => [section.split('\n')[0]!, section]);
+}

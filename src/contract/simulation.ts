@@ -70,6 +70,7 @@ export type Trouble = (typeof troubles | typeof severeTroubles)[number];
  * - crashes: an error that nobody handles ended a process, for example because a connection broke
  * - stuck: a client never returned from a call of the lock, after a connection broke
  * - never-granted: a client waited for ever, although the lock was free and no connection broke
+ * - locked-out: all later calls of a process were refused, although the lock was free
  * - blocks-itself: failed attempts left their keys on so many servers that nobody got the lock until they expired
  * - wrong-unit: the lock uses the TTL as seconds
  * - lost-script: nobody gets the lock any more after a server has forgotten its scripts
@@ -84,6 +85,7 @@ export type StoryMistake =
   | 'renewal-too-rare'
   | 'renewal-goes-on'
   | 'never-granted'
+  | 'locked-out'
   | 'crashes'
   | 'stuck'
   | 'wrong-unit'
@@ -138,6 +140,8 @@ export interface Simulation {
    * This happens with every lock that is released at the end of the job. Missing if it was not tested.
    */
   readonly runsCronJobsTwice?: boolean;
+  /** True if the lock is released after a job that succeeds, but not after one that fails. Missing if it was not tested. */
+  readonly staysAfterFailedJob?: boolean;
   /** Number of late writes in all stories that a storage refuses, because their fencing tokens are too old. */
   readonly refusedWrites?: number;
   /** A short story in which a write is refused. Missing if there is none, or if nobody asked for it. */

@@ -243,13 +243,27 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'also finds the lock of the paused client in PostgreSQL',
-      plan: { strategy: 'postgres', fault: 'pause-acquire@acquire-sent', contenders: '1', think: '20ms' },
+      plan: {
+        strategy: 'postgres',
+        fault: 'pause-acquire@acquire-sent',
+        contenders: '1',
+        think: '20ms',
+        duration: '2500ms',
+      },
       fails: [null],
       needs: 'postgres',
     },
     {
       says: 'also finds the lock of the paused client in ZooKeeper',
-      plan: { strategy: 'zookeeper', fault: 'pause-acquire@acquire-sent', contenders: '1', think: '20ms' },
+      // A busy server can miss the first pause, or end a short session. The run has room for more pauses.
+      plan: {
+        strategy: 'zookeeper',
+        fault: 'pause-acquire@acquire-sent',
+        contenders: '1',
+        think: '20ms',
+        ttl: '1s',
+        duration: '4s',
+      },
       fails: [null],
       needs: 'zookeeper',
     },

@@ -5,15 +5,14 @@
 import type { ModuleLock } from '../contract/index.js';
 import { keysOn } from './lock-state.js';
 import type { Network } from './network.js';
-import { lockName, storyLimitMs } from './story.js';
+import { releaseMs, runLocked } from './single-job.js';
+import { storyLimitMs } from './story.js';
 import { ttlMs } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
 const startMs = 1_000;
 const jobMs = 20;
 const clockErrorMs = 200;
-/** Some locks do not wait for the answer to their release. It has arrived after this time. */
-const releaseMs = 50;
 
 export class CronJob {
   runs = 0;
@@ -77,11 +76,7 @@ export class CronJob {
   async #useLock(process: SimProcess): Promise<unknown> {
     const lock = await this.open(process);
     await this.time.sleep(startMs - process.clockAheadMs - this.time.nowMs);
-    if ('withLock' in lock) return lock.withLock(lockName, ttlMs, () => this.#work());
-    const held = await lock.acquire(lockName, ttlMs, 0);
-    if (!held) return null;
-    await this.#work();
-    return lock.release(held);
+    return runLocked(lock, () => this.#work());
   }
 
   async #work(): Promise<void> {

@@ -28,6 +28,8 @@ export interface HoldersSetup {
   readonly state: LockState;
   /** Time in ms by which the key of the lock lives longer than the TTL. No client can rely on this time. */
   readonly spareMs: number;
+  /** True if the lock extends the lease of a long job when nothing disturbs it. */
+  readonly renews: boolean;
   readonly troubles: Troubles;
   readonly narrator: Narrator | null;
   blame(mistake: StoryMistake, text: string): void;
@@ -71,7 +73,16 @@ export class Holders {
     return work;
   }
 
-  leave(work: Work): void {
+  /** Judges a job that has come to its end. */
+  finish(work: Work): void {
+    const { time, state, renews, troubles, blame } = this.setup;
+    const isLate = time.nowMs > work.leaseEndMs + marginMs && !work.isOvertaken;
+    if (renews && isLate && !troubles.hasBegun && state.endMs() <= time.nowMs)
+      blame('renewal-stops', `${work.client.name} still works, but its lease was not extended`);
+    this.#leave(work);
+  }
+
+  #leave(work: Work): void {
     const { nowMs } = this.setup.time;
     this.#working.delete(work);
     if (work.bars === null) return;
@@ -80,7 +91,7 @@ export class Holders {
   }
 
   died(process: SimProcess): void {
-    for (const work of this.#working) if (work.client.process === process) this.leave(work);
+    for (const work of this.#working) if (work.client.process === process) this.#leave(work);
   }
 
   /** Notices when a command of a process has extended the lease of its holder. */
@@ -130,11 +141,11 @@ export class Holders {
   }
 
   #overtake(other: Work, { name }: Client): void {
-    const { time, troubles, narrator, blame } = this.setup;
+    const { time, renews, troubles, narrator, blame } = this.setup;
     other.isOvertaken = true;
     const both = other.client.name === name ? `Two jobs of ${name}` : `${name} and ${other.client.name}`;
     if (time.nowMs < other.leaseEndMs - marginMs) blame('overlap', `${both} work at the same time`);
-    else if (other.isRenewed && !troubles.hasBegun)
+    else if ((renews || other.isRenewed) && !troubles.hasBegun)
       blame('renewal-stops', `${other.client.name} still works, but its lease was not extended`);
     else narrator?.tell(`${other.client.name} still works, although its lease has ended`);
   }

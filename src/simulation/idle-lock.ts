@@ -5,10 +5,14 @@ import type { LockState } from './lock-state.js';
 import { ttlMs } from './troubles.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** A lock must outlive its expiry this number of times, because one look could see an attempt that is just running. */
-const looks = 3;
+/** A lock must be extended for this time, because a renewal may end when a slow release has its timeout. */
+const patienceMs = 60_000;
 
 export class IdleLock {
+  /** True if the lock has outlived its expiry, although nobody works. Clients must then go on asking for it. */
+  isExtended = false;
+  #watching: Promise<void> | null = null;
+
   constructor(
     private readonly time: VirtualTime,
     private readonly state: LockState,
@@ -29,15 +33,30 @@ export class IdleLock {
   }
 
   /** Notices when the lock is extended again and again, although no client gets it. */
-  async watchRenewal(): Promise<void> {
+  watchRenewal(): Promise<void> {
+    // The watch belongs to no process, so it goes on if the caller is paused or dies.
+    return (this.#watching ??= this.time
+      .runIn(null, () => this.#watchRenewal())
+      .finally(() => {
+        this.#watching = null;
+        this.isExtended = false;
+      }));
+  }
+
+  async #watchRenewal(): Promise<void> {
     const { time, holders } = this;
     const { grants } = holders;
-    for (let look = 0; ; look += 1) {
-      const leftMs = this.state.endMs() - time.nowMs;
-      if (leftMs <= 0 || leftMs === Infinity || holders.grants !== grants || holders.isAnyoneWorking) return;
-      if (look === looks)
+    const untilMs = time.nowMs + patienceMs;
+    for (let lastEndMs: number | null = null; ;) {
+      if (holders.grants !== grants || holders.isAnyoneWorking) return;
+      const endMs = this.state.endMs();
+      if (endMs <= (lastEndMs ?? time.nowMs) + 1 || endMs === Infinity) return;
+      this.isExtended = lastEndMs !== null;
+      if (this.isExtended && time.nowMs > untilMs)
         return this.blame('renewal-goes-on', 'Nobody works, but the lock is extended again and again');
-      await time.sleep(leftMs + ttlMs / 10);
+      lastEndMs = endMs;
+      // Looks just before the expiry, because a new key could be there after it.
+      await time.sleep(endMs - time.nowMs - 1);
     }
   }
 }

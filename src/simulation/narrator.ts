@@ -39,12 +39,12 @@ export class Narrator {
   readonly #scene: SceneRecorder;
   /** The process that has changed the lock on each server last. */
   readonly #changedBy = new Map<number, SimProcess>();
-  /** The line that has started the running `setImmediate`, because node-redis sends its commands from there. */
-  #immediateLine: number | null = null;
+  /** The code that has started the timer whose callback is running. Null if there is none. */
+  #timerStarter: Sender | null = null;
   #hasEnded = false;
 
   constructor(private readonly setup: NarratorSetup) {
-    const { time, clients, state, hasReplicas, lineOf } = setup;
+    const { time, clients, state, hasReplicas } = setup;
     const lanes = [
       ...clients.map(({ name }) => ({ name, kind: 'client' as const })),
       ...state.servers.map(({ number }) => ({
@@ -53,19 +53,27 @@ export class Narrator {
       })),
     ];
     this.#scene = new SceneRecorder(time, lanes, state.key);
-    const senderOf = (): Sender => ({
-      client: running.getStore() ?? this.#onlyCaller(),
-      line: lineOf(new Error()) ?? this.#immediateLine,
-    });
-    for (const server of state.servers) server.senderOf = senderOf;
-    time.wrapImmediate = (run) => {
-      const { line } = senderOf();
+    for (const server of state.servers)
+      server.senderOf = () => {
+        const { client, line } = this.#sender();
+        return { client: client ?? this.#onlyCaller(), line };
+      };
+    time.wrapTimer = (run, isImmediate) => {
+      // node-redis sends its commands from a `setImmediate`, so they belong to the line that has started it.
+      const starter = isImmediate ? this.#sender() : { client: running.getStore() ?? null, line: null };
       return () => {
-        this.#immediateLine = line;
+        this.#timerStarter = starter;
         run();
-        this.#immediateLine = null;
+        this.#timerStarter = null;
       };
     };
+  }
+
+  #sender(): Sender {
+    const starter = this.#timerStarter;
+    const line = this.setup.lineOf(new Error()) ?? starter?.line ?? null;
+    // Timers of the Redis client itself, for example to connect again, work for all clients.
+    return { client: running.getStore() ?? (line === null ? null : (starter?.client ?? null)), line };
   }
 
   get drawing(): Omit<Scene, 'steps'> {
@@ -107,7 +115,9 @@ export class Narrator {
     const own = state.places().filter((number) => this.#changedBy.get(number) === process);
     const places =
       state.servers.length === 1 || own.length === 0 || holder?.process === process ? '' : ` on ${serversText(own)}`;
-    this.tell(`${name} gets the lock${fence === null ? '' : ` with token ${fence}`}${places}`);
+    const isGone = state.key !== null && state.places().length === 0;
+    const token = fence === null ? '' : ` with token ${fence}`;
+    this.tell(`${name} gets the lock${token}${isGone ? ', but its key is already gone' : places}`);
   }
 
   /** `holder`: the client that is working with a valid lease. */
@@ -144,13 +154,19 @@ function commandText(words: readonly string[]): string {
   const [name = '', second = '', ...rest] = words.map((word) => Buffer.from(word, 'latin1').toString());
   // The text of a script is long, and its arguments say more.
   const shown = /^EVAL/i.test(name) ? [name, '…', ...rest] : [name, second, ...rest];
-  const text = shown.join(' ').replaceAll(/\s+/g, ' ').trimEnd();
+  const text = shortTokens(shown.join(' ')).replaceAll(/\s+/g, ' ').trimEnd();
   return text.length > maxCommandLength ? `${text.slice(0, maxCommandLength)}…` : text;
 }
 
 function answerText(answer: string): string {
   const [first = '', second = ''] = answer.split('\r\n');
+  if (first === '') return 'no answer yet';
   if (first === '$-1' || first === '*-1' || first === '_') return 'nil';
   if (/^[*>]/.test(first)) return `a list of ${first.slice(1)}`;
-  return first.startsWith('$') ? second : first.slice(1);
+  return first.startsWith('$') ? shortTokens(second) : first.slice(1);
+}
+
+/** The first characters of a random token are enough to recognise it. */
+function shortTokens(text: string): string {
+  return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{6})[\da-f-]{18,}/g, '$1…');
 }

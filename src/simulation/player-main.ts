@@ -3,9 +3,9 @@ import { createRequire } from 'node:module';
 import { answerRequests } from '../base/child-process.js';
 import { lineIn } from '../base/import-file.js';
 import { loadLockModule } from '../base/lock-file.js';
-import type { PaymentChoice, PaymentStory, Simulation, Story, StrategyPlan, Trouble } from '../contract/index.js';
+import type { PaymentChoice, PaymentStory, Story, StrategyPlan, Trouble } from '../contract/index.js';
 import { moduleOfDesign } from './design-module.js';
-import { StoryPlayer, type StoryRequest } from './player.js';
+import { StoryPlayer, type LockHabits, type StoryRequest } from './player.js';
 import { ServerLink } from './server-link.js';
 import { shorten } from './shorten.js';
 import type { VirtualServer } from './virtual-servers.js';
@@ -16,8 +16,7 @@ export interface PlayerSetup {
   readonly troubles: readonly Trouble[];
 }
 
-/** Facts about the lock that the player finds out before the first story. */
-export interface LockFacts extends Pick<Simulation, 'runsCronJobsTwice'> {
+export interface LockFacts extends LockHabits {
   /** Versions of the Redis clients that the lock uses. */
   readonly clients: Readonly<Record<string, string>>;
 }

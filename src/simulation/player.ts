@@ -5,14 +5,17 @@ import {
   type ModuleLock,
   type PaymentChoice,
   type PaymentStory,
+  type Simulation,
   type Story,
   type Trouble,
 } from '../contract/index.js';
 import { seededRandom } from '../base/random.js';
 import { CronJob } from './cron-job.js';
+import { LockState } from './lock-state.js';
 import type { ServerLink } from './server-link.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
+import { SingleJob } from './single-job.js';
 import { PlayedStory, wholeStory, type StoredLock, type StoryShape } from './story.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, World } from './world.js';
@@ -37,6 +40,9 @@ export interface StoryRequest {
   readonly shape?: StoryShape;
 }
 
+/** Facts about the lock that the player finds out before the first story. */
+export type LockHabits = Pick<Simulation, 'runsCronJobsTwice' | 'staysAfterFailedJob'>;
+
 type Processes = readonly [SimProcess, SimProcess];
 
 interface Playable {
@@ -50,7 +56,7 @@ export class StoryPlayer {
   readonly #modules = new Map<number, LockModule>();
   /** True if each story needs new copies, because the file keeps something, such as a client in a variable of its module. */
   #isStateful = false;
-  #stored: StoredLock = { lockKey: null, leaseMs: 0, isReleased: false };
+  #stored: StoredLock = { lockKey: null, leaseMs: 0, isReleased: false, renews: false };
 
   constructor(private readonly options: PlayerOptions) {
     this.#world = new World(options.servers);
@@ -62,7 +68,7 @@ export class StoryPlayer {
   }
 
   /** Finds out how the lock works. Throws if it does not work at all. Call this method before all others. */
-  async prepare(): Promise<{ readonly runsCronJobsTwice: boolean }> {
+  async prepare(): Promise<LockHabits> {
     const first = await this.#playCronJob();
     if (first.runs === 0) throw this.#neverGranted(first.error);
     const isSame = ({ runs, senders }: CronJob): boolean => runs === first.runs && senders.size === first.senders.size;
@@ -70,8 +76,21 @@ export class StoryPlayer {
     if (this.#isStateful && !isSame(await this.#playCronJob()))
       throw notSimulated('a lock that keeps its Redis client in a global variable or in a package');
     const { lockKey, leaseMs, isReleased } = first;
-    this.#stored = { lockKey, leaseMs, isReleased };
-    return { runsCronJobsTwice: first.runs > 1 };
+    const { hasKeptLease: renews } = await this.#playSingleJob(lockKey, 1.5 * leaseMs, false);
+    const { hasLeftLock } = await this.#playSingleJob(lockKey, 0, true);
+    this.#stored = { lockKey, leaseMs, isReleased, renews };
+    return { runsCronJobsTwice: first.runs > 1, staysAfterFailedJob: isReleased && hasLeftLock };
+  }
+
+  async #playSingleJob(lockKey: string | null, durationMs: number, fails: boolean): Promise<SingleJob> {
+    const [process] = await this.#begin(0, wholeStory);
+    const { time, servers } = this.#world;
+    const state = new LockState(time, this.options.hasReplicas ? servers.slice(0, 1) : servers, lockKey);
+    const job = new SingleJob({ time, state, process, durationMs, fails, open: (one) => this.#open(one) });
+    this.#world.onCrash = () => {};
+    await this.#playToEnd(job);
+    this.#modules.delete(process.number);
+    return job;
   }
 
   #neverGranted(error: unknown): LockbenchError {

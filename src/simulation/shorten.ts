@@ -1,7 +1,10 @@
 /** Looks for a shorter story with the same mistake, because a long one is hard to understand. */
+import type { Story } from '../contract/index.js';
 import type { StoryPlayer, StoryRequest } from './player.js';
 
-const variants = 12;
+const variants = 20;
+/** The shortest story is chosen from this number of stories with the same mistake. */
+const choices = 5;
 
 /** All shapes that are tried, the simplest one first. Their number is fixed, so the result is always the same. */
 const simplerShapes = [1, 2].flatMap((jobs) =>
@@ -15,15 +18,18 @@ const simplerShapes = [1, 2].flatMap((jobs) =>
 export async function shorten(player: StoryPlayer, number: number): Promise<StoryRequest | null> {
   const { mistake, refusedWrites } = await player.play({ number }, false);
   if (mistake === null && refusedWrites === undefined) return null;
+  const isSame = (story: Story): boolean =>
+    story.mistake === mistake && (mistake !== null || story.refusedWrites !== undefined);
   for (const shape of simplerShapes) {
-    let best: { readonly request: StoryRequest; readonly steps: number } | null = null;
-    for (let variant = 1; variant <= variants; variant += 1) {
+    const found: { readonly request: StoryRequest; readonly steps: number }[] = [];
+    for (let variant = 1; variant <= variants && found.length < choices; variant += 1) {
       const request = { number, shape: { ...shape, variant } };
+      // A story without its events is much faster.
+      if (!isSame(await player.play(request, false))) continue;
       const story = await player.play(request, true);
-      const isSame = story.mistake === mistake && (mistake !== null || story.refusedWrites !== undefined);
-      if (isSame && story.events.length < (best?.steps ?? Infinity)) best = { request, steps: story.events.length };
+      if (isSame(story)) found.push({ request, steps: story.events.length });
     }
-    if (best !== null) return best.request;
+    if (found.length > 0) return found.toSorted((a, b) => a.steps - b.steps)[0]!.request;
   }
   return { number };
 }

@@ -2,12 +2,13 @@
 import type { ModuleLock, StoryMistake, Trouble } from '../contract/index.js';
 import { fenceOf, Holders } from './holders.js';
 import { IdleLock } from './idle-lock.js';
+import { LastTest } from './last-test.js';
 import { LockState } from './lock-state.js';
 import { Narrator, type Client } from './narrator.js';
-import { isSetup, type Network, type SentCommand } from './network.js';
-import { RenewalTest } from './renewal-test.js';
+import type { Network, SentCommand } from './network.js';
 import { Troubles, ttlMs } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
+import { WaitingClients } from './waiting-clients.js';
 
 export const lockName = 'the-lock';
 /** A client that has not returned from a call of the lock at this time is stuck. */
@@ -16,8 +17,6 @@ export const storyLimitMs = 300_000;
 const busyMs = 4_000;
 /** All clients have asked for the lock at this time. */
 const firstCallMs = 40;
-/** Time without any job, after which counters with an expiry and locks of dead clients should be gone. */
-const quietMs = 65_000;
 const extendEveryMs = ttlMs / 3;
 
 /** How much happens in a story. */
@@ -41,6 +40,8 @@ export interface StoredLock {
   readonly leaseMs: number;
   /** False if the lock stays for some time after each job. */
   readonly isReleased: boolean;
+  /** True if the lock extends the lease of a long job when nothing disturbs it. */
+  readonly renews: boolean;
 }
 
 export interface StorySetup extends StoredLock {
@@ -70,15 +71,12 @@ export class PlayedStory {
   readonly #troubles: Troubles;
   readonly #state: LockState;
   readonly #idle: IdleLock;
+  readonly #waiting: WaitingClients;
+  readonly #last: LastTest;
   /** The start of the story, and later the start of its last test. */
   #startMs: number;
   #jobsLeft: number;
-  /** Number of grants before the last test of the story. Null if this test has not begun. */
-  #grantsBeforeLastTest: number | null = null;
   #hasCrashed = false;
-  /** True if the last answer of a server says that it does not know a script. */
-  #missesScript = false;
-  #renewal: RenewalTest | null = null;
 
   constructor(private readonly setup: StorySetup) {
     const { time, servers, hasReplicas, processes, shape, lineOf } = setup;
@@ -103,6 +101,7 @@ export class PlayedStory {
       processes: processes.filter((process) => this.#clientsIn(process).length > 0),
       firstCommands: shape.firstCommands * state.servers.length,
       namesIn: (process) => this.#namesIn(process),
+      isInLockCode: (process) => this.#clientsIn(process).some((client) => client.isInLockCode),
       tell: (text) => narrator?.trouble(text),
       onPause: (process) => {
         for (const client of this.#clientsIn(process)) narrator?.bar('pause', client, process.pausedUntilMs);
@@ -113,16 +112,33 @@ export class PlayedStory {
       time,
       state,
       spareMs: setup.leaseMs - ttlMs,
+      renews: setup.renews,
       troubles: this.#troubles,
       narrator,
       blame,
     });
     this.#idle = new IdleLock(time, state, this.holders, blame);
+    this.#waiting = new WaitingClients(time, setup.random);
+    this.#last = new LastTest({
+      time,
+      state,
+      holders: this.holders,
+      troubles: this.#troubles,
+      idle: this.#idle,
+      narrator,
+      lockName,
+      tryAfter: async (pauseMs, lock, client) => {
+        this.#startMs += this.#playedMs + pauseMs;
+        await time.sleep(pauseMs);
+        return this.#use(lock, client, 0);
+      },
+      blame,
+    });
     for (const server of servers) {
       server.interfere = (process, commands) =>
-        this.#grantsBeforeLastTest === null
-          ? this.#troubles.interfere(process, commands, server)
-          : (this.#renewal?.interfere(process, commands) ?? null);
+        this.#last.hasBegun
+          ? (this.#last.renewal?.interfere(process, commands) ?? null)
+          : this.#troubles.interfere(process, commands, server);
       server.onCommand = (command) => this.#sent(command, server);
       server.onDeath = (process) => {
         narrator?.trouble(`the process of ${this.#namesIn(process)} dies`);
@@ -146,32 +162,21 @@ export class PlayedStory {
 
   begin(): void {
     for (const client of this.#clients) this.#start(client, (lock) => this.#live(lock, client));
-    const { time, trouble } = this.setup;
+    // Clients of a lock that waits by itself are never refused.
+    this.setup.time.schedule(2 * busyMs, null, () => this.#watchRenewal());
+  }
+
+  #watchRenewal(): void {
+    const { trouble } = this.setup;
     // With slow answers or several servers, attempts can fail after they have set a key, and this looks like a renewal.
-    if (trouble === 'failed-jobs' || (trouble !== 'slow-answers' && this.#state.servers.length === 1))
-      time.schedule(2 * busyMs, null, () => {
-        if (this.#grantsBeforeLastTest === null) void this.#idle.watchRenewal();
-      });
+    const isClear = trouble === 'failed-jobs' || (trouble !== 'slow-answers' && this.#state.servers.length === 1);
+    if (isClear && !this.#last.hasBegun) void this.#idle.watchRenewal();
   }
 
   /** Judges what is left after the last event. */
   end(): void {
-    const { trouble, time } = this.setup;
     const [stuck] = this.#active;
-    const isRefused = stuck !== undefined || this.holders.grants === this.#grantsBeforeLastTest;
-    // A client with a silent connection would not get a free lock either.
-    if (isRefused && trouble !== 'silent-connection' && this.#state.endMs() === Infinity)
-      return this.#blame('never-expires', 'Nobody has the lock, but it stays taken for ever');
-    if (this.#hasCrashed) return this.#blame('crashes', 'In production, the program would have to be started again');
-    const isFree = this.#state.endMs() <= time.nowMs;
-    if (isRefused && isFree && this.#missesScript)
-      return this.#blame('lost-script', 'The lock is free, but nobody loads its script again');
-    // A lock with a long lease of its own can still be taken at the end of the story.
-    if (stuck === undefined || (!isFree && this.#state.endMs() < Infinity)) return;
-    // Without a broken connection, a timeout would not help.
-    if (this.#troubles.keepsConnections && isFree)
-      this.#blame('never-granted', `${stuck.name} still waits, although the lock is free`);
-    else if (trouble !== 'dead-process') this.#blame('stuck', `${stuck.name} still waits`);
+    this.#last.judge(stuck, this.#hasCrashed);
   }
 
   /** Ends a process that has not handled an error, like Node.js does. */
@@ -207,11 +212,11 @@ export class PlayedStory {
 
   #finish(client: Client): void {
     this.#active.delete(client);
-    const survivor = this.#clients.find(({ process }) => !process.isDead);
-    if (this.#active.size > 0 || this.#grantsBeforeLastTest !== null || survivor === undefined) return;
-    this.#grantsBeforeLastTest = this.holders.grants;
+    const survivors = this.#clients.filter(({ process }) => !process.isDead);
+    if (this.#active.size > 0 || this.#last.hasBegun || survivors.length === 0) return;
+    const survivor = this.#last.begin(survivors);
     this.#startMs += this.#playedMs;
-    this.#start(survivor, (lock) => this.#lastTest(lock, survivor));
+    this.#start(survivor, (lock) => this.#last.run(lock, survivor));
   }
 
   async #live(lock: ModuleLock, client: Client): Promise<void> {
@@ -219,10 +224,19 @@ export class PlayedStory {
     // Without another trouble, all clients ask at the same moment, and let the lock wait.
     const isRace = trouble === 'none';
     await time.sleep(this.#startMs + firstCallMs - time.nowMs - (isRace ? 0 : 20 * random()));
-    while (this.#jobsLeft > 0 && this.#playedMs < busyMs) {
+    while (this.#jobsLeft > 0 && (this.#playedMs < busyMs || this.#idle.isExtended)) {
       const hasWorked = await this.#use(lock, client, isRace ? ttlMs : 0);
-      await time.sleep(hasWorked ? 60 * random() : 20 + 500 * random());
+      if (!hasWorked) this.#refused(client);
+      // A late release may have freed the lock of another holder, which shows only if somebody asks for it.
+      await this.#waiting.wait(hasWorked && (this.holders.isAnyoneWorking || random() < 0.3));
     }
+  }
+
+  /** Looks closer if a client has not got the lock, although nobody works. */
+  #refused({ process }: Client): void {
+    if (this.holders.isAnyoneWorking) return;
+    if (this.#state.endMs() > this.setup.time.nowMs) this.#watchRenewal();
+    else this.#last.suspects.add(process);
   }
 
   /** Returns whether the client has got the lock. */
@@ -233,6 +247,7 @@ export class PlayedStory {
     let hasWorked = false;
     const work = (fence: bigint | null, extend?: () => Promise<unknown>): Promise<void> => {
       hasWorked = true;
+      this.#last.suspects.delete(client.process);
       if (asks !== undefined) asks.untilMs = time.nowMs;
       return this.#work(client, calledMs, fence, extend);
     };
@@ -251,6 +266,7 @@ export class PlayedStory {
       }
     } catch (error) {
       if (!(error instanceof JobFailure)) this.narrator?.tell(`${client.name} gets an error: ${String(error)}`);
+      if (hasWorked) this.#last.suspects.add(client.process);
     } finally {
       client.isInLockCode = false;
       if (asks !== undefined && !hasWorked) asks.untilMs = time.nowMs;
@@ -263,8 +279,8 @@ export class PlayedStory {
     const work = this.holders.enter(client, calledMs, fence);
     if (Math.round(this.setup.leaseMs / 1000) === ttlMs)
       this.#blame('wrong-unit', `The lock expires after ${ttlMs} s, and not after ${ttlMs} ms`);
-    const job = this.#troubles.entered(client.process);
     client.isInLockCode = false;
+    const job = this.#troubles.entered(client.process);
     try {
       if (job.skippedMs > 0) await time.sleep(job.skippedMs);
       let leftMs = job.durationMs;
@@ -273,9 +289,11 @@ export class PlayedStory {
         // A client must stop its job if the lock is lost.
         leftMs = (await this.holders.extend(work, extend)) ? leftMs - extendEveryMs : 0;
       }
+      this.#waiting.expectRelease(leftMs);
       await time.sleep(leftMs);
     } finally {
-      this.holders.leave(work);
+      this.holders.finish(work);
+      this.#troubles.finished(client.process);
       client.isInLockCode = true;
     }
     if (trouble === 'pause-before-write') this.holders.write(work);
@@ -288,30 +306,6 @@ export class PlayedStory {
       job.fails ? 'trouble' : 'client',
     );
     if (job.fails) throw new JobFailure('this job fails on purpose');
-  }
-
-  /** Looks for mistakes that show only when no other client wants the lock. */
-  async #lastTest(lock: ModuleLock, client: Client): Promise<void> {
-    const { time, trouble } = this.setup;
-    const state = this.#state;
-    if (
-      state.endMs() === Infinity ||
-      this.#missesScript ||
-      (trouble === 'none' && this.holders.highestFence !== null)
-    ) {
-      // Some locks give a key without an expiry one when they find it, so there is a second attempt.
-      for (let attempt = 0; attempt < 2; attempt += 1) {
-        await time.sleep(quietMs);
-        if (await this.#use(lock, client, 0)) return;
-      }
-    } else if (trouble === 'failed-jobs') {
-      await Promise.race([this.#idle.watchRenewal(), time.sleep(storyLimitMs - ttlMs)]);
-    } else if (trouble === 'long-jobs' && 'withLock' in lock && state.key !== null) {
-      this.narrator?.tell(`${client.name} begins a long job`);
-      this.#renewal = new RenewalTest({ time, state, process: client.process, lockName });
-      const found = await this.#renewal.run(lock);
-      if (found !== null) this.#blame(found.mistake, found.text);
-    }
   }
 
   #die(process: SimProcess): void {
@@ -335,9 +329,8 @@ export class PlayedStory {
   #sent(command: SentCommand, server: Network): void {
     this.#troubles.executed(command.process);
     this.narrator?.sent(command, server, this.holders.current?.client ?? null);
-    if (!isSetup(command.words)) this.#missesScript = command.answer.startsWith('-NOSCRIPT');
-    if (this.#renewal !== null) this.#renewal.sent();
-    else if (command.hasEffect) this.holders.changedBy(command.process);
+    this.#last.sent(command);
+    if (this.#last.renewal === null && command.hasEffect) this.holders.changedBy(command.process);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Lets one thing go wrong in a story. */
-import type { Trouble } from '../contract/index.js';
+import { troubles, type Trouble } from '../contract/index.js';
 import { majorityOf } from './lock-state.js';
 import { isSetup, slowNetwork, type Interference, type Network } from './network.js';
 import type { Commands } from './resp.js';
@@ -27,7 +27,7 @@ const connectedMs = 18;
 const longestOutageMs = 400;
 
 type RangeMs = readonly [least: number, most: number];
-const shortJobMs: RangeMs = [0, 250];
+const shortJobMs: RangeMs = [0, 100];
 /** Duration of a job that may lose its lock. Another client asks for the lock in this time. */
 const watchedJobMs: RangeMs = [0.6 * ttlMs, 0.9 * ttlMs];
 /** Durations of most jobs with these troubles. A wrong clock matters only if a job takes almost as long as the lease. */
@@ -42,6 +42,15 @@ const longJobMs: Partial<Readonly<Record<Trouble, RangeMs>>> = {
 const fromStart: readonly Trouble[] = ['none', 'long-jobs', 'failed-jobs', 'different-clocks', 'clock-drift'];
 /** These troubles break no connection. */
 const calm: readonly Trouble[] = [...fromStart, 'paused', 'slow-answers'];
+
+/**
+ * The commands among which a trouble begins: the first ones of a process, or the next ones of a holder from the start or from
+ * the end of its job. Without an aim, most troubles would hit an attempt that is refused anyway.
+ */
+type Aim = 'process' | 'job' | 'release';
+const aims: readonly Aim[] = ['process', 'process', 'job', 'release'];
+/** The trouble begins with one of this number of commands of a holder. */
+const aimedCommands = { job: 3, release: 2 } as const;
 
 export interface Job {
   /** Time in ms that the job takes in addition, while all processes stand still. */
@@ -65,6 +74,7 @@ export interface TroubleSetup {
   /** A trouble begins with one of the first commands of a process, chosen at random. */
   readonly firstCommands: number;
   namesIn(process: SimProcess): string;
+  isInLockCode(process: SimProcess): boolean;
   tell(text: string): void;
   onPause(process: SimProcess): void;
 }
@@ -75,9 +85,10 @@ export class Troubles {
   skippedMs = 0;
   /** Time of the last command of each process that a server has executed. */
   readonly #executedMs = new Map<SimProcess, number>();
-  readonly #process: SimProcess;
-  /** The number of the command with which the trouble begins. */
-  readonly #command: number;
+  #process: SimProcess;
+  readonly #aim: Aim;
+  /** Number of commands of `#process` until the trouble begins. 0 if they are not counted. */
+  #commandsLeft: number;
   /** The number of the job in which a server is hit. */
   readonly #job: number;
   readonly #server: Network;
@@ -86,15 +97,15 @@ export class Troubles {
   /** Time since which a replica gets no changes. Null if all replicas get them. */
   #lagSinceMs: number | null = null;
   #lastsUntilMs = 0;
-  #commands = 0;
   #jobs = 0;
 
   constructor(private readonly setup: TroubleSetup) {
     const { random, processes, servers, trouble, hasReplicas, firstCommands } = setup;
     this.#process = processes[Math.floor(random() * processes.length)]!;
-    this.#command = Math.ceil(random() * firstCommands);
+    this.#aim = isAimed(trouble) ? aims[Math.floor(random() * aims.length)]! : 'process';
+    this.#commandsLeft = this.#aim === 'process' ? Math.ceil(random() * firstCommands) : 0;
     this.#job = Math.ceil(random() * hitJobs);
-    this.#pausesCommand = trouble === 'pause-acquire' || (trouble === 'paused' && random() < 0.6);
+    this.#pausesCommand = trouble === 'pause-acquire' || (trouble === 'paused' && this.#aim !== 'job');
     const isCut = hitsHeldLock(trouble) && trouble !== 'all-restart-late' && servers.length > 1 && !hasReplicas;
     const reached = isCut ? majorityOf(servers.length) : 1;
     this.#server = servers[isCut ? reached - 1 : Math.floor(random() * (hasReplicas ? 1 : servers.length))]!;
@@ -113,6 +124,11 @@ export class Troubles {
     return this.hasBegun ? this.setup.time.nowMs < this.#lastsUntilMs : !fromStart.includes(this.kind);
   }
 
+  /** True if the servers and the network work as before when the trouble is over. */
+  get heals(): boolean {
+    return this.kind !== 'silent-connection' && troubles.some((ordinary) => ordinary === this.kind);
+  }
+
   get keepsConnections(): boolean {
     return calm.includes(this.kind);
   }
@@ -122,7 +138,11 @@ export class Troubles {
     if (this.kind === 'pause-acquire' || hitsHeldLock(this.kind)) return false;
     if (process.pausedUntilMs > calledMs) return true;
     // No answer can be late if no command has arrived.
-    return this.hasBegun && !this.kind.startsWith('pause') && (this.#executedMs.get(process) ?? 0) >= calledMs;
+    return this.hasBegun && !this.kind.startsWith('pause') && this.lastCommandMs(process) >= calledMs;
+  }
+
+  lastCommandMs(process: SimProcess): number {
+    return this.#executedMs.get(process) ?? 0;
   }
 
   executed(process: SimProcess): void {
@@ -205,10 +225,10 @@ export class Troubles {
       if (hitsHeldLock(trouble)) time.schedule(latestHitMs * random(), null, () => this.#hit());
       else if (trouble.startsWith('pause') && !this.#pausesCommand) this.#pause(process);
       else if (trouble === 'long-jobs') this.#skipLease();
+      else if (this.#aim === 'job') this.#aimAt(process, 'job');
     }
     const isHit = random() < 0.6;
-    const isWatched =
-      trouble === 'paused' || trouble === 'silent-connection' ? this.hasBegun : isMoment && hitsHeldLock(trouble);
+    const isWatched = (isMoment && (hitsHeldLock(trouble) || this.#aim === 'job')) || this.#mayActLate();
     const [leastMs, mostMs] = isWatched
       ? watchedJobMs
       : ((isHit && !this.isPending ? longJobMs[trouble] : undefined) ?? shortJobMs);
@@ -218,6 +238,27 @@ export class Troubles {
       fails: trouble === 'failed-jobs' && isHit,
       extendsLease: trouble === 'paused' || (trouble === 'long-jobs' && random() < 0.3),
     };
+  }
+
+  /** Returns whether the troubled process has a call or a job that can end while another client has the lock. */
+  #mayActLate(): boolean {
+    if (!this.hasBegun) return false;
+    if (this.kind === 'paused') return this.isPending;
+    return this.kind === 'silent-connection' && this.setup.isInLockCode(this.#process);
+  }
+
+  /** Called when a job has ended, and its client begins to release the lock. */
+  finished(process: SimProcess): void {
+    if (this.#aim === 'release' && this.#jobs === this.#job) this.#aimAt(process, 'release');
+  }
+
+  #aimAt(process: SimProcess, aim: keyof typeof aimedCommands): void {
+    if (this.hasBegun) return;
+    this.#process = process;
+    // The numbers are small more often, because many locks send only one command.
+    this.#commandsLeft = Math.ceil(
+      this.setup.random() ** 2 * aimedCommands[aim] * (this.setup.hasReplicas ? 1 : this.setup.servers.length),
+    );
   }
 
   /** Counts a grant, and returns whether a trouble that needs a held lock begins with it. */
@@ -269,8 +310,7 @@ export class Troubles {
   /** Decides what happens to commands of a process. */
   interfere(process: SimProcess, commands: Commands, server: Network): Interference | null {
     if (process !== this.#process || commands.every(isSetup)) return null;
-    this.#commands += 1;
-    if (this.#commands !== this.#command) return null;
+    if (this.#commandsLeft === 0 || (this.#commandsLeft -= 1) > 0) return null;
     const { trouble, namesIn, servers, random } = this.setup;
     const names = namesIn(process);
     const to = servers.length === 1 ? '' : ` to server ${server.number}`;
@@ -330,6 +370,10 @@ export class Troubles {
 /** Returns whether a trouble hits a server that has a held lock. The others begin with any command. */
 function hitsHeldLock(trouble: Trouble): boolean {
   return /^(restart-empty|delayed-restart|all-restart-late|power-loss|flushall|clock-jump|promote-.*)$/.test(trouble);
+}
+
+function isAimed(trouble: Trouble): boolean {
+  return !fromStart.includes(trouble) && !hitsHeldLock(trouble) && !trouble.startsWith('pause-');
 }
 
 export function serversText(numbers: readonly number[]): string {

@@ -136,14 +136,17 @@ function installIdentity(globals: Replacements, time: VirtualTime): void {
 function installTimers(globals: Replacements, time: VirtualTime): void {
   const start =
     (isRepeated: boolean) =>
-    (fn: Callback, ms: unknown = 1, ...args: unknown[]): VirtualTimer =>
-      new VirtualTimer(time, Math.max(1, Math.trunc(Number(ms)) || 1), () => fn(...args), isRepeated);
+    (fn: Callback, ms: unknown = 1, ...args: unknown[]): VirtualTimer => {
+      const call = (): void => fn(...args);
+      const run = time.wrapTimer?.(call, false) ?? call;
+      return new VirtualTimer(time, Math.max(1, Math.trunc(Number(ms)) || 1), run, isRepeated);
+    };
   // Some packages, such as bluebird, run the callbacks of all processes in one `setImmediate`. It must therefore run also if
   // the process that has started it is paused or dead.
   const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
     const { current } = time;
     const call = (): void => time.runIn(current, () => fn(...args));
-    const run = time.wrapImmediate?.(call) ?? call;
+    const run = time.wrapTimer?.(call, true) ?? call;
     return time.runIn(null, () => new VirtualTimer(time, 0, run, false));
   };
   const clear = (timer: unknown): void => {

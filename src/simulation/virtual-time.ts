@@ -38,8 +38,8 @@ export class VirtualTime {
   nowMs = 0;
   /** The process whose code has run last. */
   latest: SimProcess | null = null;
-  /** Receives each callback of `setImmediate`, and returns the function that runs in its place. Default: none */
-  wrapImmediate: ((run: () => void) => () => void) | null = null;
+  /** Receives the callback of each new timer, and returns the function that runs in its place. Default: none */
+  wrapTimer: ((run: () => void, isImmediate: boolean) => () => void) | null = null;
   /** Knows the process of a callback also if something real, such as an import, happened in between. */
   readonly #context = new AsyncLocalStorage<SimProcess | null>();
   #order = 0;
@@ -64,7 +64,7 @@ export class VirtualTime {
   reset(): void {
     this.nowMs = 0;
     this.latest = null;
-    this.wrapImmediate = null;
+    this.wrapTimer = null;
     this.#order = 0;
     this.#events = [];
   }

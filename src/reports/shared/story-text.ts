@@ -8,12 +8,15 @@ const advice: Readonly<Record<NonNullable<Story['mistake']>, string>> = {
   'late-write': 'No lock can prevent this. Let the storage check fencing tokens.',
   'fence-not-growing':
     'A counter starts again if it expires, or if its server loses its data. Take the tokens from a storage that loses nothing.',
-  'renewal-stops': 'Extend the lease until the job ends, also after an error.',
+  'renewal-stops':
+    'Extend the lease until the job ends, also after an error, and whatever other clients of the same process do.',
   'renewal-too-rare': 'Extend it after a third of the TTL, and not at a fixed interval.',
   'renewal-goes-on':
     'End the renewal in a finally block, so that it also ends if the job fails. A client that does not get the lock must not change its expiry.',
   'never-granted':
     'The lock may wait for a message or a majority that never comes. Let it give up after some time, and try again.',
+  'locked-out':
+    'Something stays behind after an error or a dead client, such as a flag in the process or a place in a queue. Remove it in a finally block, or let it expire.',
   crashes:
     "Listen for errors of the Redis client (client.on('error', ...)), and catch the errors of all promises. The promise can also belong to a library, for example to its renewal.",
   stuck:
@@ -21,7 +24,8 @@ const advice: Readonly<Record<NonNullable<Story['mistake']>, string>> = {
   'blocks-itself': 'Release the lock on all servers after each attempt that fails.',
   'wrong-unit': 'In Redis, use PX and not EX.',
   'lost-script': 'If EVALSHA fails with NOSCRIPT, send the script with EVAL.',
-  'never-expires': 'Set the expiry in the command that takes the lock: SET key token NX PX 10000.',
+  'never-expires':
+    'Set the expiry in the command that takes the lock: SET key token NX PX 10000. A later SET without PX removes it.',
 };
 
 const overlapAdvice: Readonly<Record<OverlapCause, string>> = {
@@ -66,6 +70,8 @@ export function storyText({ mistake, trouble, cause }: Pick<Story, 'mistake' | '
       return `the lock is still extended although nobody works, so nobody gets it again. ${advice['renewal-goes-on']}`;
     case 'never-granted':
       return `a client waits for at least five minutes, although the lock is free. ${advice['never-granted']}`;
+    case 'locked-out':
+      return `a client never gets the lock again, although it is free. ${advice['locked-out']}`;
     case 'crashes':
       return `an error that nobody handles ends the program. ${advice.crashes}`;
     case 'blocks-itself':

@@ -17,6 +17,9 @@ const maxTold = 10;
 const cronNote =
   'Note: a short job that several servers start at the same time, such as a cron job, can run twice, because their clocks differ. To prevent this, do not release the lock after the job, but let it expire.';
 
+const failedJobNote =
+  'Note: after a job that fails, the lock is not released, so nobody gets it until its TTL ends. Release it in a finally block.';
+
 const refusedNote = (strategy: string, writes: number): string =>
   `${strategy}: the storage refused ${writes === 1 ? 'a late write' : `${formatCount(writes)} late writes`}, so the data was protected. ${plural(writes, 'Its fencing token was', 'Their fencing tokens were')} too old. No lock can prevent late writes.`;
 
@@ -30,7 +33,9 @@ function shortStory({ events }: Story): readonly StoryEvent[] {
     kind !== 'command' || !/→ (nil|0)$/.test(text) || / gets the lock/.test(events[at + 1]?.text ?? '');
   const last = events.filter(isNews).slice(-maxTold);
   const told = new Set([...last, ...grantsBefore(events, last[0]!)]);
-  return events.filter((event) => event.kind === 'trouble' || told.has(event));
+  const troubleTimes = new Set(events.filter(({ kind }) => kind === 'trouble').map(({ atMs }) => atMs));
+  // A trouble begins with the command that has the same time.
+  return events.filter((event) => told.has(event) || (event.kind !== 'client' && troubleTimes.has(event.atMs)));
 }
 
 function grantsBefore(events: readonly StoryEvent[], first: StoryEvent): Iterable<StoryEvent> {
@@ -69,11 +74,11 @@ function sceneOf({ drawing, mistake }: Story, events: readonly StoryEvent[]): { 
 
 /** Returns the result in a few sentences. `command`: the command that plays these stories. */
 function answerOf(simulation: Simulation, command: string): readonly string[] {
-  const { strategy, found, stories, runsCronJobsTwice, refusedWrites = 0 } = simulation;
+  const { strategy, found, stories, runsCronJobsTwice, staysAfterFailedJob, refusedWrites = 0 } = simulation;
   const count = `${formatCount(stories)} ${plural(stories, 'story', 'stories')}`;
   const nothing = `${strategy}: no mistake was found in ${count}. This does not prove that the lock is safe.`;
   if (found === null && refusedWrites > 0) return [refusedNote(strategy, refusedWrites), nothing];
-  const passed = runsCronJobsTwice === true ? [nothing, cronNote] : [nothing];
+  const passed = [nothing, ...(staysAfterFailedJob ? [failedJobNote] : []), ...(runsCronJobsTwice ? [cronNote] : [])];
   if (found === null) return passed;
   const again = `To play this story again: ${command} --story ${found.number}`;
   return isBreak(found)

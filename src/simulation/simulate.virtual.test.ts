@@ -145,6 +145,23 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           await redis.evalsha(hash, 0)`),
       ],
       [
+        'a pause of five minutes after an error',
+        {
+          top: 'let closedUntil = 0;',
+          withLock: `if (Date.now() < closedUntil) return;
+            try { if (${take}) await job().finally(() => ${free}); } catch { closedUntil = Date.now() + 300_000; }`,
+        },
+      ],
+      [
+        'a flag in a package, which the processes of a story share',
+        {
+          withLock: `if (Redis.isBusy || !(${take})) return;
+            Redis.isBusy = true;
+            await job().finally(() => { Redis.isBusy = false; return ${free}; });`,
+        },
+      ],
+      ['a client that never connects again', { options: '{ commandTimeout: 1000, retryStrategy: () => null }' }],
+      [
         'a fencing token',
         { acquire: `if (!(${take})) return null; return { key, token, fence: await redis.incr(key + ':fence') };` },
       ],
@@ -193,6 +210,70 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           withLock: `while ((await redis.multi().setnx(key, token).pexpire(key, ttlMs).exec())[0][1] === 0) await sleep(100);
             try { await job(); } finally { await ${free}; }`,
         },
+      ],
+      [
+        'renewal-goes-on',
+        'refused clients that extend it',
+        {
+          acquire:
+            'return (await redis.multi().setnx(key, token).pexpire(key, ttlMs).exec())[0][1] === 1 && { key, token };',
+        },
+      ],
+      [
+        'locked-out',
+        'a flag that stays if the release fails',
+        {
+          top: 'let isBusy = false;',
+          options: '{ commandTimeout: 300 }',
+          withLock: `if (isBusy || !(${take})) return;
+            isBusy = true;
+            try { await job(); } finally { await ${free}; isBusy = false; }`,
+        },
+      ],
+      [
+        'locked-out',
+        'a queue that keeps the places of dead clients',
+        {
+          withLock: `await redis.zadd('queue', 'NX', await redis.incr('arrivals'), token);
+            try {
+              if ((await redis.zrank('queue', token)) === 0 && ${take}) await job().finally(() => ${free});
+            } finally { await redis.zrem('queue', token); }`,
+        },
+      ],
+      [
+        'locked-out',
+        'clients that wait behind a dead one',
+        {
+          withLock: `await redis.zadd('queue', 'NX', await redis.incr('arrivals'), token);
+            try {
+              while ((await redis.zrank('queue', token)) !== 0 || !(${take})) await sleep(500);
+            } finally { await redis.zrem('queue', token); }
+            await job().finally(() => ${free});`,
+        },
+      ],
+      [
+        'never-expires',
+        'a renewal that removes the expiry',
+        {
+          withLock: `if (!(${take})) return;
+            const timer = setInterval(() => redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('set', KEYS[1], ARGV[1])", 1, key, token).catch(() => {}), ttlMs / 3);
+            try { await job(); } finally { clearInterval(timer); await ${free}; }`,
+        },
+      ],
+      [
+        'renewal-stops',
+        'a renewal that waits behind BLPOP',
+        {
+          options: '{ commandTimeout: 6000 }',
+          withLock: `if (!(${take})) return redis.blpop(key + ':free', 5);
+            const timer = setInterval(() => ${renew}.catch(() => {}), ttlMs / 3);
+            try { await job(); } finally { clearInterval(timer); await ${free}; }`,
+        },
+      ],
+      [
+        'overlap',
+        'a refused client that deletes a key without an expiry',
+        { acquire: `if (${take}) return { key, token }; if ((await redis.pttl(key)) < 0) await redis.del(key);` },
       ],
       ['overlap', 'GET and DEL in two commands', { release: '(await redis.get(key)) === token && redis.del(key)' }],
       ['overlap', 'an extension of the lock of others', { extend: 'redis.pexpire(key, ttlMs)' }],
@@ -343,6 +424,13 @@ export default async () => {
     expect(isBroken).toBe(false);
   });
 
+  it('tells whether the lock stays after a job that fails', { tags: ['slow'] }, async () => {
+    const careful = await play({ withLock: `if (${take}) await job().finally(() => ${free});` }, { stories: 1 });
+    const careless = await play({ withLock: `if (${take}) await job().then(() => ${free});` }, { stories: 1 });
+    expect([careful.staysAfterFailedJob, careless.staysAfterFailedJob]).toEqual([false, true]);
+    expect(careless.message).toContain('Release it in a finally block');
+  });
+
   it('tells whether a cron job can run twice', { tags: ['slow'] }, async () => {
     const released = await play({}, { stories: 1 });
     const kept = await play({ release: 'null' }, { stories: 1 });
@@ -413,7 +501,7 @@ export default async () => {
     const first = await play(file);
     const again = await play(file, { story: first.found!.number });
     expect(again.found).toEqual(first.found);
-    expect(first.message).toMatch(/This deletes the lock of [ABC]/);
+    expect(first.message).toMatch(/This deletes the lock of [ABC]|[ABC] gets the lock, but its key is already gone/);
   });
 
   it('refuses what cannot run in virtual time', { tags: ['slow'] }, async () => {

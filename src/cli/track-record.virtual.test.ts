@@ -1,0 +1,27 @@
+/** Plays the stories of docs/track-record.md. Each must show the known error. */
+import { describe, expect } from 'vitest';
+import { eachCase } from '../base/slow.testing.js';
+import { simulateLock } from './simulate-lock.js';
+import { trackRecord } from './testing.js';
+
+/** The mistake in a story that stands for each check of real runs. */
+const mistakes: Readonly<Record<string, RegExp>> = {
+  'lost-updates': /late-write/,
+  'fencing-order': /fence-not-growing/,
+  'mutual-exclusion': /overlap/,
+  'second-release-does-not-affect-others': /overlap/,
+  'granted-in-time': /granted-late|overlap/,
+  'does-not-grant-after-late-answers': /granted-late|overlap/,
+  'recovers-when-nobody-gets-a-quorum': /blocks-itself/,
+  'refuses-if-half-the-servers-refuse': /never-granted/,
+};
+
+describe('the track record in virtual time', { timeout: 180_000 }, () => {
+  eachCase(1, trackRecord(), '%s', async (_, section) => {
+    const [, check, lock, option, value] = /Detected\s+by\s+`(.+?)`[^]*`npx bench simulate (\S+) --(\S+) (\S+)`/.exec(
+      section,
+    )!;
+    const { found, message } = await simulateLock(lock!, { [option!]: option === 'fault' ? value : Number(value) });
+    expect(found?.mistake, message).toMatch(mistakes[check!]!);
+  });
+});
