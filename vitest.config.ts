@@ -40,8 +40,14 @@ const longest = [
   'faults/ways.redis',
   'strategies/conform.redis',
   'faults/faults.redis',
-  'checks/mutants/mutants.redis',
+  'simulation/simulate.virtual',
   'simulation/soundness.virtual',
+  'src/package',
+  'cli/track-record.redis',
+  'cli/conform-lock-file.redis',
+  'cli/postgres.postgres',
+  'cli/swarm',
+  'libraries/python.zookeeper',
 ];
 
 class LongestFirst extends BaseSequencer {
@@ -74,7 +80,7 @@ export default defineConfig({
     // Tests run real servers, and a busy machine can delay them. The closing lines name the tests that needed this.
     retry: 1,
     // Slow tests mostly wait.
-    maxWorkers: filter === slow ? 3 : 2,
+    maxWorkers: filter === slow ? 4 : 2,
     sequence: { sequencer: LongestFirst },
     projects: [
       // These test files share one process, because starting a new one for each file takes a minute in total.

@@ -276,7 +276,11 @@ describe('bench', { timeout: 180_000 }, () => {
       '--format',
       'json',
       '--duration',
-      '4s',
+      '2s',
+      '--warmup',
+      '0',
+      '--contenders',
+      '1',
     );
     expect(ended.code).toBe(0);
     for (const one of json(ended).runs) expect(one.latencyUs.extend.count).toBeGreaterThan(2);

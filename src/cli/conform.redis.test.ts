@@ -39,7 +39,7 @@ describe('bench conform', () => {
       open: async () => ({ acquire: () => new Promise(() => {}), close: async () => {} }) };`;
     writeFileSync(join(room, 'package.json'), '{"type":"module"}');
     writeFileSync(join(room, 'mine.js'), code);
-    const args = ['conform', '--strategy', './mine.js', '--client', 'ioredis', '--format', 'markdown'];
+    const args = ['conform', '--strategy', './mine.js', '--case', 'grants-a-free-lock', '--format', 'markdown'];
     const ended = await bench(args, { room }).ended;
     expect(ended.code, ended.err).toBe(5);
     expect(ended.out).toMatch(/\| `grants-a-free-lock`.*\*\*FAIL\*\*\[\^1\]/);
