@@ -171,14 +171,20 @@ describe('the output', { timeout: 180_000 }, () => {
 });
 
 describe('the output of a comparison', { timeout: 180_000 }, () => {
-  it('matches its schema for a calibration, and so does the stored file', { tags: ['slow'] }, async () => {
-    const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
-    const document = JSON.parse((await ended).out) as CompareDocument;
-    expect(problems('compare', document)).toEqual([]);
-    const stored = join(room, 'results', 'calibration.json');
-    expect(existsSync(stored)).toBe(document.verdict !== 'invalid');
-    if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
-  });
+  it(
+    'finds no regression in a calibration, and the stored file matches its schema, too',
+    { tags: ['slow'] },
+    async () => {
+      const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
+      const document = JSON.parse((await ended).out) as CompareDocument;
+      expect(problems('compare', document)).toEqual([]);
+      const stored = join(room, 'results', 'calibration.json');
+      expect(document.verdict).not.toBe('regression');
+      expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
+      expect([existsSync(stored), document.exitCode]).toEqual(document.verdict === 'invalid' ? [false, 6] : [true, 0]);
+      if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
+    },
+  );
 
   it('matches its schema if the comparison is not valid', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();

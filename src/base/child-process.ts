@@ -29,7 +29,7 @@ const neededVariables = [
 ];
 
 /**
- * Memory in MB for new objects in a child process (V8's semi-space). With the default of 16 MB, the garbage collector
+ * Memory in MB for new objects in a busy process or thread (V8's semi-space). With the default of 16 MB, the garbage collector
  * runs more often and copies objects that will soon be unused.
  */
 export const semiSpaceMb = 64;
@@ -63,6 +63,11 @@ export interface ChildOptions {
    * output is for the report. Default: false
    */
   readonly quiet?: boolean;
+  /**
+   * If true, the process gets more memory for new objects. It then starts 50 ms later, because Node.js does not use its
+   * compiled modules with any option of V8. Default: false
+   */
+  readonly isBusy?: boolean;
 }
 
 /** Returns the options of Node that load other modules first, such as `--import tsx`. A user's file may need them. */
@@ -84,11 +89,11 @@ export class Child<Sent, Received extends Message> {
   constructor(
     module: URL,
     onMessage: (message: Received) => void,
-    { env, extraEnv, quiet = false }: ChildOptions = {},
+    { env, extraEnv, quiet = false, isBusy = false }: ChildOptions = {},
   ) {
     const child = fork(fileURLToPath(module), [], {
       serialization: 'advanced',
-      execArgv: [...loaderFlags(process.execArgv), `--max-semi-space-size=${semiSpaceMb}`],
+      execArgv: [...loaderFlags(process.execArgv), ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : [])],
       env: { ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))), ...extraEnv },
       stdio: ['ignore', ...(quiet ? (['ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
     });

@@ -65,6 +65,8 @@ describe('bench', { timeout: 180_000 }, () => {
       '1',
       '--client',
       'node-redis',
+      '--workers',
+      '1',
       '--repeat',
       '2',
       '--format',

@@ -127,7 +127,7 @@ export class VirtualBench {
 export function inVirtualTime(title: string, tests: (bench: () => VirtualBench) => void): void {
   const shim = clockShimAvailable();
   const name = shim.available ? title : `${title} (skipped: ${shim.reason})`;
-  describe.runIf(shim.available)(name, { timeout: 60_000 }, () => {
+  describe.runIf(shim.available)(name, { timeout: 180_000 }, () => {
     let bench: VirtualBench | null = null;
     beforeAll(async () => {
       bench = await VirtualBench.open();

@@ -73,7 +73,10 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
 
 /** Starts a process that runs a worker. `env`: additional environment variables. */
 export function startLocalProcess(listener: (message: FromWorker) => void, env: NodeJS.ProcessEnv = {}): WorkerProcess {
-  return new Child<ToProcess, FromWorker>(new URL('./process-entry.js', import.meta.url), listener, { extraEnv: env });
+  return new Child<ToProcess, FromWorker>(new URL('./process-entry.js', import.meta.url), listener, {
+    extraEnv: env,
+    isBusy: true,
+  });
 }
 
 /**

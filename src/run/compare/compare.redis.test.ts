@@ -111,20 +111,6 @@ describe('bench compare', { timeout: 180_000, retry: 1 }, () => {
     expect(ended.err).toContain('ended with exit code 3');
     await waitUntilAllEnded(room);
   });
-
-  it(
-    'finds no regression if a design is compared with itself, and stores the calibration',
-    { tags: ['slow'] },
-    async () => {
-      const room = makeTempFolder();
-      const args = ['calibrate', '--strategy', 'single', '--budget', '10s', '--quiet', '--format', 'json'];
-      const document = json(await bench(args, { room }).ended);
-      expect(document.verdict).not.toBe('regression');
-      expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
-      const stored = existsSync(join(room, 'results', 'calibration.json'));
-      expect([stored, document.exitCode]).toEqual(document.verdict === 'invalid' ? [false, 6] : [true, 0]);
-    },
-  );
 });
 
 describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {

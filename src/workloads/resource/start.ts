@@ -54,7 +54,7 @@ export async function startResource(
   const child = new RequestChild<ResourceRequest, ResourceAnswer>(
     'the resource',
     new URL('./server-main.js', import.meta.url),
-    { lostError },
+    { lostError, isBusy: true },
   );
   let stopping: Promise<ResourceEnd> | null = null;
   const stop = async (): Promise<ResourceEnd> => {
