@@ -11,7 +11,7 @@ import { planOfLock, simulateLock } from '../src/cli/simulate-lock.js';
 import { troubles, type Story } from '../src/contract/index.js';
 import { Stage, type Player } from '../src/simulation/stage.js';
 
-const usual = ['single', 'redis-semaphore', 'single-del'];
+const usual = ['single', 'redlock', 'single-del'];
 const stories = 1_000;
 const turns = 5;
 const repeated = Number(process.env['STORIES'] ?? 500);

@@ -33,6 +33,8 @@ export interface LockTestRequest extends ClientSetup {
   /** Begins the names of all locks of the test. */
   readonly keyPrefix: string;
   readonly signal: AbortSignal;
+  /** Called before the stories in virtual time are played. */
+  onStories?(count: number): void;
 }
 
 interface DoneTrial extends TrialResult {
@@ -76,13 +78,14 @@ function storiesPerTest(): number {
  * a slow machine finds the same. Returns null if the lock did not break.
  */
 async function findStory(
-  { strategy, signal }: LockTestRequest,
+  { strategy, signal, onStories }: LockTestRequest,
   { findings, usedServers: used }: LockTest,
   stories: number,
 ): Promise<LockFinding | null> {
   // A lock that uses other servers than it should would not find them in the simulation.
   const isPossible = used?.length === strategy.topology.nodes;
   if (!isPossible || findings.some(({ isMistake }) => isMistake)) return null;
+  onStories?.(stories);
   const request = { strategy, supply: new StorySupply(1, stories), signal, onProgress() {} };
   try {
     const { found } = await simulate(request);

@@ -32,6 +32,7 @@ export async function testOwnLocks(
         env: serverVariables(strategy.env!, strategy.topology, urls),
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
+        onStories: (count) => observer.phase(`${strategy.label}: playing ${count} short stories in virtual time`),
       });
       for (const text of test.findings.map(serverUseText))
         if (text !== null) observer.note(`${strategy.label}: ${text}`);

@@ -17,6 +17,10 @@ export interface Work {
   isRenewed: boolean;
   /** True if another client has got the lock after the end of this lease. */
   isOvertaken: boolean;
+  /** The clients that have got the lock during a call of `extend`, before the end of the lease. Null if there is no such call. */
+  intruders: string[] | null;
+  /** Another process that has extended this lease. Null if there is none. */
+  extendedBy: SimProcess | null;
   /** Fencing token of the lock. Null if it has none. */
   readonly fence: bigint | null;
   /** Shows how long the client has the lock, and then how long it goes on without it. Null if nobody reads the story. */
@@ -60,7 +64,17 @@ export class Holders {
     const { time, state, troubles, narrator, blame } = this.setup;
     const { nowMs } = time;
     const bars = narrator && ([narrator.bar('holds', client), narrator.bar('late', client)] as const);
-    const work: Work = { client, enteredMs: nowMs, leaseEndMs: 0, isRenewed: false, isOvertaken: false, fence, bars };
+    const work: Work = {
+      client,
+      enteredMs: nowMs,
+      leaseEndMs: 0,
+      isRenewed: false,
+      isOvertaken: false,
+      intruders: null,
+      extendedBy: null,
+      fence,
+      bars,
+    };
     setLeaseEnd(work, Math.max(nowMs, this.#leaseEndMs(client, calledMs)));
     narrator?.granted(client, fence, this.current?.client ?? null);
     if (nowMs < work.leaseEndMs) {
@@ -97,23 +111,39 @@ export class Holders {
   /** Notices when a command of a process has extended the lease of its holder. */
   changedBy(process: SimProcess): void {
     const work = this.current;
-    if (work?.client.process !== process) return;
-    const endMs = this.setup.state.endMs() - this.setup.spareMs;
+    if (work === null) return;
+    const { time, state, spareMs } = this.setup;
+    const endMs = state.endMs() - spareMs;
     if (endMs === Infinity || endMs <= work.leaseEndMs + marginMs) return;
+    if (work.client.process !== process) return void (work.extendedBy = process);
     setLeaseEnd(work, endMs);
     work.isRenewed = true;
+    this.checkUnit(endMs + spareMs - time.nowMs);
+  }
+
+  checkUnit(leaseMs: number): void {
+    if (Math.round(leaseMs / 1000) === ttlMs)
+      this.setup.blame('wrong-unit', `The lock expires after ${ttlMs} s, and not after ${ttlMs} ms`);
   }
 
   /** Judges a call of the method `extend`. Returns whether the lock says that the client still has it. */
   async extend(work: Work, call: () => Promise<unknown>): Promise<boolean> {
-    const { time, blame } = this.setup;
+    const { time, state, blame } = this.setup;
     const calledMs = time.nowMs;
     setLeaseEnd(work, Math.min(work.leaseEndMs, calledMs + ttlMs));
+    // The job waits for the answer. So a lock may give up its lease meanwhile, if the answer then says so.
+    const intruders: string[] = (work.intruders = []);
     const isExtended = Boolean(await call());
+    work.intruders = null;
     const other = this.current;
-    if (isExtended && other !== null && other !== work && other.enteredMs < calledMs)
+    if (isExtended && intruders.length > 0)
+      blame('overlap', `${work.client.name} has extended the lock, although ${intruders[0]} got it during its lease`);
+    if (!isExtended || other === null) return isExtended;
+    // As in real runs, a client relies on the lease that `extend` has confirmed in time.
+    if (other === work) setLeaseEnd(work, Math.max(work.leaseEndMs, calledMs + ttlMs - marginMs));
+    else if (other.enteredMs < calledMs || (other.extendedBy === work.client.process && state.servers.length === 1))
       blame('overlap', `${work.client.name} has extended the lock, although ${other.client.name} has it`);
-    return isExtended;
+    return true;
   }
 
   /** Storage that checks fencing tokens refuses a late write if it knows a newer token. */
@@ -137,14 +167,19 @@ export class Holders {
     const promisedMs = calledMs + ttlMs - marginMs;
     if (time.nowMs >= promisedMs && troubles.mayHaveDelayed(process, calledMs)) return promisedMs;
     const storedMs = state.endMs() - this.setup.spareMs;
-    return storedMs > time.nowMs && storedMs < Infinity ? storedMs : promisedMs;
+    // A lock that computes its expiry with a slow clock gets a shorter lease than its client expects.
+    const isShortened =
+      process.clockAheadMs < -10 * marginMs && Math.abs(storedMs - process.clockAheadMs - promisedMs) < 3 * marginMs;
+    return storedMs > time.nowMs && storedMs < Infinity && !isShortened ? storedMs : promisedMs;
   }
 
   #overtake(other: Work, { name }: Client): void {
     const { time, renews, troubles, narrator, blame } = this.setup;
     other.isOvertaken = true;
     const both = other.client.name === name ? `Two jobs of ${name}` : `${name} and ${other.client.name}`;
-    if (time.nowMs < other.leaseEndMs - marginMs) blame('overlap', `${both} work at the same time`);
+    const isValid = time.nowMs < other.leaseEndMs - marginMs;
+    if (isValid && other.intruders !== null) other.intruders.push(name);
+    else if (isValid) blame('overlap', `${both} work at the same time`);
     else if ((renews || other.isRenewed) && !troubles.hasBegun)
       blame('renewal-stops', `${other.client.name} still works, but its lease was not extended`);
     else narrator?.tell(`${other.client.name} still works, although its lease has ended`);

@@ -17,6 +17,8 @@ const slowCommands =
 const listKeys = `local found = redis.call('keys', '*')
 for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key end
 return found`;
+/** A key that lives longer than this counts as one that never expires. */
+const yearMs = 365 * 86_400_000;
 const spareConnections = 24;
 /** Limit for stored scripts and greetings, because a lock can put a new token into each of them. */
 const mostStored = 200;
@@ -153,7 +155,7 @@ export class ServerLink {
   /** `answer`: the answer to `PTTL`. */
   #noteExpiry(answer: string): void {
     const ms = Number(answer.slice(1));
-    this.#lockEndMs = ms === -1 ? Infinity : Math.floor(this.#epochMs) + ms;
+    this.#lockEndMs = ms === -1 || ms > yearMs ? Infinity : Math.floor(this.#epochMs) + ms;
   }
 
   take(): ServerConnection {

@@ -92,6 +92,7 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         before('const other = redis.duplicate(); await other.ping(); await other.quit()'),
       ],
       ['the method extend', { extend: renew }],
+      ['an extension that gives the lock up, and says so later', { extend: `${free}.then(() => sleep(400, false))` }],
       [
         'an expiry in its value, by the clock of the server',
         {
@@ -274,6 +275,29 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         'overlap',
         'a refused client that deletes a key without an expiry',
         { acquire: `if (${take}) return { key, token }; if ((await redis.pttl(key)) < 0) await redis.del(key);` },
+      ],
+      [
+        'overlap',
+        'an expiry by the clock of the client',
+        {
+          acquire: "return (await redis.set(key, token, 'PXAT', Date.now() + ttlMs, 'NX')) === 'OK' && { key, token };",
+        },
+      ],
+      [
+        'never-expires',
+        'an extension by a point in time',
+        { extend: renew.replace('token, ttlMs', 'token, Date.now() + ttlMs') },
+      ],
+      [
+        'overlap',
+        'an extension that gives the lock up, and hides it',
+        { extend: `${free}.then(() => sleep(600, true))` },
+      ],
+      ['wrong-unit', 'an extension in seconds', { extend: renew.replace('pexpire', 'expire') }],
+      [
+        'overlap',
+        'an extension that only looks at the key',
+        { extend: 'redis.get(key).then((owner) => owner === token)' },
       ],
       ['overlap', 'GET and DEL in two commands', { release: '(await redis.get(key)) === token && redis.del(key)' }],
       ['overlap', 'an extension of the lock of others', { extend: 'redis.pexpire(key, ttlMs)' }],

@@ -277,13 +277,17 @@ export class PlayedStory {
   async #work(client: Client, calledMs: number, fence: bigint | null, extend?: () => Promise<unknown>): Promise<void> {
     const { time, trouble } = this.setup;
     const work = this.holders.enter(client, calledMs, fence);
-    if (Math.round(this.setup.leaseMs / 1000) === ttlMs)
-      this.#blame('wrong-unit', `The lock expires after ${ttlMs} s, and not after ${ttlMs} ms`);
+    this.holders.checkUnit(this.setup.leaseMs);
+    const { grants } = this.holders;
+    time.scheduleAt(work.leaseEndMs, null, () => {
+      if (this.holders.grants === grants) this.#waiting.expectExpiry();
+    });
     client.isInLockCode = false;
     const job = this.#troubles.entered(client.process);
     try {
       if (job.skippedMs > 0) await time.sleep(job.skippedMs);
-      let leftMs = job.durationMs;
+      // A job that extends its lease can take longer.
+      let leftMs = job.durationMs * (extend !== undefined && job.extendsLease && trouble === 'long-jobs' ? 1.5 : 1);
       while (extend !== undefined && job.extendsLease && leftMs > extendEveryMs) {
         await time.sleep(extendEveryMs);
         // A client must stop its job if the lock is lost.

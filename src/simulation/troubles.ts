@@ -105,7 +105,8 @@ export class Troubles {
     this.#aim = isAimed(trouble) ? aims[Math.floor(random() * aims.length)]! : 'process';
     this.#commandsLeft = this.#aim === 'process' ? Math.ceil(random() * firstCommands) : 0;
     this.#job = Math.ceil(random() * hitJobs);
-    this.#pausesCommand = trouble === 'pause-acquire' || (trouble === 'paused' && this.#aim !== 'job');
+    this.#pausesCommand =
+      trouble === 'pause-acquire' || (trouble === 'paused' && (this.#aim !== 'job' || random() < 0.5));
     const isCut = hitsHeldLock(trouble) && trouble !== 'all-restart-late' && servers.length > 1 && !hasReplicas;
     const reached = isCut ? majorityOf(servers.length) : 1;
     this.#server = servers[isCut ? reached - 1 : Math.floor(random() * (hasReplicas ? 1 : servers.length))]!;
@@ -163,7 +164,8 @@ export class Troubles {
 
   #pause(process: SimProcess, when = ''): void {
     const { time, random, namesIn, onPause } = this.setup;
-    const ms = (1 + random()) * ttlMs;
+    // In the middle of a job, a shorter pause ends the lease, too, and may stay below the timeout of the client.
+    const ms = ((this.#aim === 'job' && this.#pausesCommand ? 0.7 : 1) + random()) * ttlMs;
     this.#skipLease();
     this.#begin(
       `the process of ${namesIn(process)} stands still for ${this.skippedMs > 0 ? 'another ' : ''}${(ms / 1000).toFixed(1)} s${when}`,
@@ -236,7 +238,7 @@ export class Troubles {
       skippedMs: isMoment && trouble === 'long-jobs' ? this.skippedMs : 0,
       durationMs: leastMs + (mostMs - leastMs) * random(),
       fails: trouble === 'failed-jobs' && isHit,
-      extendsLease: trouble === 'paused' || (trouble === 'long-jobs' && random() < 0.3),
+      extendsLease: trouble === 'paused' || this.#aim === 'job' || (trouble === 'long-jobs' && random() < 0.3),
     };
   }
 

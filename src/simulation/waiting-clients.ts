@@ -26,6 +26,11 @@ export class WaitingClients {
     });
   }
 
+  /** Lets one or all of the waiting clients ask just after the end of a lease, which is now. */
+  expectExpiry(): void {
+    this.expectRelease(2 * raceMs);
+  }
+
   /** Lets one or all of the waiting clients ask at about the end of a job. `leftMs`: the time until this end. */
   expectRelease(leftMs: number): void {
     const { time, random } = this;

@@ -109,6 +109,8 @@ export class ProcessHost implements ServerHost {
   }
 }
 
+type Launch = (where: Pick<ServerOptions, 'dir' | 'guardian'>) => Promise<ServerProcess>;
+
 class ServerPool {
   readonly folder = makeRunFolder();
   readonly #guardian: Guardian = openGuardian(this.folder, () => {
@@ -119,19 +121,28 @@ class ServerPool {
   });
   readonly #running = new Set<ServerProcess>();
   readonly #fleets = new Set<Fleet>();
+  readonly #starts: Promise<unknown>[] = [];
   #closing: Promise<void> | null = null;
 
-  async start(
-    launch: (where: Pick<ServerOptions, 'dir' | 'guardian'>) => Promise<ServerProcess>,
-    verify: (server: ServerProcess) => void = () => {},
-  ): Promise<ServerProcess> {
+  start(launch: Launch, verify: (server: ServerProcess) => void): Promise<ServerProcess> {
+    const starting = this.#start(launch, verify);
+    this.#starts.push(starting);
+    return starting;
+  }
+
+  #checkOpen(): void {
+    if (this.#closing !== null)
+      throw new LockbenchError(
+        'SERVER_FAILED',
+        'lockbench stopped a server, because the run ended while it was starting',
+      );
+  }
+
+  async #start(launch: Launch, verify: (server: ServerProcess) => void): Promise<ServerProcess> {
+    this.#checkOpen();
     const server = await launch({ dir: this.folder, guardian: this.#guardian });
     try {
-      if (this.#closing !== null)
-        throw new LockbenchError(
-          'SERVER_FAILED',
-          `lockbench stopped ${server.name}, because the run ended while this server was starting`,
-        );
+      this.#checkOpen();
       verify(server);
     } catch (error) {
       await server.stop();
@@ -154,6 +165,8 @@ class ServerPool {
   async #close(): Promise<void> {
     for (const fleet of this.#fleets) fleet.stopReporting();
     await stopAll(this.#running);
+    // A server that is still starting would write into the folder while it is removed.
+    await Promise.allSettled(this.#starts);
     // Removing the data of PostgreSQL can take seconds, and other runs in this process must not stand still.
     await rm(this.folder, { recursive: true, force: true });
     await this.#guardian.close();
