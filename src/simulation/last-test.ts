@@ -99,7 +99,8 @@ export class LastTest {
     // Without a broken connection, a timeout would not help.
     if (troubles.keepsConnections && isFree)
       blame('never-granted', `${stuck.name} still waits, although the lock is free`);
-    else if (troubles.kind !== 'dead-process') blame('stuck', `${stuck.name} still waits`);
+    else if (troubles.kind !== 'dead-process')
+      blame('stuck', `${stuck.name} still waits${time.isIdle ? ', and no timeout will end this' : ''}`);
   }
 
   /** Returns false if something else than a mistake of the lock can explain the refusals. */

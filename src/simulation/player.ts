@@ -1,5 +1,6 @@
 /** Plays stories in this process. Must be the only user of the process, because it replaces the clocks of Node.js. */
 import {
+  isBreak,
   LockbenchError,
   type LockModule,
   type ModuleLock,
@@ -7,6 +8,7 @@ import {
   type PaymentStory,
   type Simulation,
   type Story,
+  type StoryMistake,
   type Trouble,
 } from '../contract/index.js';
 import { seededRandom } from '../base/random.js';
@@ -56,6 +58,8 @@ export class StoryPlayer {
   readonly #modules = new Map<number, LockModule>();
   /** True if each story needs new copies, because the file keeps something, such as a client in a variable of its module. */
   #isStateful = false;
+  /** Minor mistakes that new copies of the lock file have shown, too. They need no second look. */
+  readonly #knownNotes = new Set<StoryMistake>();
   #stored: StoredLock = { lockKey: null, leaseMs: 0, isReleased: false, renews: false };
 
   constructor(private readonly options: PlayerOptions) {
@@ -134,10 +138,11 @@ export class StoryPlayer {
     if (isTold) this.#modules.clear();
     const hasNewModules = this.#isStateful || this.#modules.size === 0;
     const story = await this.#play(request, isTold);
-    if (story.mistake === null || hasNewModules) return story;
+    if (story.mistake === null || hasNewModules || this.#knownNotes.has(story.mistake)) return story;
     // An earlier story may have caused the mistake.
     const again = await this.#play(request, isTold);
     if (again.mistake !== story.mistake) this.#isStateful = true;
+    else if (!isBreak(story)) this.#knownNotes.add(story.mistake);
     return again;
   }
 

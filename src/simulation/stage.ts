@@ -4,6 +4,7 @@ import { serverVariables } from '../base/server-variables.js';
 import type { PaymentChoice, PaymentStory, Story, StrategyPlan, Trouble } from '../contract/index.js';
 import type { StoryRequest } from './player.js';
 import type { LockFacts, PlayerAnswer, PlayerRequest, PlayerSetup } from './player-main.js';
+import { onSharedCore } from './shared-core.js';
 import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
 
@@ -68,7 +69,7 @@ export class Stage {
     try {
       signal.throwIfAborted();
       const { facts } = await child.ask({ kind: 'open', setup: this.setup }, openLimitMs, 'opened');
-      return await use(new Player(child, facts));
+      return await onSharedCore([child.pid, ...this.running.pids], () => use(new Player(child, facts)));
     } finally {
       signal.removeEventListener('abort', kill);
       await child.kill();

@@ -12,6 +12,7 @@ export interface VirtualServer {
 
 export interface VirtualServers {
   readonly servers: readonly VirtualServer[];
+  readonly pids: readonly number[];
   readonly redisVersion: string;
   close(): Promise<void>;
 }
@@ -33,7 +34,12 @@ export async function startVirtualServers(nodes: number): Promise<VirtualServers
       if (clockFile !== null) return { host, port, clockFile };
       throw new LockbenchError('SERVER_FAILED', 'lockbench cannot change the clock of this server');
     });
-    return { servers, redisVersion: running.servers[0]?.version ?? 'unknown', close: () => hosts.close() };
+    return {
+      servers,
+      pids: running.pids.filter((pid) => pid !== null),
+      redisVersion: running.servers[0]?.version ?? 'unknown',
+      close: () => hosts.close(),
+    };
   } catch (error) {
     await hosts.close();
     throw error;

@@ -83,7 +83,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   const again = `To play this story again: ${command} --story ${found.number}`;
   return isBreak(found)
     ? [`${strategy}${found.mistake === 'late-write' ? '' : ' is broken'}: ${storyText(found)}`, again]
-    : [...passed, `Note: ${storyText(found)}`, again];
+    : [nothing, `Note: ${storyText(found)}`, again, ...passed.slice(1)];
 }
 
 /** Returns the result as text, for the message of a test. `words`: the lock and its options, as on the command line. */
