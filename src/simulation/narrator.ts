@@ -166,7 +166,7 @@ function answerText(answer: string): string {
   return first.startsWith('$') ? shortTokens(second) : first.slice(1);
 }
 
-/** The first characters of a random token are enough to recognise it. */
+/** A few characters are enough to recognise a token. Some tokens differ only at the end, in a counter. */
 function shortTokens(text: string): string {
-  return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{6})[\da-f-]{18,}/g, '$1…');
+  return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{4})[\da-f-]{16,}([\da-f-]{4})/g, '$1…$2');
 }

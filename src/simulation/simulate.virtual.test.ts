@@ -516,6 +516,17 @@ export default async () => {
     expect(told[0]).toMatch(/^The storage refuses the write of [ABC], because token \d+ is older than token \d+$/);
   });
 
+  it('shortens long tokens so that they still differ', { tags: ['slow'] }, async () => {
+    const { found } = await play({
+      top: 'const prefix = randomUUID(); let counter = 0;',
+      acquire: "return (await redis.set(key, `${prefix}-${(counter += 1)}`, 'PX', ttlMs, 'NX')) === 'OK' && { key };",
+      release: 'redis.del(key)',
+    });
+    const tokens = found!.events.flatMap(({ text }) => /sends set \S+ (\S+…\S+)/.exec(text)?.[1] ?? []);
+    expect(tokens.length).toBeGreaterThan(2);
+    expect(new Set(tokens).size).toBe(tokens.length);
+  });
+
   it('plays the same story again', { tags: ['slow'] }, async () => {
     // The story must not depend on the real process, or on the time that an import takes.
     const file = {
