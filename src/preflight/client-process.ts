@@ -110,12 +110,13 @@ export class ClientProcess {
 
   /** Loads the user's file. Rejects if the file is unusable. */
   async open(): Promise<{ readonly hasJobs: boolean; readonly canExtend: boolean }> {
-    const answer = await this.#ask({ kind: 'open', ...this.setup }, ['opened', 'unusable'], 2 * callLimitMs);
+    const { file, urls, env } = this.setup;
+    const answer = await this.#ask({ kind: 'open', file, urls, env }, ['opened', 'unusable'], 2 * callLimitMs);
     if (answer.kind === 'opened') return answer;
     const { reason, line } = answer as Extract<FromClient, { kind: 'unusable' }>;
     throw new LockbenchError(
       'BAD_PLUGIN',
-      `${this.setup.file}${line === null ? '' : `:${line}`}: ${reason}`,
+      `${file}${line === null ? '' : `:${line}`}: ${reason}`,
       `The file ${documentPath('own-lock.md')} describes what a lock file must export.`,
     );
   }
