@@ -60,7 +60,7 @@ describe.each(clients)('a borrowed connection on %s', (client) => {
     expect(await tell(third.lane, 'CLIENT', 'ID')).not.toBe(id);
     second.giveBack();
     third.giveBack();
-    expect(await connections()).toBe(3);
+    await until(async () => (await connections()) === 3);
   });
 
   test('is closed when it is returned with an unanswered command', async () => {
