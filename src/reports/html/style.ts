@@ -100,5 +100,6 @@ svg .silent{fill:var(--card);stroke:var(--red)}
 .lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}
 table.wide thead{display:none}table.wide tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}table.wide tbody th{display:block;border:0}
 table.wide td{display:flex;justify-content:space-between;padding:3px 5px;border:0}table.wide td::before{content:attr(data-title);color:var(--soft)}table.wide .bar{display:none}}
+@page{margin:12mm}
 @media print{table.wide th,table.wide td{padding:5px 3px;font-size:11px}table.wide .pill{font-size:10px;padding:1px 4px}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
 `;

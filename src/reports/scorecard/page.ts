@@ -146,6 +146,7 @@ function remarks({ rows, trials }: Scorecard): readonly string[] {
     cells.flatMap(({ fault, outcome }) => (outcome === 'BROKEN' ? `${strategy}:${fault}` : [])),
   );
   return [
+    'BROKEN: two clients had the lock at once, or one got it after its lease. held: this did not happen. no lock: nobody could get it. -: the fault does not apply to this lock.',
     ...(example === undefined
       ? []
       : [`To see what happened to a lock, run bench scorecard --explain LOCK:FAULT, such as --explain ${example}.`]),
