@@ -13,7 +13,10 @@ import { runPage } from './benchmark/page.js';
 import { fault, latency, result, resultWithFaults, run, series } from './benchmark/testing.js';
 import html from './html.js';
 import { findChromium, openBrowser } from './html/browser.testing.js';
+import { scorecardPage } from './scorecard/page.js';
+import type { Page } from './shared/page.js';
 import { printed } from './shared/testing.js';
+import { situations } from '../run/scorecard-tests.js';
 import type { Study } from '../run/study.js';
 import { studyPage } from './study/page.js';
 import { studyOf } from './study/testing.js';
@@ -77,13 +80,17 @@ const study = studyOf({ rate: ['100', '200', '400', '800'], ttl: ['1s', '2s', '4
   }),
 );
 
+function open(of: Result | Study, options: BrowserContextOptions = {}): Promise<Tab> {
+  return openPage('options' in of ? studyPage(of) : runPage(of, () => stored), options);
+}
+
 /** Opens the report, and fails if the browser reports an error or asks for another file. */
-async function open(of: Result | Study, options: BrowserContextOptions = {}): Promise<Tab> {
+async function openPage(page: Page, options: BrowserContextOptions = {}): Promise<Tab> {
   browser ??= await openBrowser(executable!);
   const tab = await browser.newPage(options);
   const file = join(folder, 'report.html');
   const address = pathToFileURL(file).href;
-  writeFileSync(file, printed(html, 'options' in of ? studyPage(of) : runPage(of, () => stored)));
+  writeFileSync(file, printed(html, page));
   const problems: string[] = [];
   tab.on('console', (message) => problems.push(message.text()));
   tab.on('pageerror', (error) => problems.push(error.message));
@@ -230,6 +237,39 @@ describe('the HTML report in a browser', { tags: ['slow'], timeout: 180_000 }, (
       expect(serious).toEqual([]);
       await tab.close();
     }
+  });
+
+  it('shows all columns of a scorecard with long names and results, on each screen and on paper', async () => {
+    const cell = { prediction: null, outageMs: 34.5, refusedOperations: 0, why: '', command: '', folder: null };
+    const rows = (['late write', 'not decided', 'BROKEN'] as const).map((outcome) => ({
+      strategy: `./packages/billing/src/locks/${outcome.replace(' ', '_')}_lock.mjs@topology=sentinel`,
+      backend: 'redis' as const,
+      servers: 3,
+      topology: 'sentinel' as const,
+      hasTokens: true,
+      hasMistake: false,
+      freeLockUs: 12_345,
+      cells: situations.map(({ faults }) => ({
+        ...cell,
+        fault: faults[0]!,
+        outcome,
+        trials: 10,
+        outcomes: { 'late write': 10, BROKEN: 10 },
+      })),
+    }));
+    const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false, rows } as const;
+    const tab = await openPage(scorecardPage(card, 0, ''));
+    const paperWidth = 700;
+    for (const width of [1920, 1200, 1160, 800, 400, paperWidth]) {
+      await tab.setViewportSize({ width, height: 900 });
+      if (width === paperWidth) await tab.emulateMedia({ media: 'print' });
+      const hidden = await tab.evaluate(`{
+        const card = document.querySelector('table.wide').parentElement;
+        card.scrollWidth - card.clientWidth + document.documentElement.scrollWidth - innerWidth;
+      }`);
+      expect(hidden, `at ${width} pixels`).toBeLessThanOrEqual(0);
+    }
+    await tab.close();
   });
 
   it('uses dark colours on a dark screen, and light ones on paper', async () => {

@@ -20,7 +20,7 @@ ${variables(colours)}}
 --line:#3a3933;--blue:#56b4e9;--red:#ff937a;--red-back:#4a1d13;--green:#74d6b0;--green-back:#123a2c;--amber:#f0c56c;--amber-back:#43330f;
 ${variables(darkColours)}}}
 *{box-sizing:border-box}
-body{margin:0;background:var(--page);color:var(--ink);font:16px/1.55 system-ui,sans-serif}
+body{margin:0;overflow-wrap:break-word;background:var(--page);color:var(--ink);font:16px/1.55 system-ui,sans-serif}
 main{max-width:920px;margin:0 auto;padding:40px 20px 72px}
 header p,footer,.hint{color:var(--soft)}
 header .top,footer{font-size:14px}
@@ -44,9 +44,10 @@ tr[hidden]{display:none}
 .long thead{position:sticky;top:0;background:var(--card);z-index:1}
 td{position:relative}
 .bar{position:absolute;left:10px;bottom:3px;height:3px;border-radius:2px;width:calc((100% - 20px)*var(--share))}
-table.wide th,table.wide td{white-space:normal;padding:8px 7px}
-table.wide .pill{white-space:nowrap}
-@media screen and (min-width:960px){.card:has(>table.wide){margin-inline:max(-140px,(920px - 100vw)/2)}}
+table.wide th,table.wide td{white-space:normal;padding:8px 5px}
+table.wide tbody th{overflow-wrap:anywhere;min-width:7.5em}
+table.wide .pill{box-sizing:border-box;width:max-content;max-width:8em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
+@media screen and (min-width:1160px){.card:has(>table.wide){margin-inline:max(-140px,(920px - 100vw)/2)}}
 th button{font:inherit;color:inherit;background:none;border:0;padding:0;cursor:pointer;text-align:inherit}
 th button:hover{color:var(--ink)}
 th[aria-sort] button::after{content:' ↑'}
@@ -97,9 +98,10 @@ svg .refused{fill:var(--green-back);stroke:var(--green)}
 svg .green{fill:var(--green);font-weight:650}
 svg .silent{fill:var(--card);stroke:var(--red)}
 @media screen and (max-width:620px){main{padding:24px 14px 48px}.card{padding:12px}svg.wide{display:none}svg.narrow{display:block}
-.lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}
+.lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
+@media screen and (max-width:1159px){table.wide tbody{display:grid;grid-template-columns:repeat(auto-fill,minmax(260px,1fr));column-gap:32px}
 table.wide thead{display:none}table.wide tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}table.wide tbody th{display:block;border:0}
 table.wide td{display:flex;justify-content:space-between;padding:3px 5px;border:0}table.wide td::before{content:attr(data-title);color:var(--soft)}table.wide .bar{display:none}}
 @page{margin:12mm}
-@media print{table.wide th,table.wide td{padding:5px 3px;font-size:11px}table.wide .pill{font-size:10px;padding:1px 4px}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
+@media print{table.wide th,table.wide td{padding:5px 3px;font-size:11px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
 `;
