@@ -1,10 +1,27 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startServer } from '../backends/redis/client/testing.js';
 import type { Scorecard } from '../run/scorecard.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
+
+/** `address`: code for the address of the server. */
+const correctLock = (address: string): string => `import { randomUUID } from 'node:crypto';
+      import Redis from 'ioredis';
+      const free = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
+      export default ({ urls }) => {
+        const redis = new Redis(${address});
+        return {
+          async acquire(key, ttlMs) {
+            const token = randomUUID();
+            return (await redis.set(key, token, 'PX', ttlMs, 'NX')) === 'OK' && { key, token };
+          },
+          release: ({ key, token }) => redis.eval(free, 1, key, token),
+          close: () => redis.quit(),
+        };
+      };`;
 
 describe('bench scorecard', { timeout: 180_000 }, () => {
   it('fails if your own lock has a mistake, and does not recommend it', { tags: ['slow'], retry: 1 }, async () => {
@@ -27,26 +44,23 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(ended.out).toContain('use single');
   });
 
+  it('ends with 6 if your own lock uses only a server of its own', { tags: ['slow'], retry: 1 }, async () => {
+    const room = makeTempFolder();
+    const server = await startServer();
+    onTestFinished(() => server.stop());
+    writeFileSync(join(room, 'own.mjs'), correctLock(`${server.endpoint.port}, '127.0.0.1'`));
+    const { code, err, out } = await bench(['scorecard', './own.mjs', '--strategy', 'single', '--quiet'], { room })
+      .ended;
+    expect(code, err).toBe(6);
+    expect(out.replace(/\s+/g, ' ')).toContain('and not to the servers that lockbench has given to it');
+  });
+
   it(
     'tests your own lock on all its servers, and shows what breaks another one',
     { tags: ['slow'], retry: 1 },
     async () => {
       const room = makeTempFolder();
-      const code = `import { randomUUID } from 'node:crypto';
-      import Redis from 'ioredis';
-      const free = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
-      export default ({ urls }) => {
-        const redis = new Redis(urls[0]);
-        return {
-          async acquire(key, ttlMs) {
-            const token = randomUUID();
-            return (await redis.set(key, token, 'PX', ttlMs, 'NX')) === 'OK' && { key, token };
-          },
-          release: ({ key, token }) => redis.eval(free, 1, key, token),
-          close: () => redis.quit(),
-        };
-      };`;
-      writeFileSync(join(room, 'own.mjs'), code);
+      writeFileSync(join(room, 'own.mjs'), correctLock('urls[0]'));
       const args = ['scorecard', './own.mjs', '--nodes', '3', '--strategy', 'single', '--format', 'json', '--quiet'];
       const ended = await bench(args, { room }).ended;
       expect(ended.code, ended.err).toBe(0);

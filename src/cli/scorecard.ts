@@ -15,7 +15,7 @@ import { parseStrategies, strategyText } from '../plan/strategy-text.js';
 import { scorecardPage } from '../reports/scorecard/page.js';
 import { environment } from '../run/environment.js';
 import { isSimulated } from '../run/simulated-cell.js';
-import { mistakesOf, runScorecard, type Scorecard } from '../run/scorecard.js';
+import { mistakesOf, runScorecard, type Scorecard, type ScorecardRow } from '../run/scorecard.js';
 import { findOptions, situations } from '../run/scorecard-tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
@@ -125,13 +125,17 @@ function installedLocks({ strategies }: Catalogue): readonly string[] {
 function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
-  if (file !== undefined && (own!.missing !== undefined || (own!.lockTest?.untested.length ?? 0) > 0))
-    return exitCodes.invalid;
+  if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
   const single = rows.find(({ strategy }) => strategy === 'single');
   if (file === undefined || single === undefined) return exitCodes.ok;
   const brokenSingle = new Set(single.cells.flatMap(({ fault, outcome }) => (outcome === 'BROKEN' ? fault : [])));
   const isWorse = own.cells.some(({ fault, outcome }) => outcome === 'BROKEN' && !brokenSingle.has(fault));
   return isWorse ? exitCodes.violation : exitCodes.ok;
+}
+
+/** No fault reaches a lock that uses only servers of its own. */
+function isUntested({ missing, lockTest }: ScorecardRow): boolean {
+  return missing !== undefined || (lockTest?.untested.length ?? 0) > 0 || lockTest?.usedServers?.length === 0;
 }
 
 /**
