@@ -49,6 +49,7 @@ export class LastTest {
   /** Returns the client that must call `run`. */
   begin(survivors: readonly Client[]): Client {
     this.#grantsBefore = this.setup.holders.grants;
+    this.setup.troubles.end();
     return survivors.find(({ process }) => this.suspects.has(process)) ?? survivors[0]!;
   }
 

@@ -19,7 +19,7 @@ export interface Delays {
   readonly slowMs: RangeMs;
 }
 
-const fastNetwork: Delays = { usualMs: [0.1, 2], slowShare: 0, slowMs: [0, 0] };
+export const fastNetwork: Delays = { usualMs: [0.1, 2], slowShare: 0, slowMs: [0, 0] };
 export const slowNetwork: Delays = { ...fastNetwork, slowShare: 0.15, slowMs: [20, 600] };
 
 export interface SentCommand {

@@ -86,6 +86,10 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         'a transaction, and a second key that lives longer',
         before("await redis.multi().incr('n').expire('n', 99).exec()"),
       ],
+      [
+        'a timeout that most attempts miss on a slow network',
+        { ...before('for (let at = 0; at < 8; at += 1) await redis.get(key)'), options: '{ commandTimeout: 20 }' },
+      ],
       ['a timeout of its socket', { options: '{ socketTimeout: 700 }' }],
       [
         'connections that end with QUIT',

@@ -1,7 +1,7 @@
 /** Lets one thing go wrong in a story. */
 import { troubles, type Trouble } from '../contract/index.js';
 import { majorityOf } from './lock-state.js';
-import { isSetup, slowNetwork, type Interference, type Network } from './network.js';
+import { fastNetwork, isSetup, slowNetwork, type Interference, type Network } from './network.js';
 import type { Commands } from './resp.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
@@ -128,6 +128,11 @@ export class Troubles {
   /** True if the servers and the network work as before when the trouble is over. */
   get heals(): boolean {
     return this.kind !== 'silent-connection' && troubles.some((ordinary) => ordinary === this.kind);
+  }
+
+  /** Makes a slow network fast again. Otherwise, all attempts of a correct lock could run into its timeout by chance. */
+  end(): void {
+    for (const server of this.setup.servers) server.delays = fastNetwork;
   }
 
   get keepsConnections(): boolean {
