@@ -9,6 +9,7 @@ import { nowMs } from '../src/base/clock.js';
 import { median } from '../src/base/statistics.js';
 import { planOfLock, simulateLock } from '../src/cli/simulate-lock.js';
 import { troubles, type Story } from '../src/contract/index.js';
+import { onSharedCore } from '../src/simulation/shared-core.js';
 import { Stage, type Player } from '../src/simulation/stage.js';
 
 const usual = ['single', 'redlock', 'single-del'];
@@ -65,9 +66,12 @@ async function speedOf(lock: string, told: readonly Story[]): Promise<string> {
       );
       if (commands > 0)
         bare.push(
-          await perSecond(async () => {
-            for (let story = 0; story < stories; story += 1) await sendCommands(server.endpoint.port, commands);
-          }),
+          // Stories run on one core, too.
+          await onSharedCore([process.pid, server.pid], () =>
+            perSecond(async () => {
+              for (let story = 0; story < stories; story += 1) await sendCommands(server.endpoint.port, commands);
+            }),
+          ),
         );
     }
   }).finally(() => server.stop());
