@@ -133,7 +133,7 @@ function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   return isWorse ? exitCodes.violation : exitCodes.ok;
 }
 
-/** No fault reaches a lock that uses only servers of its own. */
+/** Returns whether tests are missing. This includes a lock that uses only servers of its own, because no fault reaches it. */
 function isUntested({ missing, lockTest }: ScorecardRow): boolean {
   return missing !== undefined || (lockTest?.untested.length ?? 0) > 0 || lockTest?.usedServers?.length === 0;
 }

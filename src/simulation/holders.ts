@@ -115,12 +115,16 @@ export class Holders {
     const { time, state, spareMs } = this.setup;
     const endMs = state.endMs() - spareMs;
     if (endMs === Infinity || endMs <= work.leaseEndMs + marginMs) return;
-    if (work.client.process !== process) return void (work.extendedBy = process);
+    if (work.client.process !== process) {
+      work.extendedBy = process;
+      return;
+    }
     setLeaseEnd(work, endMs);
     work.isRenewed = true;
     this.checkUnit(endMs + spareMs - time.nowMs);
   }
 
+  /** Blames a lock that uses its TTL in ms as a number of seconds. */
   checkUnit(leaseMs: number): void {
     if (Math.round(leaseMs / 1000) === ttlMs)
       this.setup.blame('wrong-unit', `The lock expires after ${ttlMs} s, and not after ${ttlMs} ms`);
@@ -132,7 +136,8 @@ export class Holders {
     const calledMs = time.nowMs;
     setLeaseEnd(work, Math.min(work.leaseEndMs, calledMs + ttlMs));
     // The job waits for the answer. So a lock may give up its lease meanwhile, if the answer then says so.
-    const intruders: string[] = (work.intruders = []);
+    const intruders: string[] = [];
+    work.intruders = intruders;
     const isExtended = Boolean(await call());
     work.intruders = null;
     const other = this.current;

@@ -58,7 +58,7 @@ export class StoryPlayer {
   readonly #modules = new Map<number, LockModule>();
   /** True if each story needs new copies, because the file keeps something, such as a client in a variable of its module. */
   #isStateful = false;
-  /** Minor mistakes that new copies of the lock file have shown, too. They need no second look. */
+  /** Minor mistakes that a new copy of the lock file has confirmed. Later stories with them are not played twice. */
   readonly #knownNotes = new Set<StoryMistake>();
   #stored: StoredLock = { lockKey: null, leaseMs: 0, isReleased: false, renews: false };
 

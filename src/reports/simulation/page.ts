@@ -78,12 +78,12 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   const count = `${formatCount(stories)} ${plural(stories, 'story', 'stories')}`;
   const nothing = `${strategy}: no mistake was found in ${count}. This does not prove that the lock is safe.`;
   if (found === null && refusedWrites > 0) return [refusedNote(strategy, refusedWrites), nothing];
-  const passed = [nothing, ...(staysAfterFailedJob ? [failedJobNote] : []), ...(runsCronJobsTwice ? [cronNote] : [])];
-  if (found === null) return passed;
+  const notes = [...(staysAfterFailedJob ? [failedJobNote] : []), ...(runsCronJobsTwice ? [cronNote] : [])];
+  if (found === null) return [nothing, ...notes];
   const again = `To play this story again: ${command} --story ${found.number}`;
   return isBreak(found)
     ? [`${strategy}${found.mistake === 'late-write' ? '' : ' is broken'}: ${storyText(found)}`, again]
-    : [nothing, `Note: ${storyText(found)}`, again, ...passed.slice(1)];
+    : [nothing, `Note: ${storyText(found)}`, again, ...notes];
 }
 
 /** Returns the result as text, for the message of a test. `words`: the lock and its options, as on the command line. */
