@@ -147,3 +147,15 @@ it('the short report shows every threshold with its value', () => {
   expect(text).toContain('✗ acquire.p99<1ms: 1.93ms, not met');
   expect(printed(table, page)).toContain('✗ acquire.p99<1ms');
 });
+
+it('says that a unique key has prevented the damage, but only if it has', () => {
+  const answerWith = (count: number, refusedOperations: number): string => {
+    const harm = { words: 'invoices charged twice', count, costOnly: false };
+    return answer('none', { fencing: 'unique', harm, refusedOperations });
+  };
+  expect(answerWith(0, 1310)).toContain(
+    '0 invoices charged twice, because the unique key of the storage refused 1,310 writes',
+  );
+  expect(answerWith(2, 1310)).not.toContain('unique key');
+  expect(answerWith(0, 0)).not.toContain('unique key');
+});

@@ -8,7 +8,7 @@ import { inWords, plural } from '../shared/text.js';
 import { checkedGrants, cleanGrants, runsWithoutLock, detectionPowerOf, timesText } from './contestant.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
 import { damageOf } from './overview.js';
-import { refusalAnswer } from './refusals.js';
+import { refusalAnswer, uniqueKeyAnswer } from './refusals.js';
 import {
   blockedRenewalText,
   failureText,
@@ -31,6 +31,7 @@ export function answerOf(result: Result): readonly string[] {
   return [
     ...failureAnswer(runs),
     ...thresholdAnswer(runs),
+    ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
     ...runs.flatMap(lateAnswer),
     ...runs.flatMap(retryAnswer),

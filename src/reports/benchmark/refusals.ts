@@ -20,6 +20,14 @@ export function refusalAnswer(run: RunResult): readonly string[] {
   ];
 }
 
+/** Returns the answer for each run in which a unique key has prevented all damage. */
+export function uniqueKeyAnswer({ strategy, fencing, harm, refusedOperations: count }: RunResult): readonly string[] {
+  if (fencing !== 'unique' || harm?.count !== 0 || count === 0) return [];
+  return [
+    `${strategy}: 0 ${harm.words}, because the unique key of the storage refused ${formatCount(count)} ${plural(count, 'write', 'writes')} for work that was already done.`,
+  ];
+}
+
 export function refusalFindings(runs: readonly RunResult[]): readonly Finding[] {
   return runs.flatMap((run) =>
     run.verdicts.flatMap((verdict) => {
