@@ -5,7 +5,12 @@ import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/nod
 const slow = 'slow';
 const filter = process.argv.find((argument) => argument.startsWith('--tags-filter='))?.split('=')[1] ?? '';
 
-/** After everything else: what was skipped and why, and one line that other programs can read. */
+/** Returns the start and the end of a message in one line, because it can contain a whole report. */
+function shortened(message = 'unknown reason'): string {
+  return message.replace(/\s+/g, ' ').replace(/^(.{200}).+(.{600})$/, '$1 … $2');
+}
+
+/** After everything else: what was skipped or has failed and why, and one line that other programs can read. */
 const closingLine: Reporter = {
   onTestRunEnd(modules, errors) {
     const all = modules.flatMap((module) => [...module.children.allTests()]);
@@ -22,10 +27,13 @@ const closingLine: Reporter = {
     const failed = count('failed') + broken + errors.length;
     const failures = [...tests, ...suites]
       .filter((one) => ('result' in one ? one.result().state === 'failed' : one.errors().length > 0))
-      .map((one) => `  ${'fullName' in one ? one.fullName : one.relativeModuleId}`);
+      .map((one) => {
+        const error = ('result' in one ? one.result().errors : one.errors())?.at(-1);
+        return `  ${'fullName' in one ? one.fullName : one.relativeModuleId}: ${shortened(error?.message)}`;
+      });
     const repeated = tests
       .filter((test) => test.result().state === 'passed' && test.diagnostic()?.flaky === true)
-      .map((test) => `  ${test.fullName}: ${test.result().errors?.[0]?.message ?? 'unknown reason'}`);
+      .map((test) => `  ${test.fullName}: ${shortened(test.result().errors?.[0]?.message)}`);
     process.once('exit', () => {
       if (reasons.length > 0) console.log(`skipped:\n${reasons.join('\n')}`);
       if (repeated.length > 0) console.log(`passed only when repeated:\n${repeated.join('\n')}`);

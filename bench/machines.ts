@@ -34,7 +34,7 @@ async function planOf(options: RawOptions, tested: readonly NodeEndpoint[] = [])
 }
 
 function gather(coordinating: NodeEndpoint): Promise<Machines> {
-  return Machines.gather(coordinating, 1, { tested: [], observer: silent, signal: new AbortController().signal });
+  return Machines.gather(coordinating, 1, { tested: {}, observer: silent, signal: new AbortController().signal });
 }
 
 /** All clocks are the same clock here, so the differences that are found are errors. */

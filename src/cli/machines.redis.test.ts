@@ -103,6 +103,18 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     expect((await machine.ended).code).toBe(0);
   });
 
+  it('waits for a server under test that starts later, as containers do', { tags: ['slow'] }, async () => {
+    const { port } = tested.endpoint;
+    await tested.stop();
+    startWorker();
+    const running = run('--strategy single --machines 1 --duration 300ms --warmup 0');
+    await Promise.race([running.says(`127.0.0.1:${port} accepts no connection`), running.ended]);
+    tested = await startRedis({ dir, name: 'tested', port });
+    const ended = await running.ended;
+    expect(ended.err).toContain('1 of 1 machines have joined');
+    expect(resultOf(ended).runs[0].grants).toBeGreaterThan(0);
+  });
+
   it('refuses a machine with another version', async () => {
     const running = run('--strategy single --machines 1');
     const machine = await Coordinator.connect(coordinating.endpoint);

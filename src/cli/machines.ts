@@ -25,7 +25,7 @@ export async function withMachines<T>(
     import('../backends/redis/coordinator.js'),
   ]);
   const endpoint = coordinatorEndpoint(textOption(args, 'join'), process.env);
-  const machines = await gathered.gather(endpoint, plan.machines, { tested: external.redis ?? [], observer, signal });
+  const machines = await gathered.gather(endpoint, plan.machines, { tested: external, observer, signal });
   try {
     return await run(machines);
   } finally {

@@ -33,7 +33,7 @@ async function run(stack: string, ...files: readonly string[]): Promise<{ code: 
     state = await docker('service', 'ps', '--no-trunc', '--format', '{{.CurrentState}} {{.Error}}', bench);
     return /^(Complete|Failed|Rejected)/.test(state);
   });
-  const report = await docker('service', 'logs', '--raw', bench);
+  const report = `${await docker('service', 'logs', '--raw', bench)}\n${state}`;
   await docker('stack', 'rm', stack);
   return { code: Number(/non-zero exit \((\d+)\)/.exec(state)?.[1] ?? 0), report };
 }
@@ -48,10 +48,13 @@ describe.skipIf(manager === undefined || other === undefined)(
       await docker('swarm', 'init', '--advertise-addr', '10.77.0.1');
       const token = await docker('swarm', 'join-token', '--quiet', 'worker');
       await onOther('swarm', 'join', '--token', token, '--advertise-addr', '10.77.0.2', '10.77.0.1:2377');
+      // Services that start before this would all run on the manager.
+      await until(async () => (await docker('node', 'ls', '--format', '{{.Status}}')) === 'Ready\nReady');
     }, limitMs);
 
-    it('runs clients on four machines, and has one report', async () => {
-      const { code, report } = await run('lockbench', swarmFile);
+    // Only this test can be repeated, because the others leave containers and a dead engine behind.
+    it('runs clients on four machines, and has one report', { retry: 1 }, async ({ task }) => {
+      const { code, report } = await run(`lockbench-${task.result?.retryCount ?? 0}`, swarmFile);
       expect(code, report).toBe(0);
       expect(report).toContain('No lock was held by two clients at the same time');
       expect(report).toContain('machine-2');

@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { connect } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { env } from 'node:process';
@@ -15,7 +14,7 @@ import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import { Coordinator } from '../backends/redis/coordinator.js';
 import { withLogin } from '../backends/addresses.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
-import { clockShiftVariable, delay, every, nowNs } from '../base/clock.js';
+import { clockShiftVariable, delay, every } from '../base/clock.js';
 import { packageVersion } from '../base/packages.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { errorData } from '../contract/errors.js';
@@ -32,6 +31,7 @@ import {
   type ToMachine,
 } from './machine-protocol.js';
 import type { FromWorker } from './protocol.js';
+import { addressOf, roundTripUs } from './round-trip.js';
 import { startLocalProcess, type ToProcess, type WorkerProcess } from './start-workers.js';
 
 const retryMs = 1000;
@@ -39,8 +39,6 @@ const aliveEveryMs = 1000;
 const bytesPerMessage = 2 ** 20;
 /** Maximum number of messages that wait for the machine that runs the benchmark. Limits the memory of the server. */
 const waitingLimit = 64;
-const roundTripSamples = 20;
-const roundTripLimitMs = 2000;
 const idBytes = 6;
 const compress = promisify(deflateRaw);
 
@@ -231,7 +229,6 @@ class RunOnMachine {
     await rm(file);
   }
 
-  /** Measures the time to open a TCP connection, which is one round trip. It works with all kinds of servers. */
   #measureRoundTrips(endpoints: readonly NodeEndpoint[]): void {
     const unknown = endpoints.filter((endpoint) => !this.#measured.has(addressOf(endpoint)));
     if (unknown.length === 0) return;
@@ -272,34 +269,6 @@ export async function sendParts(
 
 type MessageOf<M> = M extends unknown ? Omit<M, 'machine'> : never;
 
-function addressOf({ host, port }: Pick<NodeEndpoint, 'host' | 'port'>): string {
-  return `${host}:${port}`;
-}
-
 function isLoopback(host: string): boolean {
   return host === '::1' || host.startsWith('127.') || host.startsWith('::ffff:127.');
-}
-
-async function roundTripUs(endpoint: NodeEndpoint): Promise<number | null> {
-  const times: number[] = [];
-  for (let i = 0; i < roundTripSamples; i += 1) {
-    const us = await connectUs(endpoint);
-    if (us === null) return null;
-    times.push(us);
-  }
-  return Math.min(...times);
-}
-
-function connectUs({ host, port }: NodeEndpoint): Promise<number | null> {
-  return new Promise((resolve) => {
-    const startNs = nowNs();
-    const socket = connect({ host, port, timeout: roundTripLimitMs });
-    const end = (us: number | null): void => {
-      socket.destroy();
-      resolve(us);
-    };
-    socket.on('timeout', () => end(null));
-    socket.on('connect', () => end((nowNs() - startNs) / 1000));
-    socket.on('error', () => end(null));
-  });
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { inflateRawSync } from 'node:zlib';
-import { LockbenchError } from '../contract/index.js';
+import { LockbenchError, type Addresses } from '../contract/index.js';
 import { Coordinator, type ClockReading } from '../backends/redis/coordinator.js';
 import { withoutPassword } from '../backends/addresses.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
@@ -22,11 +22,12 @@ import {
   type ToMachine,
 } from './machine-protocol.js';
 import type { FromWorker } from './protocol.js';
+import { addressOf, connectUs } from './round-trip.js';
 import type { ProcessPlaces, ToProcess, WorkerProcess } from './start-workers.js';
 
 /** Long enough for containers that start at the same time as the benchmark. */
 const joinLimitMs = 60_000;
-/** The coordinating server may start at the same time as well. */
+/** The coordinating server and the servers under test may start at the same time as well. */
 const connectLimitMs = 30_000;
 const retryMs = 500;
 const checkEveryMs = 1000;
@@ -43,8 +44,8 @@ export interface Machine {
 }
 
 export interface GatherOptions {
-  /** The Redis servers under test. None of them may be the coordinating server. */
-  readonly tested: readonly NodeEndpoint[];
+  /** The servers under test. None of them may be the coordinating server. */
+  readonly tested: Addresses<NodeEndpoint>;
   readonly observer: Pick<Observer, 'phase'>;
   readonly signal: AbortSignal;
 }
@@ -91,7 +92,8 @@ export class Machines implements ProcessPlaces {
   ): Promise<Machines> {
     const coordinator = await connectPatiently(endpoint, observer, signal);
     try {
-      await coordinator.refuseIfTested(tested);
+      await waitForServers(Object.values(tested).flat(), observer, signal);
+      await coordinator.refuseIfTested(tested.redis ?? []);
       const run = `lockbench:machines:${randomBytes(idBytes).toString('hex')}`;
       await coordinator.announce(run);
       const invitation: Invitation = { run, version: packageVersion() };
@@ -264,6 +266,22 @@ async function connectPatiently(
       await delay(retryMs);
     }
   }
+}
+
+/** Gives up without an error, because the run tells best why it cannot use a server. */
+async function waitForServers(
+  servers: readonly NodeEndpoint[],
+  observer: Pick<Observer, 'phase'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const untilMs = nowMs() + connectLimitMs;
+  for (const server of servers)
+    for (let isFirst = true; (await connectUs(server)) === null; isFirst = false) {
+      if (signal.aborted || nowMs() > untilMs) return;
+      if (isFirst)
+        observer.phase(`${addressOf(server)} accepts no connection. Trying again for ${connectLimitMs / 1000} s`);
+      await delay(retryMs);
+    }
 }
 
 function checked(joined: Joined): Joined {
