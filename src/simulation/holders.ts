@@ -1,13 +1,12 @@
 /** Knows which clients of a story are working, and until when their leases are valid. Judges each new grant. */
 import type { StoryMistake } from '../contract/index.js';
-import type { LockState } from './lock-state.js';
+import { marginMs, type LockState } from './lock-state.js';
 import type { Client, Narrator } from './narrator.js';
+import type { Network, SentCommand } from './network.js';
+import { QuorumRenewal } from './quorum-renewal.js';
 import type { OpenBar } from './scene-recorder.js';
 import { ttlMs, type Troubles } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
-
-/** Tolerance in ms between the expiry of a key on the server and the moment at which a client learns about it. */
-const marginMs = 3;
 
 export interface Work {
   readonly client: Client;
@@ -15,6 +14,8 @@ export interface Work {
   /** End of the lease, in virtual time. */
   leaseEndMs: number;
   isRenewed: boolean;
+  /** Null if the lock has one server. */
+  readonly quorumRenewal: QuorumRenewal | null;
   /** True if another client has got the lock after the end of this lease. */
   isOvertaken: boolean;
   /** The clients that have got the lock during a call of `extend`, before the end of the lease. Null if there is no such call. */
@@ -69,6 +70,7 @@ export class Holders {
       enteredMs: nowMs,
       leaseEndMs: 0,
       isRenewed: false,
+      quorumRenewal: state.servers.length > 1 ? new QuorumRenewal(time, state) : null,
       isOvertaken: false,
       intruders: null,
       extendedBy: null,
@@ -109,13 +111,14 @@ export class Holders {
   }
 
   /** Notices when a command of a process has extended the lease of its holder. */
-  changedBy(process: SimProcess): void {
+  sent({ process, hasEffect }: SentCommand, server: Network): void {
     const work = this.current;
     if (work === null) return;
     const { time, state, spareMs } = this.setup;
-    const endMs = state.endMs() - spareMs;
+    const isOfHolder = work.client.process === process;
+    const endMs = (work.quorumRenewal?.after(server, isOfHolder) ?? (hasEffect ? state.endMs() : 0)) - spareMs;
     if (endMs === Infinity || endMs <= work.leaseEndMs + marginMs) return;
-    if (work.client.process !== process) {
+    if (!isOfHolder) {
       work.extendedBy = process;
       return;
     }
@@ -168,14 +171,16 @@ export class Holders {
    * expiry, or if the answer may be so late that their key already belongs to the next client.
    */
   #leaseEndMs({ process }: Client, calledMs: number): number {
-    const { time, state, troubles } = this.setup;
+    const { time, state, troubles, spareMs } = this.setup;
     const promisedMs = calledMs + ttlMs - marginMs;
     if (time.nowMs >= promisedMs && troubles.mayHaveDelayed(process, calledMs)) return promisedMs;
-    const storedMs = state.endMs() - this.setup.spareMs;
+    const storedMs = state.endMs() - spareMs;
     // A lock that computes its expiry with a slow clock gets a shorter lease than its client expects.
     const isShortened =
       process.clockAheadMs < -10 * marginMs && Math.abs(storedMs - process.clockAheadMs - promisedMs) < 3 * marginMs;
-    return storedMs > time.nowMs && storedMs < Infinity && !isShortened ? storedMs : promisedMs;
+    if (storedMs <= time.nowMs || storedMs === Infinity || isShortened) return promisedMs;
+    // With several servers, some keys may belong to other clients. The holder's own ones live at least as long as the oldest.
+    return Math.min(storedMs, Math.max(promisedMs, state.firstEndMs() - spareMs));
   }
 
   #overtake(other: Work, { name }: Client): void {

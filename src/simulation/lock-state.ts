@@ -8,6 +8,9 @@ export function majorityOf(servers: number): number {
   return Math.floor(servers / 2) + 1;
 }
 
+/** Tolerance in ms between the expiry of a key on the server and the moment at which a client learns about it. */
+export const marginMs = 3;
+
 export function keysOn(servers: readonly Network[]): readonly StoredKey[] {
   return servers.flatMap((server) => server.keys());
 }
@@ -28,6 +31,16 @@ export class LockState {
   endMs(): number {
     const leftMs = this.#leftMs().toSorted((a, b) => a - b);
     return this.time.nowMs + leftMs[majorityOf(this.servers.length) - 1]!;
+  }
+
+  /** Returns when the first of the servers that have the lock forgets it. Infinity if none of them ever does. */
+  firstEndMs(): number {
+    return this.time.nowMs + Math.min(...this.#leftMs().filter((ms) => ms > 0));
+  }
+
+  /** Returns when one server forgets the lock. */
+  endOn(server: Network): number {
+    return this.time.nowMs + server.leftMs(this.key);
   }
 
   /** Returns the numbers of the servers that have the lock. The first one is 1. */

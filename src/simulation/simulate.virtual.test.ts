@@ -59,6 +59,22 @@ function play(file: LockFile | string, options: SimulateOptions = {}): Promise<S
 /** Returns a correct lock that runs `code` before each attempt. */
 const before = (code: string): LockFile => ({ acquire: `${code}; return ${take} && { key, token };` });
 
+/** Returns a Redlock that asks one server after the other, until it has a majority. `isRenewed` may use the variable `count`. */
+const sequentialRedlock = (isRenewed: string): string => `import { randomUUID } from 'node:crypto';
+import Redis from 'ioredis';
+export default ({ urls }) => {
+  const servers = urls.map((url) => new Redis(url, { commandTimeout: 200 }));
+  const onAll = (send) => Promise.allSettled(servers.map(send));
+  return { async withLock(key, ttlMs, job) {
+    const [token, startMs] = [randomUUID(), performance.now()];
+    let [missing, count] = [2, 0];
+    for (const redis of servers) if (missing > 0) try { if (${take}) missing -= 1; } catch {}
+    const timer = setInterval(() => { count += 1; if (${isRenewed}) onAll((redis) => ${renew}); }, ttlMs / 3);
+    try { if (missing === 0 && performance.now() - startMs < 0.5 * ttlMs) await job(); }
+    finally { clearInterval(timer); await onAll((redis) => ${free}); }
+  } };
+};`;
+
 const shim = clockShimAvailable();
 const why = shim.available ? '' : ` (skipped: ${shim.reason})`;
 
@@ -487,6 +503,20 @@ export default async () => {
       expect(found?.mistake, message).toBe(mistake);
       // Short enough for people who do not know the lock.
       expect(found?.events.filter(({ kind }) => kind !== 'command').length ?? 0).toBeLessThan(13);
+    },
+  );
+
+  eachCase(
+    0,
+    [
+      ['has no renewal', 'false', undefined],
+      ['renews its lease', 'true', undefined],
+      ['renews its lease only once', 'count === 1', 'renewal-stops'],
+    ] as const,
+    'tells the keys of a holder from those of failed attempts, if a lock on three servers %s',
+    async (_, isRenewed, mistake) => {
+      const { found, message } = await play(sequentialRedlock(isRenewed), { env: [], nodes: 3, stories: 110 });
+      expect(found?.mistake, message).toBe(mistake);
     },
   );
 

@@ -334,7 +334,7 @@ export class PlayedStory {
     this.#troubles.executed(command.process);
     this.narrator?.sent(command, server, this.holders.current?.client ?? null);
     this.#last.sent(command);
-    if (this.#last.renewal === null && command.hasEffect) this.holders.changedBy(command.process);
+    if (this.#last.renewal === null) this.holders.sent(command, server);
   }
 }
 
