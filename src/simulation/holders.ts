@@ -70,7 +70,7 @@ export class Holders {
       enteredMs: nowMs,
       leaseEndMs: 0,
       isRenewed: false,
-      quorumRenewal: state.servers.length > 1 ? new QuorumRenewal(time, state) : null,
+      quorumRenewal: QuorumRenewal.of(time, state),
       isOvertaken: false,
       intruders: null,
       extendedBy: null,
@@ -116,7 +116,8 @@ export class Holders {
     if (work === null) return;
     const { time, state, spareMs } = this.setup;
     const isOfHolder = work.client.process === process;
-    const endMs = (work.quorumRenewal?.after(server, isOfHolder) ?? (hasEffect ? state.endMs() : 0)) - spareMs;
+    work.quorumRenewal?.see(server, isOfHolder);
+    const endMs = (work.quorumRenewal?.endMs ?? (hasEffect ? state.endMs() : 0)) - spareMs;
     if (endMs === Infinity || endMs <= work.leaseEndMs + marginMs) return;
     if (!isOfHolder) {
       work.extendedBy = process;

@@ -2,6 +2,8 @@
 import type { StoryMistake } from '../contract/index.js';
 import type { Holders } from './holders.js';
 import type { LockState } from './lock-state.js';
+import type { Network } from './network.js';
+import { QuorumRenewal } from './quorum-renewal.js';
 import { ttlMs } from './troubles.js';
 import type { VirtualTime } from './virtual-time.js';
 
@@ -12,6 +14,8 @@ export class IdleLock {
   /** True if the lock has outlived its expiry, although nobody works. Clients must then go on asking for it. */
   isExtended = false;
   #watching: Promise<void> | null = null;
+  /** Null if the lock has one server, or if it is not being watched. */
+  #quorumRenewal: QuorumRenewal | null = null;
 
   constructor(
     private readonly time: VirtualTime,
@@ -32,6 +36,11 @@ export class IdleLock {
     });
   }
 
+  /** Called after each command. */
+  sent(server: Network): void {
+    this.#quorumRenewal?.see(server, true);
+  }
+
   /** Notices when the lock is extended again and again, although no client gets it. */
   watchRenewal(): Promise<void> {
     // The watch belongs to no process, so it goes on if the caller is paused or dies.
@@ -39,17 +48,20 @@ export class IdleLock {
       .runIn(null, () => this.#watchRenewal())
       .finally(() => {
         this.#watching = null;
+        this.#quorumRenewal = null;
         this.isExtended = false;
       }));
   }
 
   async #watchRenewal(): Promise<void> {
-    const { time, holders } = this;
+    const { time, state, holders } = this;
     const { grants } = holders;
     const untilMs = time.nowMs + patienceMs;
+    this.#quorumRenewal = QuorumRenewal.of(time, state);
     for (let lastEndMs: number | null = null; ;) {
       if (holders.grants !== grants || holders.isAnyoneWorking) return;
-      const endMs = this.state.endMs();
+      const renewal = lastEndMs === null ? null : this.#quorumRenewal;
+      const endMs = Math.min(state.endMs(), renewal?.endMs ?? Infinity);
       if (endMs <= (lastEndMs ?? time.nowMs) + 1 || endMs === Infinity) return;
       this.isExtended = lastEndMs !== null;
       if (this.isExtended && time.nowMs > untilMs)

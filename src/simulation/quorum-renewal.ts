@@ -11,20 +11,29 @@ export class QuorumRenewal {
   readonly #seenMs: Map<Network, number>;
   readonly #extendedMs = new Map<Network, number>();
 
-  constructor(
+  private constructor(
     private readonly time: VirtualTime,
     private readonly state: LockState,
   ) {
     this.#seenMs = new Map(state.servers.map((server) => [server, state.endOn(server)]));
   }
 
-  /** Call this method after each command. Returns until when a majority of the servers has extended the lease, or 0. */
-  after(server: Network, isOfHolder: boolean): number {
+  /** Null if the lock has one server. Its expiry then shows the renewals. */
+  static of(time: VirtualTime, state: LockState): QuorumRenewal | null {
+    return state.servers.length > 1 ? new QuorumRenewal(time, state) : null;
+  }
+
+  /** The time until which a majority of the servers has extended the lease. 0 if there is no such majority. */
+  get endMs(): number {
+    const latestFirst = [...this.#extendedMs.values()].toSorted((a, b) => b - a);
+    return latestFirst[majorityOf(this.state.servers.length) - 1] ?? 0;
+  }
+
+  /** Call this method after each command. `counts`: false if its sender cannot renew this lease. */
+  see(server: Network, counts: boolean): void {
     const beforeMs = this.#seenMs.get(server)!;
     const endMs = this.state.endOn(server);
     this.#seenMs.set(server, endMs);
-    if (isOfHolder && beforeMs > this.time.nowMs && endMs > beforeMs + marginMs) this.#extendedMs.set(server, endMs);
-    const latestFirst = [...this.#extendedMs.values()].toSorted((a, b) => b - a);
-    return latestFirst[majorityOf(this.state.servers.length) - 1] ?? 0;
+    if (counts && beforeMs > this.time.nowMs && endMs > beforeMs + marginMs) this.#extendedMs.set(server, endMs);
   }
 }

@@ -60,7 +60,7 @@ function play(file: LockFile | string, options: SimulateOptions = {}): Promise<S
 const before = (code: string): LockFile => ({ acquire: `${code}; return ${take} && { key, token };` });
 
 /** Returns a Redlock that asks one server after the other, until it has a majority. `isRenewed` may use the variable `count`. */
-const sequentialRedlock = (isRenewed: string): string => `import { randomUUID } from 'node:crypto';
+const sequentialRedlock = (isRenewed: string, otherwise: string): string => `import { randomUUID } from 'node:crypto';
 import Redis from 'ioredis';
 export default ({ urls }) => {
   const servers = urls.map((url) => new Redis(url, { commandTimeout: 200 }));
@@ -68,7 +68,7 @@ export default ({ urls }) => {
   return { async withLock(key, ttlMs, job) {
     const [token, startMs] = [randomUUID(), performance.now()];
     let [missing, count] = [2, 0];
-    for (const redis of servers) if (missing > 0) try { if (${take}) missing -= 1; } catch {}
+    for (const redis of servers) if (missing > 0) try { if (${take}) missing -= 1; ${otherwise} } catch {}
     const timer = setInterval(() => { count += 1; if (${isRenewed}) onAll((redis) => ${renew}); }, ttlMs / 3);
     try { if (missing === 0 && performance.now() - startMs < 0.5 * ttlMs) await job(); }
     finally { clearInterval(timer); await onAll((redis) => ${free}); }
@@ -509,13 +509,15 @@ export default async () => {
   eachCase(
     0,
     [
-      ['has no renewal', 'false', undefined],
-      ['renews its lease', 'true', undefined],
-      ['renews its lease only once', 'count === 1', 'renewal-stops'],
+      ['has no renewal', 'false', '', undefined],
+      ['renews its lease', 'true', '', undefined],
+      ['renews its lease only once', 'count === 1', '', 'renewal-stops'],
+      ['extends the key that refuses it', 'true', 'else await redis.pexpire(key, ttlMs);', 'renewal-goes-on'],
     ] as const,
     'tells the keys of a holder from those of failed attempts, if a lock on three servers %s',
-    async (_, isRenewed, mistake) => {
-      const { found, message } = await play(sequentialRedlock(isRenewed), { env: [], nodes: 3, stories: 110 });
+    async (_, isRenewed, otherwise, mistake) => {
+      const file = sequentialRedlock(isRenewed, otherwise);
+      const { found, message } = await play(file, { env: [], nodes: 3, stories: 110 });
       expect(found?.mistake, message).toBe(mistake);
     },
   );

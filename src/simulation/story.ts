@@ -167,10 +167,8 @@ export class PlayedStory {
   }
 
   #watchRenewal(): void {
-    const { trouble } = this.setup;
-    // With slow answers or several servers, attempts can fail after they have set a key, and this looks like a renewal.
-    const isClear = trouble === 'failed-jobs' || (trouble !== 'slow-answers' && this.#state.servers.length === 1);
-    if (isClear && !this.#last.hasBegun) void this.#idle.watchRenewal();
+    // With slow answers, attempts can fail after they have set a key, and this looks like a renewal.
+    if (this.setup.trouble !== 'slow-answers' && !this.#last.hasBegun) void this.#idle.watchRenewal();
   }
 
   /** Judges what is left after the last event. */
@@ -334,6 +332,7 @@ export class PlayedStory {
     this.#troubles.executed(command.process);
     this.narrator?.sent(command, server, this.holders.current?.client ?? null);
     this.#last.sent(command);
+    this.#idle.sent(server);
     if (this.#last.renewal === null) this.holders.sent(command, server);
   }
 }
