@@ -3,6 +3,7 @@
  * and compiling them again take as long as ten commands. Clients cannot tell the difference.
  */
 import { createHash } from 'node:crypto';
+import { kindOf } from './command-kinds.js';
 
 /** No script has this hash, so the real server answers that it does not know it. */
 const unknownHash = '0'.repeat(40);
@@ -21,22 +22,24 @@ export class KnownScripts {
     this.#known.clear();
   }
 
-  /** Returns a command for the real server that has the same effect as `words` on the simulated server. */
+  /** Returns a command that has the same effect on the real server as `words` on the simulated one. Usually, this is `words`. */
   translate(words: readonly string[]): readonly string[] {
-    const [name = '', first = ''] = words;
-    if (/^EVALSHA(_RO)?$/i.test(name)) return words.length > 1 ? words.with(1, this.#hashFor(first)) : words;
-    if (/^EVAL(_RO)?$/i.test(name)) this.#learn(first);
-    if (!/^SCRIPT$/i.test(name)) return words;
+    const kind = kindOf(words);
+    const first = words[1];
+    if (first === undefined) return words;
+    if (kind.hasScriptHash) return this.#knows(first) ? words : words.with(1, unknownHash);
+    if (kind.hasScriptText) this.#learn(first);
+    if (!kind.managesScripts) return words;
     if (/^LOAD$/i.test(first)) this.#learn(words[2] ?? '');
-    if (/^EXISTS$/i.test(first)) return [name, first, ...words.slice(2).map((hash) => this.#hashFor(hash))];
+    if (/^EXISTS$/i.test(first)) return words.map((word, at) => (at < 2 || this.#knows(word) ? word : unknownHash));
     if (!/^FLUSH$/i.test(first)) return words;
     this.forget();
     // This command has the same answer, and no effect.
     return ['SCRIPT', 'DEBUG', 'NO'];
   }
 
-  #hashFor(hash: string): string {
-    return this.#known.has(hash.toLowerCase()) ? hash : unknownHash;
+  #knows(hash: string): boolean {
+    return this.#known.has(hash) || this.#known.has(hash.toLowerCase());
   }
 
   #learn(script: string): void {

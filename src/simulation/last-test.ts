@@ -1,10 +1,11 @@
 /** The end of a story: one client uses the lock alone, and what the trouble has left behind is judged. */
 import type { ModuleLock, StoryMistake } from '../contract/index.js';
+import { isSetup } from './command-kinds.js';
 import type { Holders } from './holders.js';
 import type { IdleLock } from './idle-lock.js';
 import { keysOn, type LockState } from './lock-state.js';
 import type { Client, Narrator } from './narrator.js';
-import { isSetup, type SentCommand } from './network.js';
+import type { SentCommand } from './network.js';
 import { RenewalTest } from './renewal-test.js';
 import { ttlMs, type Troubles } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';

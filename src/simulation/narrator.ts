@@ -2,7 +2,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { OverlapCause, Scene, SceneBar, StoryEvent } from '../contract/index.js';
 import type { LockState } from './lock-state.js';
-import { isSetup, type Network, type SentCommand } from './network.js';
+import { isSetup } from './command-kinds.js';
+import type { Network, SentCommand } from './network.js';
 import { SceneRecorder, type OpenBar } from './scene-recorder.js';
 import type { Sender } from './sim-socket.js';
 import { serversText } from './troubles.js';

@@ -1,4 +1,5 @@
 /** One Redis server, and the simulated network between it and the clients, with the things that can go wrong there. */
+import { isSetup, kindOf } from './command-kinds.js';
 import { notSimulated } from './refusal.js';
 import { readRequests, type Commands } from './resp.js';
 import type { ServerConnection } from './server-connection.js';
@@ -37,15 +38,9 @@ export type Interference = 'refuse' | 'lose-command' | 'lose-answer' | 'go-silen
 
 /** Redis answers this for a moment after a restart. */
 const refusal = '-LOADING Redis is loading the dataset in memory\r\n';
-/** Commands for which the simulation must do more than to pass them on. */
-const specialCommands = /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE)/i;
 const dayMs = 86_400_000;
 const unknownSender: Sender = { client: null, line: null };
-
-/** Returns whether clients send a command when they connect. It says nothing about the lock, and its answer can change. */
-export function isSetup(words: readonly string[]): boolean {
-  return /^(hello|client|info|auth|select|script|ping|quit|command)$/i.test(words[0]!);
-}
+const nothing = (): null => null;
 
 /** Returns whether a replica gets a command. Commands that wait, or that are about the connection, would do nothing there. */
 function isCopied(words: readonly string[]): boolean {
@@ -85,9 +80,9 @@ export class Network implements SocketNetwork {
   /** Commands that have arrived while the server was silent. */
   readonly #waiting: (() => void)[] = [];
   /** Decides what happens to a command. Default: nothing */
-  interfere: (process: SimProcess, commands: Commands, server: Network) => Interference | null = () => null;
-  onCommand: (command: SentCommand) => void = () => {};
-  onDeath: (process: SimProcess) => void = () => {};
+  interfere: (process: SimProcess, commands: Commands, server: Network) => Interference | null = nothing;
+  onCommand: (command: SentCommand) => void = nothing;
+  onDeath: (process: SimProcess) => void = nothing;
   /** Returns who sends the current command. Default: unknown, because this takes time */
   senderOf: () => Sender = () => unknownSender;
   readonly sockets = new Set<SimSocket>();
@@ -100,6 +95,13 @@ export class Network implements SocketNetwork {
     readonly port: number,
     private readonly random: () => number,
   ) {}
+
+  /** Lets go of the story. V8 keeps old clients until its next full collection, and would copy all that they can reach. */
+  close(): void {
+    this.#changes.length = 0;
+    this.sockets.clear();
+    this.interfere = this.onCommand = this.onDeath = nothing;
+  }
 
   delayMs(): number {
     const { usualMs, slowShare, slowMs } = this.delays;
@@ -200,12 +202,14 @@ export class Network implements SocketNetwork {
     if (interference === 'lose-command') return socket.fail('read ECONNRESET', 'ECONNRESET');
     if (interference === 'go-silent') socket.isSilent = true;
     this.#setServerTime();
-    const isSpecial = commands.some((words) => specialCommands.test(words[0]!));
-    const sent = isSpecial ? commands.map((words) => this.#adapt(socket, words)) : commands;
-    const answers = server.execute(socket.connection, sent);
+    const adapted = commands.some((words) => kindOf(words).needsSimulation)
+      ? commands.map((words) => this.#adapt(socket, words))
+      : null;
+    const answers = server.execute(socket.connection, adapted ?? commands, adapted ? null : arrived.slice(0, used));
     if (!commands.every(isSetup)) server.select(socket.database);
     this.#changes.push({ atMs: time.nowMs, socket, commands });
-    for (const [at, words] of commands.entries()) {
+    for (let at = 0; at < commands.length; at += 1) {
+      const words = commands[at]!;
       const answer = answers[at] ?? '';
       this.onCommand({ process: socket.owner, words, sender, answer, hasEffect: !/^(\$-1|\*-1|_|:0)/.test(answer) });
     }

@@ -1,5 +1,6 @@
 /** Plays stories with a lock file. Runs in a child process, because it replaces the clocks of the process. */
 import { createRequire } from 'node:module';
+import { setFlagsFromString } from 'node:v8';
 import { answerRequests } from '../base/child-process.js';
 import { lineIn } from '../base/import-file.js';
 import { loadLockModule } from '../base/lock-file.js';
@@ -72,7 +73,10 @@ async function open({ strategy, servers, troubles }: PlayerSetup): Promise<Playe
       return module ?? moduleOfDesign(strategy, random);
     },
   });
-  return { kind: 'opened', facts: { ...(await player.prepare()), clients: clientVersions() } };
+  const habits = await player.prepare();
+  // Nothing outlives its story, but V8 would create some objects as old ones. An earlier option would slow down imports.
+  setFlagsFromString('--no-allocation-site-pretenuring');
+  return { kind: 'opened', facts: { ...habits, clients: clientVersions() } };
 }
 
 function clientVersions(): Readonly<Record<string, string>> {

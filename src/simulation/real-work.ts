@@ -4,6 +4,7 @@
  * thread, is refused.
  */
 import { Socket } from 'node:net';
+import { MessagePort } from 'node:worker_threads';
 import { builtin, type Functions, type Replacements } from './replacements.js';
 import type { VirtualTime } from './virtual-time.js';
 
@@ -22,9 +23,25 @@ function countRequests(): number {
   return count;
 }
 
+/** Lists only the requests. Unlike `getActiveResourcesInfo`, it does not visit each connection to the servers. */
+const listRequests = (process as unknown as { readonly _getActiveRequests?: () => unknown[] })._getActiveRequests;
+
+/** Returns a function that tells whether a request has not ended. It is called after each event, so it must be quick. */
+function watchRequests(globals: Replacements): () => boolean {
+  const ownPorts = process.getActiveResourcesInfo().filter((type) => type === 'MessagePort').length;
+  let mayWait = true;
+  wrap(globals, MessagePort.prototype, /^ref$/, {
+    apply(original, self, args: unknown[]) {
+      mayWait = true;
+      return original.apply(self, args);
+    },
+  });
+  return () => (mayWait = (mayWait || listRequests?.().length !== 0) && countRequests() > ownPorts);
+}
+
 /** Returns a function that tells whether this process waits for real work. */
 export function watchRealWork(globals: Replacements): () => boolean {
-  const ownPorts = process.getActiveResourcesInfo().filter((type) => type === 'MessagePort').length;
+  const hasRequests = watchRequests(globals);
   // Node.js does not list the work of its thread pool.
   let calls = 0;
   const withCallback: ProxyHandler<AnyFunction> = {
@@ -50,7 +67,7 @@ export function watchRealWork(globals: Replacements): () => boolean {
     wrap(globals, builtin(name), inThreadPool[name], withCallback);
   wrap(globals, Object.getPrototypeOf(crypto.subtle) as object, /^(?!constructor$)/, withPromise);
   wrap(globals, Reflect.get(globalThis, 'WebAssembly') as object, /^(compile|instantiate)$/, withPromise);
-  return () => calls > 0 || countRequests() > ownPorts;
+  return () => calls > 0 || hasRequests();
 }
 
 /** Calls `refuse` with a description of the lock if a process of the simulation starts work that goes on by itself. */

@@ -4,7 +4,8 @@
  */
 import type { JobLock, StoryMistake } from '../contract/index.js';
 import type { LockState } from './lock-state.js';
-import { isSetup, type Interference } from './network.js';
+import { isSetup } from './command-kinds.js';
+import type { Interference } from './network.js';
 import type { Commands } from './resp.js';
 import { ttlMs } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';

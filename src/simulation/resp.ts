@@ -5,6 +5,7 @@
 import { notSimulated } from './refusal.js';
 
 const lineEnd = '\r\n';
+const zero = 48;
 
 /** The words of each command. */
 export type Commands = readonly (readonly string[])[];
@@ -14,6 +15,15 @@ export interface Requests {
   readonly commands: Commands;
   /** Number of bytes that these requests use. */
   readonly bytes: number;
+}
+
+/** Reads the whole number in the line that begins at `start`, after the character of its type. Faster than `Number`. */
+export function numberAt(buffer: string, start: number): number {
+  const isNegative = buffer[start + 1] === '-';
+  let number = 0;
+  for (let at = start + (isNegative ? 2 : 1); buffer.charCodeAt(at) >= zero; at += 1)
+    number = 10 * number + buffer.charCodeAt(at) - zero;
+  return isNegative ? -number : number;
 }
 
 export function readRequests(buffer: string): Requests {
@@ -32,13 +42,13 @@ export function readRequests(buffer: string): Requests {
 function readRequest(buffer: string, start: number): { readonly words: string[]; readonly end: number } | null {
   let end = buffer.indexOf(lineEnd, start);
   if (end < 0) return null;
-  const count = Number(buffer.slice(start + 1, end));
+  const count = numberAt(buffer, start);
   let at = end + 2;
   const words: string[] = [];
   for (let i = 0; i < count; i += 1) {
     end = buffer.indexOf(lineEnd, at);
     if (end < 0) return null;
-    const length = Number(buffer.slice(at + 1, end));
+    const length = numberAt(buffer, at);
     at = end + 2 + length + 2;
     if (at > buffer.length) return null;
     words.push(buffer.slice(end + 2, end + 2 + length));
@@ -53,7 +63,7 @@ export function endOfReply(buffer: string, start: number): number {
   const type = buffer[start]!;
   const next = end + 2;
   if ('+-:_#,('.includes(type)) return next;
-  const count = Number(buffer.slice(start + 1, end));
+  const count = numberAt(buffer, start);
   if ('$!='.includes(type)) {
     if (count < 0) return next;
     return next + count + 2 <= buffer.length ? next + count + 2 : -1;

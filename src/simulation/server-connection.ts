@@ -12,8 +12,6 @@ interface Handle {
 const chunk = Buffer.allocUnsafe(65_536);
 
 export class ServerConnection {
-  /** True if answers can arrive at any time, for example after SUBSCRIBE. */
-  isListening = false;
   /** The settings that the client has sent so far, such as `HELLO 3`. Null after its first command that is no greeting. */
   settings: string | null = '';
   /** False if an additional command could disturb the client, for example in a transaction. */
@@ -56,7 +54,7 @@ export class ServerConnection {
   }
 
   write(bytes: string): void {
-    let rest = this.#deferred.join('') + bytes;
+    let rest = this.#deferred.length === 0 ? bytes : this.#deferred.join('') + bytes;
     while (rest.length > 0) rest = rest.slice(writeSync(this.#fd, rest, null, 'latin1'));
     while (this.#deferred.pop() !== undefined) this.read();
   }

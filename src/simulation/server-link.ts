@@ -3,15 +3,12 @@ import { closeSync, openSync } from 'node:fs';
 import { socketName } from '../backends/redis/redis-process.js';
 import { frozenClock } from '../backends/shared/preload/clock.js';
 import { LockbenchError } from '../contract/errors.js';
+import { kindOf } from './command-kinds.js';
 import { KnownScripts } from './known-scripts.js';
 import { notSimulated } from './refusal.js';
-import { request, type Commands } from './resp.js';
+import { numberAt, request, type Commands } from './resp.js';
 import { ServerConnection } from './server-connection.js';
 import type { VirtualServer } from './virtual-servers.js';
-
-/** These commands may be answered much later, or not at all. */
-const slowCommands =
-  /^(BLPOP|BRPOP|BLMOVE|BRPOPLPUSH|BLMPOP|BZPOPMIN|BZPOPMAX|BZMPOP|XREAD|XREADGROUP|P?SUBSCRIBE|SSUBSCRIBE|P?UNSUBSCRIBE|SUNSUBSCRIBE)$/i;
 
 /** Returns the expiry and the name of each key, because one command is faster than one for each key. */
 const listKeys = `local found = redis.call('keys', '*')
@@ -49,8 +46,12 @@ function keysIn(answer: string): readonly StoredKey[] {
 
 export class ServerLink {
   readonly #used = new Set<ServerConnection>();
+  /** Connections on which answers can arrive at any time, for example after SUBSCRIBE. */
+  readonly #listening = new Set<ServerConnection>();
   /** The key of the last call of `leftMs`. */
   #lockKey: string | null = null;
+  /** Asks for the expiry of `#lockKey`. Empty if there is no such key. */
+  #expiryRequest = '';
   /** The expiry of `#lockKey`, in the time of the server. Null if a command may have changed the key. */
   #lockEndMs: number | null = null;
   /** Answers of the real server to greetings, by the settings of the connection and the request. */
@@ -148,13 +149,14 @@ export class ServerLink {
   /** Returns the time in ms until a key expires: 0 if it does not exist, and Infinity if it never expires. */
   leftMs(key: string): number {
     if (key !== this.#lockKey || this.#lockEndMs === null) this.#noteExpiry(this.call('PTTL', key));
+    if (key !== this.#lockKey) this.#expiryRequest = request('PTTL', key);
     this.#lockKey = key;
     return Math.max(0, this.#lockEndMs! - Math.floor(this.#epochMs));
   }
 
   /** `answer`: the answer to `PTTL`. */
   #noteExpiry(answer: string): void {
-    const ms = Number(answer.slice(1));
+    const ms = numberAt(answer, 0);
     this.#lockEndMs = ms === -1 || ms > yearMs ? Infinity : Math.floor(this.#epochMs) + ms;
   }
 
@@ -169,22 +171,25 @@ export class ServerLink {
   giveBack(connection: ServerConnection): void {
     if (!this.#used.delete(connection)) return;
     this.spare.push(connection);
-    if (connection.isListening) this.#stopListening(connection);
+    if (this.#listening.delete(connection)) this.#stopListening(connection);
     connection.reset();
   }
 
   #stopListening(connection: ServerConnection): void {
-    connection.isListening = false;
     this.#write(connection, request('RESET'));
     // A connection that waits for an answer, for example to BLPOP, would not execute `RESET`.
     do this.call('CLIENT', 'UNBLOCK', connection.id);
     while (!this.#answersSoFar(connection).endsWith('+RESET\r\n'));
   }
 
-  /** Executes commands, and returns the answer to each. A listening connection has one text with all answers so far. */
-  execute(connection: ServerConnection, commands: Commands): readonly string[] {
-    let bytes = '';
-    for (const words of commands) bytes += request(...this.#scripts.translate(words));
+  /**
+   * Executes commands, and returns the answer to each. A listening connection has one text with all answers so far.
+   * `original`: the commands in the Redis protocol, if the caller has them.
+   */
+  execute(connection: ServerConnection, commands: Commands, original: string | null = null): readonly string[] {
+    const translated = commands.map((words) => this.#scripts.translate(words));
+    const isSame = original !== null && translated.every((words, at) => words === commands[at]);
+    const bytes = isSame ? original : translated.map((words) => request(...words)).join('');
     if (connection.settings !== null && commands.every(isGreeting)) return this.#greet(connection, bytes, commands);
     connection.settings = null;
     return this.#send(connection, bytes, commands);
@@ -202,16 +207,18 @@ export class ServerLink {
   }
 
   #send(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
-    for (const [name = ''] of commands) {
-      connection.isListening ||= slowCommands.test(name);
-      connection.isPlain &&= !/^(MULTI|WATCH|SELECT|CLIENT)$/i.test(name) || connection.settings !== null;
+    for (const words of commands) {
+      const { listens, changesConnection } = kindOf(words);
+      if (listens) this.#listening.add(connection);
+      connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
+    const isListening = this.#listening.has(connection);
     // Stories often ask for the expiry of the lock after a command. Asking in the same request saves a round trip.
-    const key = connection.isPlain && !connection.isListening ? this.#lockKey : null;
-    this.#write(connection, key === null ? bytes : bytes + request('PTTL', key));
-    if (connection.isListening) return [this.#answersSoFar(connection)];
+    const question = connection.isPlain && !isListening ? this.#expiryRequest : '';
+    this.#write(connection, bytes + question);
+    if (isListening) return [this.#answersSoFar(connection)];
     const answers = commands.map(() => connection.read());
-    if (key !== null) this.#noteExpiry(connection.read());
+    if (question !== '') this.#noteExpiry(connection.read());
     return answers;
   }
 
@@ -224,9 +231,9 @@ export class ServerLink {
 
   /** Returns the messages that the server has sent to listening connections since the last command. */
   messages(): readonly (readonly [ServerConnection, string])[] {
-    const listening = [...this.#used].filter(({ isListening }) => isListening);
-    if (listening.length === 0) return [];
+    if (this.#listening.size === 0) return [];
     this.call('PING');
+    const listening = [...this.#used].filter((one) => this.#listening.has(one));
     return listening.map((one) => [one, one.readAll()] as const).filter(([, bytes]) => bytes.length > 0);
   }
 

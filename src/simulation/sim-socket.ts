@@ -112,8 +112,15 @@ export class SimSocket extends Duplex {
     time.scheduleAt(this.#answeredMs, this.owner, () => {
       if (this.destroyed || this.isSilent || this.isBroken) return;
       this.#touch();
-      this.push(Buffer.from(bytes, 'latin1'));
+      this.#emitData(Buffer.from(bytes, 'latin1'));
     });
+  }
+
+  /** Skips the buffer of the stream if the client waits for data, because this saves two callbacks for each answer. */
+  #emitData(data: Buffer): void {
+    const isAwaited = this.readableFlowing === true && this.readableLength === 0 && this.listenerCount('data') > 0;
+    if (isAwaited && this.readableEncoding === null) this.emit('data', data);
+    else this.push(data);
   }
 
   /** Implements the option `onread` of `net.connect`. */

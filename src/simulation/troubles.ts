@@ -1,7 +1,8 @@
 /** Lets one thing go wrong in a story. */
 import { troubles, type Trouble } from '../contract/index.js';
+import { isSetup } from './command-kinds.js';
 import { majorityOf } from './lock-state.js';
-import { fastNetwork, isSetup, slowNetwork, type Interference, type Network } from './network.js';
+import { fastNetwork, slowNetwork, type Interference, type Network } from './network.js';
 import type { Commands } from './resp.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 

@@ -70,6 +70,7 @@ export class World {
 
   /** Begins again at time 0, with empty servers. */
   reset(random: Random): void {
+    for (const server of this.servers) server.close();
     for (const link of this.links) link.reset();
     this.#hasEnded = false;
     this.#refusal = null;

@@ -23,6 +23,7 @@ export const ioredisOptions = {
   maxRetriesPerRequest: 0,
   disconnectTimeout: 0,
   disableClientInfo: true,
+  maintNotifications: 'disabled',
   stringNumbers: false,
 } as const;
 

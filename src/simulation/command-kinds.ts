@@ -1,0 +1,34 @@
+/** What the simulation must know about a Redis command. Everything else is left to the real server. */
+
+const patterns = {
+  /** Clients send it when they connect. It says nothing about the lock, and its answer can change. */
+  isSetup: /^(HELLO|CLIENT|INFO|AUTH|SELECT|SCRIPT|PING|QUIT|COMMAND)$/i,
+  /** A real server would do a part of it in real time, or would close the connection. */
+  needsSimulation: /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE)/i,
+  /** It may be answered much later, or not at all. */
+  listens: /^(B(LPOP|RPOP|LMOVE|RPOPLPUSH|LMPOP|ZPOPMIN|ZPOPMAX|ZMPOP)|XREAD(GROUP)?|[PS]?(UN)?SUBSCRIBE)$/i,
+  /** It changes what later commands of the same connection do. */
+  changesConnection: /^(MULTI|WATCH|SELECT|CLIENT)$/i,
+  hasScriptText: /^EVAL(_RO)?$/i,
+  hasScriptHash: /^EVALSHA(_RO)?$/i,
+  managesScripts: /^SCRIPT$/i,
+} as const;
+
+type Kind = { readonly [Fact in keyof typeof patterns]: boolean };
+
+/** The kinds by the names of the commands, because a story sends the same few commands hundreds of times. */
+const kinds = new Map<string, Kind>();
+
+export function kindOf(words: readonly string[]): Kind {
+  const name = words[0] ?? '';
+  let kind = kinds.get(name);
+  if (kind === undefined) {
+    kind = Object.fromEntries(Object.entries(patterns).map(([fact, names]) => [fact, names.test(name)])) as Kind;
+    kinds.set(name, kind);
+  }
+  return kind;
+}
+
+export function isSetup(words: readonly string[]): boolean {
+  return kindOf(words).isSetup;
+}
