@@ -25,6 +25,15 @@ export interface SocketNetwork {
   receive(socket: SimSocket, bytes: string, sender: Sender): void;
 }
 
+type Chunk = Buffer | string;
+
+/** Returns a string with one character for each byte. Most commands are ASCII text, which already is such a string. */
+function bytesOf(chunk: Chunk, encoding: BufferEncoding): string {
+  if (typeof chunk !== 'string') return chunk.toString('latin1');
+  const isAscii = (encoding === 'utf8' || encoding === 'latin1') && Buffer.byteLength(chunk) === chunk.length;
+  return isAscii ? chunk : Buffer.from(chunk, encoding).toString('latin1');
+}
+
 export class SimSocket extends Duplex {
   connecting = true;
   readonly remoteAddress = '127.0.0.1';
@@ -47,7 +56,7 @@ export class SimSocket extends Duplex {
   #idle: { readonly limitMs: number; timer: TimedEvent } | null = null;
 
   constructor(private readonly network: SocketNetwork) {
-    super({ autoDestroy: true, allowHalfOpen: false });
+    super({ autoDestroy: true, allowHalfOpen: false, decodeStrings: false });
     const { time } = network;
     this.remotePort = network.port;
     this.owner = time.current!;
@@ -180,14 +189,19 @@ export class SimSocket extends Duplex {
   }
 
   /** Parts that a client writes between `cork` and `uncork` arrive together. */
-  override _writev(parts: { readonly chunk: Buffer }[], done: () => void): void {
-    this._write(Buffer.concat(parts.map(({ chunk }) => chunk)), 'latin1', done);
+  override _writev(parts: { readonly chunk: Chunk; readonly encoding: BufferEncoding }[], done: () => void): void {
+    this.#send(parts.map(({ chunk, encoding }) => bytesOf(chunk, encoding)).join(''));
+    done();
   }
 
-  override _write(chunk: Buffer, _: BufferEncoding, done: () => void): void {
+  override _write(chunk: Chunk, encoding: BufferEncoding, done: () => void): void {
+    this.#send(bytesOf(chunk, encoding));
+    done();
+  }
+
+  #send(bytes: string): void {
     const { network } = this;
     const { time } = network;
-    const bytes = chunk.toString('latin1');
     const sender = network.senderOf();
     this.#touch();
     this.#sentMs = Math.max(this.#sentMs, time.nowMs + network.delayMs());
@@ -196,7 +210,6 @@ export class SimSocket extends Duplex {
       time.scheduleAt(this.#sentMs, null, () => {
         if (this.network.sockets.has(this)) network.receive(this, bytes, sender);
       });
-    done();
   }
 
   /** The client has closed its side of the connection, so the server closes the other one. */

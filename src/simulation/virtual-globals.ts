@@ -36,16 +36,15 @@ type Callback = (...args: unknown[]) => void;
 const numberedTimers = new Map<number, VirtualTimer>();
 
 class VirtualTimer {
-  readonly #owner: SimProcess | null;
   readonly #id: number;
 
   constructor(
     private readonly time: VirtualTime,
+    private readonly owner: SimProcess | null,
     private readonly delayMs: number,
     private readonly run: () => void,
     private readonly isRepeated: boolean,
   ) {
-    this.#owner = time.current;
     this.event = this.#start();
     this.#id = this.event.order;
   }
@@ -53,7 +52,7 @@ class VirtualTimer {
   private event: TimedEvent;
 
   #start(): TimedEvent {
-    return this.time.schedule(this.delayMs, this.#owner, () => {
+    return this.time.schedule(this.delayMs, this.owner, () => {
       if (this.isRepeated) this.event = this.#start();
       this.run();
     });
@@ -139,7 +138,7 @@ function installTimers(globals: Replacements, time: VirtualTime): void {
     (fn: Callback, ms: unknown = 1, ...args: unknown[]): VirtualTimer => {
       const call = (): void => fn(...args);
       const run = time.wrapTimer?.(call, false) ?? call;
-      return new VirtualTimer(time, Math.max(1, Math.trunc(Number(ms)) || 1), run, isRepeated);
+      return new VirtualTimer(time, time.current, Math.max(1, Math.trunc(Number(ms)) || 1), run, isRepeated);
     };
   // Some packages, such as bluebird, run the callbacks of all processes in one `setImmediate`. It must therefore run also if
   // the process that has started it is paused or dead.
@@ -147,7 +146,7 @@ function installTimers(globals: Replacements, time: VirtualTime): void {
     const { current } = time;
     const call = (): void => time.runIn(current, () => fn(...args));
     const run = time.wrapTimer?.(call, true) ?? call;
-    return time.runIn(null, () => new VirtualTimer(time, 0, run, false));
+    return new VirtualTimer(time, null, 0, run, false);
   };
   const clear = (timer: unknown): void => {
     (timer instanceof VirtualTimer ? timer : numberedTimers.get(Number(timer)))?.close();
