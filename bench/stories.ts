@@ -34,26 +34,28 @@ function play(lock: string): Promise<readonly Story[]> {
   });
 }
 
-/** Opens the two connections of a story, and sends as many commands, but without a lock and without a simulation. */
-async function sendCommands(port: number, commands: number): Promise<void> {
-  const clients = [new Redis(port, '127.0.0.1'), new Redis(port, '127.0.0.1')];
-  for (let sent = 0; sent < commands; sent += 1) await clients[sent % 2]!.set('key', 'token', 'PX', 1_000, 'NX');
-  for (const client of clients) client.disconnect();
+/** Opens the connections of a story, and sends as many commands, but without a lock and without a simulation. */
+async function sendCommands(ports: readonly number[], commands: number): Promise<void> {
+  const processes = [0, 1].map(() => ports.map((port) => new Redis(port, '127.0.0.1')));
+  for (let round = 0; round < Math.round(commands / ports.length); round += 1)
+    await Promise.all(processes[round % 2]!.map((client) => client.set('key', 'token', 'PX', 1_000, 'NX')));
+  for (const client of processes.flat()) client.disconnect();
 }
 
-/** Measures stories and their bare commands by turns. Only stories with one server tell their commands. */
-async function speedOf(lock: string, told: readonly Story[]): Promise<string> {
-  const commands = Math.round(
-    told.flatMap(({ events }) => events).filter(({ kind }) => kind === 'command').length / told.length,
-  );
-  const perSecond = async (work: () => Promise<unknown>): Promise<number> => {
-    const startMs = nowMs();
-    await work();
-    return (1000 * stories) / (nowMs() - startMs);
-  };
+async function perSecond(work: () => Promise<unknown>): Promise<number> {
+  const startMs = nowMs();
+  await work();
+  return (1000 * stories) / (nowMs() - startMs);
+}
+
+/** Measures stories and their bare commands by turns, because the speed of the machine changes. */
+async function speedOf(lock: string): Promise<string> {
+  const { nodes } = (await planOfLock(lock, options)).topology;
+  const servers = await Promise.all(Array.from({ length: nodes }, () => startServer()));
+  const ports = servers.map(({ endpoint }) => endpoint.port);
   const played: number[] = [];
   const bare: number[] = [];
-  const server = await startServer();
+  let commands = 0;
   await withPlayer(lock, async (player) => {
     for (let next = 1; played.length < turns;) {
       played.push(
@@ -64,21 +66,23 @@ async function speedOf(lock: string, told: readonly Story[]): Promise<string> {
           }
         }),
       );
-      if (commands > 0)
-        bare.push(
-          // Stories run on one core, too.
-          await onSharedCore([process.pid, server.pid], () =>
-            perSecond(async () => {
-              for (let story = 0; story < stories; story += 1) await sendCommands(server.endpoint.port, commands);
-            }),
-          ),
-        );
+      commands = Math.round((await player.countCommands()) / (next - 1));
+      bare.push(
+        // Stories run on one core, too.
+        await onSharedCore([process.pid, ...servers.map(({ pid }) => pid)], () =>
+          perSecond(async () => {
+            for (let story = 0; story < stories; story += 1) await sendCommands(ports, commands);
+          }),
+        ),
+      );
     }
-  }).finally(() => server.stop());
-  const speed = `${median(played).toFixed(0)} stories per second`;
-  if (bare.length === 0) return speed;
+  }).finally(() => Promise.all(servers.map((server) => server.stop())));
+  const [least, most] = [Math.min(...played), Math.max(...played)].map((speed) => speed.toFixed(0));
   const ratio = median(bare.map((one, turn) => one / played[turn]!));
-  return `${speed}. A story takes ${ratio.toFixed(1)} times as long as its ${commands} commands with ioredis alone (${median(bare).toFixed(0)} per second)`;
+  return (
+    `${median(played).toFixed(0)} stories per second (${least} to ${most}). A story takes ${ratio.toFixed(1)} times as long as ` +
+    `its ${commands} commands with ioredis alone (${median(bare).toFixed(0)} per second)`
+  );
 }
 
 async function breakingTimes(lock: string): Promise<readonly number[]> {
@@ -97,7 +101,7 @@ for (const lock of given.length > 0 ? given : usual) {
   const times = isBroken ? await breakingTimes(lock) : [];
   const result = isBroken
     ? `${found!.mistake}, found after ${(times[0]! / 1000).toFixed(1)} to ${(times.at(-1)! / 1000).toFixed(1)} s with ${seeds} seeds`
-    : `no mistake, ${await speedOf(lock, first)}`;
+    : `no mistake, ${await speedOf(lock)}`;
   const different = first.filter((story, at) => !isDeepStrictEqual(story, again[at])).length;
   process.stdout.write(`${lock}: ${result}. Played twice: ${different} of ${repeated} stories differ\n`);
 }

@@ -29,7 +29,8 @@ export type PlayerRequest =
   /** Looks for a shorter story with the same mistake or refused write. */
   | { readonly kind: 'shorten'; readonly number: number }
   | { readonly kind: 'tell'; readonly request: StoryRequest }
-  | { readonly kind: 'pay'; readonly choice: PaymentChoice };
+  | { readonly kind: 'pay'; readonly choice: PaymentChoice }
+  | { readonly kind: 'count' };
 
 export type PlayerAnswer =
   | { readonly kind: 'opened'; readonly facts: LockFacts }
@@ -43,7 +44,8 @@ export type PlayerAnswer =
     }
   | { readonly kind: 'shortened'; readonly request: StoryRequest | null }
   | { readonly kind: 'told'; readonly story: Story }
-  | { readonly kind: 'paid'; readonly story: PaymentStory };
+  | { readonly kind: 'paid'; readonly story: PaymentStory }
+  | { readonly kind: 'counted'; readonly commands: number };
 
 /** Only lock modules have this field, and no complete strategies. */
 function isLockModule(strategy: StrategyPlan): strategy is StrategyPlan & { readonly file: string } {
@@ -58,14 +60,16 @@ interface PackageFile {
 const clientFolder = /^.*[\\/]node_modules[\\/](ioredis|@redis[\\/]client)(?=[\\/])/;
 
 let player: StoryPlayer | null = null;
+let links: readonly ServerLink[] = [];
 
 async function open({ strategy, servers, troubles }: PlayerSetup): Promise<PlayerAnswer> {
   const { file } = strategy;
   // The code of a Redis client has many functions between a socket and the code of the lock.
   Error.stackTraceLimit = 40;
+  links = await Promise.all(servers.map((server) => ServerLink.open(server)));
   player = new StoryPlayer({
     lineOf: (error) => (file === null ? null : lineIn(file, error)),
-    servers: await Promise.all(servers.map((server) => ServerLink.open(server))),
+    servers: links,
     hasReplicas: strategy.topology.kind === 'replicated',
     troubles,
     async load(random) {
@@ -112,6 +116,8 @@ async function answer(request: PlayerRequest): Promise<PlayerAnswer> {
       return { kind: 'told', story: await player!.play(request.request, true) };
     case 'pay':
       return { kind: 'paid', story: await player!.pay(request.choice) };
+    case 'count':
+      return { kind: 'counted', commands: links.reduce((sum, { executed }) => sum + executed, 0) };
   }
 }
 

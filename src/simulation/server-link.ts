@@ -61,6 +61,8 @@ export class ServerLink {
   #hasOldKeys = false;
   /** The lines of `INFO` that are the same in every run. */
   info: readonly string[] = [];
+  /** Number of commands of clients that the server has executed, without greetings. */
+  executed = 0;
   #database = '0';
   #epochMs = 0;
   #setMs = -1;
@@ -192,6 +194,7 @@ export class ServerLink {
     const bytes = isSame ? original : translated.map((words) => request(...words)).join('');
     if (connection.settings !== null && commands.every(isGreeting)) return this.#greet(connection, bytes, commands);
     connection.settings = null;
+    this.executed += commands.length;
     return this.#send(connection, bytes, commands);
   }
 

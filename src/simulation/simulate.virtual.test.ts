@@ -96,6 +96,12 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           await (await import('node:util')).promisify(setTimeout)(1);
           await new Promise((done) => AbortSignal.timeout(1).addEventListener('abort', done))`),
       ],
+      [
+        'text that is not ASCII, and bytes that are no text',
+        before(`const bytes = Buffer.from([0, 13, 10, 200, 255]);
+          const [text, echoed] = await Promise.all([redis.echo('Tür 🔒'), redis.echoBuffer(bytes)]);
+          if (text !== 'Tür 🔒' || !echoed.equals(bytes)) return null`),
+      ],
       ['a client that it creates only once', `let redis; ${lockFile({}).replace('const redis =', 'redis ??=')}`],
       ['a module that waits for its connection', { top: 'await redis.ping();' }],
       [

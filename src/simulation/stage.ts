@@ -36,6 +36,11 @@ export class Player {
   async pay(choice: PaymentChoice): Promise<PaymentStory> {
     return (await this.process.ask({ kind: 'pay', choice }, playLimitMs, 'paid')).story;
   }
+
+  /** Returns how many commands the clients of all stories so far have sent to the servers. */
+  async countCommands(): Promise<number> {
+    return (await this.process.ask({ kind: 'count' }, playLimitMs, 'counted')).commands;
+  }
 }
 
 export class Stage {
