@@ -13,6 +13,8 @@ type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
 /** Functions that work in the thread pool of Node.js, and then call their last argument. */
 const inThreadPool = {
   'node:crypto': /^(pbkdf2|scrypt|hkdf|argon2|sign|verify|generateKey|generateKeyPair|generatePrime|checkPrime)$/,
+  // Node.js 26 no longer lists these among its requests.
+  'node:fs': /^((read|write|append)File|cp)$/,
   'node:zlib': /^(gzip|gunzip|unzip|(de|in)flate(Raw)?|(brotli|zstd)(C|Dec)ompress)$/,
 } as const;
 
@@ -63,8 +65,9 @@ export function watchRealWork(globals: Replacements): () => boolean {
       return result.finally(() => (calls -= 1));
     },
   };
-  for (const name of ['node:crypto', 'node:zlib'] as const)
+  for (const name of ['node:crypto', 'node:fs', 'node:zlib'] as const)
     wrap(globals, builtin(name), inThreadPool[name], withCallback);
+  wrap(globals, builtin('node:fs/promises'), inThreadPool['node:fs'], withPromise);
   wrap(globals, Object.getPrototypeOf(crypto.subtle) as object, /^(?!constructor$)/, withPromise);
   wrap(globals, Reflect.get(globalThis, 'WebAssembly') as object, /^(compile|instantiate)$/, withPromise);
   return () => calls > 0 || hasRequests();

@@ -87,6 +87,7 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         before(`const { readFile } = await import('node:fs/promises');
           const { gzip } = await import('node:zlib');
           await crypto.subtle.digest('SHA-256', await readFile(new URL(import.meta.url)));
+          await (await import('node:util')).promisify((await import('node:fs')).readFile)(new URL(import.meta.url));
           await (await import('node:dns/promises')).lookup('localhost');
           await new Promise((done) => gzip(token, done))`),
       ],
