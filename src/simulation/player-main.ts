@@ -78,7 +78,7 @@ async function open({ strategy, servers, troubles }: PlayerSetup): Promise<Playe
     },
   });
   const habits = await player.prepare();
-  // Nothing outlives its story, but V8 would create some objects as old ones. An earlier option would slow down imports.
+  // Nothing outlives its story, but V8 would create some objects as old ones. Setting this earlier would slow down imports.
   setFlagsFromString('--no-allocation-site-pretenuring');
   return { kind: 'opened', facts: { ...habits, clients: clientVersions() } };
 }
