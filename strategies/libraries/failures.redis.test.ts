@@ -1,7 +1,8 @@
 /** Failures of the Redis clients that lock libraries use. They must not look like failures of the libraries. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
-import { afterAll, expect, it } from 'vitest';
+import { Redis } from 'ioredis';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { noCancel } from '../../src/base/cancel.js';
 import { after, nowMs, sleep } from '../../src/base/clock.js';
 import { installedPackage } from '../../src/base/packages.js';
@@ -16,6 +17,9 @@ import simpleRedisMutex from './simple-redis-mutex.js';
 
 afterAll(removeTempFolders);
 
+const retry = retryPolicy({ kind: 'fixed', minMs: 20, maxMs: 20, limit: null });
+const env = { nowMs, after, sleep, random: seededRandom(1), token: tokenSource(), retry };
+
 async function open(client: LibraryClientName, endpoint: Endpoint): Promise<[LibraryServers, () => Promise<void>]> {
   const settings = { connectTimeoutMs: 1_000, readyWaitMs: 5_000, clientName: 'test', scripts: [] };
   const backend = await openBackend({ backend: 'redis', library: 'any', client }, [endpoint], settings);
@@ -27,8 +31,6 @@ it('simple-redis-mutex gives up a release if the server does not answer', async 
   if (installedPackage('simple-redis-mutex') === null) skip('the package is not installed');
   const server = await startServer();
   const [servers, close] = await open('node-redis', server.endpoint);
-  const retry = retryPolicy({ kind: 'fixed', minMs: 20, maxMs: 20, limit: null });
-  const env = { nowMs, after, sleep, random: seededRandom(1), token: tokenSource(), retry };
   const session = await simpleRedisMutex.open(servers, env, { profile: 'tuned', nodeTimeout: 100 });
   const outcome = await session.acquire('a', { ttlMs: 10_000, waitMs: 0, cancel: noCancel });
   if (outcome.kind !== 'granted') throw new Error(outcome.kind);
@@ -41,6 +43,34 @@ it('simple-redis-mutex gives up a release if the server does not answer', async 
   await session.close();
   await close();
   await server.stop();
+});
+
+it('the lease of simple-redis-mutex does not begin with an attempt that has failed after its SET', async ({ skip }) => {
+  if (installedPackage('simple-redis-mutex') === null) skip('the package is not installed');
+  const server = await startServer();
+  const [servers, close] = await open('node-redis', server.endpoint);
+  const admin = new Redis(server.endpoint.port, server.endpoint.host);
+  const counter = '@simple-redis-mutex:fencing-tokens';
+  await admin.set(counter, 'no number');
+  // The library does not handle the error of its INCR.
+  const failure = new Promise<void>((resolve) => {
+    const listener = (): void => resolve();
+    process.on('unhandledRejection', listener);
+    onTestFinished(() => void process.off('unhandledRejection', listener));
+  });
+  const session = await simpleRedisMutex.open(servers, env, { profile: 'tuned', nodeTimeout: 5_000 });
+  const ttlMs = 300;
+  const acquiring = session.acquire('a', { ttlMs, waitMs: 20_000, cancel: noCancel });
+  await failure;
+  const failedMs = nowMs();
+  await admin.del(counter);
+  const outcome = await acquiring;
+  admin.disconnect();
+  await session.close();
+  await close();
+  await server.stop();
+  if (outcome.kind !== 'granted') throw new Error(outcome.kind);
+  expect(outcome.grant.validUntilMs - ttlMs).toBeGreaterThan(failedMs);
 });
 
 it('a connection that breaks after half of a pipeline is a lost connection', async () => {

@@ -42,6 +42,12 @@ const methods = ['duplicate', 'on', 'set', 'get', 'incr', 'pExpire', 'scriptLoad
 type Methods = Readonly<Record<(typeof methods)[number], (...args: readonly unknown[]) => unknown>>;
 type Client = Subscriber & Methods;
 
+interface Attempts {
+  count: number;
+  /** When the SET of the successful attempt was sent. The lease starts at this time. */
+  takenMs: number | null;
+}
+
 const closeLimitMs = 500;
 const closeStepMs = 5;
 
@@ -58,16 +64,10 @@ class SimpleRedisMutex implements LibraryAdapter<Release> {
   ) {}
 
   async acquire(key: string, { ttlMs, waitMs, startMs }: LibraryRequest): Promise<LibraryResult<Release>> {
-    let tries = 0;
-    let takenMs: number | null = null;
-    // Remembers when the successful SET was sent, because the lease starts at that time.
-    const onSet = (): ((reply: unknown) => void) => {
-      tries += 1;
-      const sentMs = this.env.nowMs();
-      return (reply) => void (takenMs ??= reply === 'OK' ? sentMs : null);
-    };
-    const redis = observedClient(this.client, onSet, (subscriber) => this.#subscribers.add(subscriber));
+    const attempts: Attempts = { count: 0, takenMs: null };
+    const redis = observedClient(this.client, attempts, this.env, (subscriber) => this.#subscribers.add(subscriber));
     const release = await this.#ask(redis, key, ttlMs, waitMs);
+    const { count: tries, takenMs } = attempts;
     if (release === null) return { kind: 'lost', tries };
     this.#grants += 1;
     const tryStartMs = takenMs ?? startMs;
@@ -119,21 +119,31 @@ class SimpleRedisMutex implements LibraryAdapter<Release> {
   }
 }
 
+/** An attempt is a SET, and then an INCR. If the INCR fails, the library forgets the key, and a later attempt gets the lock. */
 function observedClient(
   client: Client,
-  onSet: () => (reply: unknown) => void,
+  attempts: Attempts,
+  env: StrategyEnv,
   onDuplicate: (subscriber: Subscriber) => void,
 ): Client {
   const forwarded = methods.map((name) => [name, (...args: readonly unknown[]) => client[name](...args)] as const);
+  const setMs: number[] = [];
   return {
     ...(Object.fromEntries(forwarded) as Methods),
     isOpen: client.isOpen,
     destroy: () => client.destroy(),
     set: async (...args) => {
-      const onReply = onSet();
+      attempts.count += 1;
+      const sentMs = env.nowMs();
       const reply = await client.set(...args);
-      onReply(reply);
+      if (reply === 'OK') setMs.push(sentMs);
       return reply;
+    },
+    incr: async (...args) => {
+      const sentMs = setMs.shift() ?? null;
+      const fence = await client.incr(...args);
+      attempts.takenMs ??= sentMs;
+      return fence;
     },
     duplicate: (...args) => {
       const subscriber = client.duplicate(...args);
