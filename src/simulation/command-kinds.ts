@@ -1,4 +1,4 @@
-/** What the simulation must know about a Redis command. Everything else is left to the real server. */
+/** Tells which Redis commands need special treatment in the simulation. The real server handles all others unchanged. */
 
 const patterns = {
   /** Clients send it when they connect. It says nothing about the lock, and its answer can change. */
