@@ -10,6 +10,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer, type TestServer } from '../backends/redis/client/testing.js';
 import { eachCase } from '../base/slow.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from '../cli/testing.js';
+import type { Scorecard } from '../run/scorecard.js';
+import { lostFields } from './fields.testing.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const programsOf = (version: string): string => join(root, 'src/released', version, 'programs');
@@ -33,8 +35,8 @@ function installPrograms(version: string): string {
   return room;
 }
 
-/** Returns the JSON that a program prints. */
-async function outputOf(version: string, program: string, ...args: readonly string[]): Promise<unknown> {
+/** Returns what a program prints. It must end with the exit code 0. */
+async function runProgram(version: string, program: string, ...args: readonly string[]): Promise<string> {
   const child = spawn(process.execPath, [program, ...args], { cwd: installPrograms(version) });
   let out = '';
   let err = '';
@@ -42,7 +44,11 @@ async function outputOf(version: string, program: string, ...args: readonly stri
   child.stderr.on('data', (data: Buffer) => (err += data.toString()));
   const code = await new Promise((resolve) => child.on('close', resolve));
   expect(code, err).toBe(0);
-  return JSON.parse(out);
+  return out;
+}
+
+async function outputOf(version: string, program: string, ...args: readonly string[]): Promise<unknown> {
+  return JSON.parse(await runProgram(version, program, ...args));
 }
 
 const redis = (): { host: string; port: number; tls: boolean } => ({
@@ -121,5 +127,43 @@ describe('programs for the version 72363dd', { timeout: 180_000 }, () => {
       exitCode: 0,
       runs: [{ ...measured(name), backend: 'redis' }],
     });
+  });
+});
+
+describe('programs for the version d6527bca', { timeout: 180_000 }, () => {
+  const stored = (path: string): string => join(root, 'src/released/d6527bca', path);
+  const documentOf = (name: string): unknown => JSON.parse(readFileSync(stored(`documents/${name}.json`), 'utf8'));
+
+  it('can call simulate(), also with the number of a story', { tags: ['slow'] }, async () => {
+    // The program has its own assertions.
+    expect(await runProgram('d6527bca', 'simulate.mjs')).toBe('');
+  });
+
+  eachCase(
+    0,
+    [
+      ['conform', '--strategy single --case refuses-a-held-lock', 0],
+      ['simulate', './setnx-then-expire.mjs --story 41', 5],
+    ] as const,
+    'find all fields in the JSON of bench %s',
+    async (command, words, exitCode) => {
+      const room = installPrograms('d6527bca');
+      const { code, out, err } = await bench([command, ...words.split(' '), '--format', 'json'], { room }).ended;
+      expect(code, err).toBe(exitCode);
+      expect(lostFields(documentOf(command), JSON.parse(out))).toEqual([]);
+    },
+  );
+
+  it('can continue a scorecard, and keep its finished tests', async () => {
+    const room = makeTempFolder();
+    cpSync(stored('results/scorecard'), join(room, 'results'), { recursive: true });
+    const { code, out, err } = await bench('scorecard --full --strategy single --format json'.split(' '), { room })
+      .ended;
+    expect(code, err).toBe(0);
+    const [earlier, current] = [documentOf('scorecard'), JSON.parse(out)] as readonly Scorecard[];
+    expect(lostFields(earlier, current)).toEqual([]);
+    const measured = ({ rows }: Scorecard): unknown[] =>
+      rows[0].cells.map(({ fault, outcome, outageMs, folder }) => ({ fault, outcome, outageMs, folder }));
+    expect(measured(current)).toEqual(expect.arrayContaining(measured(earlier)));
   });
 });

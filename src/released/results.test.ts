@@ -36,6 +36,10 @@ afterAll(removeTempFolders);
 /** A result of any version. Its verdicts can contain sentences as evidence. */
 type StoredResult = Omit<Result, 'schemaVersion'> & { readonly schemaVersion: 1 | 2 };
 
+/** Removes the verdict with the earlier name for the only version that did not write it. */
+const asWrittenBy = (folder: string, result: Result): Result =>
+  folder.startsWith('72363dd') ? withoutEarlierVerdicts(result) : result;
+
 function reportIn(format: string, page: Page): string {
   const reporter = reporters.find(({ name }) => name === format)!;
   return printed(reporter, page, 200);
@@ -66,6 +70,7 @@ function reportText(run: RunResult): readonly string[] {
     ...figuresOf(run),
     ...run.faults.map(({ name }) => name),
     ...run.thresholds.map(({ text }) => text),
+    ...(run.lockTest?.findings ?? []).flatMap(({ story }) => (story === undefined ? [] : `--story ${story.number}`)),
     ...failedChecks(run)
       .map(({ check }) => currentCheck(check))
       .slice(0, 1),
@@ -104,9 +109,7 @@ describe.each(foldersWith('summary.json'))('the run %s', (folder) => {
   it('has the same content as JSON', () => {
     const format = stored.schemaVersion === 1 ? 'json-v1' : 'json';
     const document = JSON.parse(reportIn(format, page)) as Result;
-    expect(stored.schemaVersion === 1 ? document : withoutEarlierVerdicts(document)).toMatchObject(
-      omit(stored, 'folder'),
-    );
+    expect(asWrittenBy(folder, document)).toMatchObject(omit(stored, 'folder'));
   });
 
   it.each(reporters.map(({ name }) => name))(
@@ -176,7 +179,7 @@ describe.each(foldersWith('study.json'))('the study %s', (folder) => {
 
   it('has the same content as JSON', () => {
     const document = JSON.parse(reportIn('json', page)) as Study;
-    expect(mapResults(document, withoutEarlierVerdicts)).toMatchObject(omit(stored, 'folder'));
+    expect(mapResults(document, (result) => asWrittenBy(folder, result))).toMatchObject(omit(stored, 'folder'));
   });
 
   it.each(['table', 'markdown', 'html', 'csv'])('has the figures of all runs in the format %s', (format) => {
