@@ -7,7 +7,8 @@ import { Redis } from 'ioredis';
 import { startServer } from '../src/backends/redis/client/testing.js';
 import { nowMs } from '../src/base/clock.js';
 import { median } from '../src/base/statistics.js';
-import { planOfLock, simulateLock } from '../src/cli/simulate-lock.js';
+import { planSimulation } from '../src/cli/simulate-options.js';
+import { simulateLock } from '../src/cli/simulate-lock.js';
 import { troubles, type Story } from '../src/contract/index.js';
 import { onSharedCore } from '../src/simulation/shared-core.js';
 import { Stage, type Player } from '../src/simulation/stage.js';
@@ -21,7 +22,7 @@ const options = { client: 'ioredis' } as const;
 const given = process.argv.slice(2);
 
 async function withPlayer<T>(lock: string, use: (player: Player) => Promise<T>): Promise<T> {
-  const stage = await Stage.open(await planOfLock(lock, options), troubles);
+  const stage = await Stage.open((await planSimulation(lock, options)).strategy, troubles);
   return stage.withPlayer(new AbortController().signal, use).finally(() => stage.close());
 }
 
@@ -50,7 +51,7 @@ async function perSecond(work: () => Promise<unknown>): Promise<number> {
 
 /** Measures stories and their bare commands by turns, because the speed of the machine changes. */
 async function speedOf(lock: string): Promise<string> {
-  const { nodes } = (await planOfLock(lock, options)).topology;
+  const { nodes } = (await planSimulation(lock, options)).strategy.topology;
   const servers = await Promise.all(Array.from({ length: nodes }, () => startServer()));
   const ports = servers.map(({ endpoint }) => endpoint.port);
   const played: number[] = [];

@@ -47,6 +47,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/conform',
     'src/reports',
     'src/earlier',
+    'src/preflight',
     'src/simulation',
   ],
   'src/earlier': ['src/contract', 'src/base', 'src/backends', 'src/plan', 'src/run', 'src/reports', 'strategies'],

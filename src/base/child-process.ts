@@ -11,6 +11,7 @@ import { Worker } from 'node:worker_threads';
 import { LockbenchError, type ErrorData } from '../contract/index.js';
 import { after } from './clock.js';
 import { errorData, fromErrorData } from '../contract/errors.js';
+import { hideSecrets } from './passwords.js';
 import { foundVariable } from './python-packages.js';
 import { checkPipes } from './system-errors.js';
 
@@ -115,7 +116,7 @@ export class Child<Sent, Received extends Message> {
         const how =
           signal === null ? `the process ended with exit code ${code}` : `the process was killed by ${signal}`;
         const lines = output.trim().split('\n').slice(-keptOutputLines).join(' | ');
-        resolve(uncaught ?? (lines === '' ? how : `${how}: ${lines}`));
+        resolve(hideSecrets(uncaught ?? (lines === '' ? how : `${how}: ${lines}`)));
       });
     });
   }
@@ -258,7 +259,7 @@ export function exitWithParent(
   process.on('uncaughtException', (error: unknown) => {
     if (survives(error)) return;
     const reason = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    void sendToParent({ kind: 'uncaught', reason }).then(killThisProcess);
+    void sendToParent({ kind: 'uncaught', reason: hideSecrets(reason) }).then(killThisProcess);
   });
   const end = (): void => void Promise.resolve(save?.()).finally(killThisProcess);
   process.on('disconnect', end);
@@ -290,7 +291,10 @@ export function answerRequests<Request, Answer extends Message>(
   exitWithParent(save, survives);
   process.on('message', (request: Request) => {
     void answer(request)
-      .catch((error: unknown): Report => ({ kind: 'failed', error: errorData(error) }))
+      .catch((error: unknown): Report => {
+        const data = errorData(error);
+        return { kind: 'failed', error: { ...data, message: hideSecrets(data.message) } };
+      })
       .then(sendToParent);
   });
 }

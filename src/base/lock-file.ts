@@ -11,6 +11,7 @@ import { after } from './clock.js';
 import { documentPath } from './documents.js';
 import { readTextFile } from './small-file.js';
 import { explainImportError, importFile, type UserModule } from './import-file.js';
+import { hidePasswords } from './passwords.js';
 import { serverVariables } from './server-variables.js';
 import { printable } from './terminal-text.js';
 
@@ -74,7 +75,9 @@ function commandOf(file: string): string | null {
 export function nameOfFile(file: string): string {
   const command = commandOf(file);
   return printable(
-    command === null ? basename(file).replace(/\.[cm]?[jt]s$/, '') : basename(command.trim().split(/\s+/).at(-1)!),
+    command === null
+      ? basename(file).replace(/\.[cm]?[jt]s$/, '')
+      : basename(hidePasswords(command).trim().split(/\s+/).at(-1)!),
   );
 }
 

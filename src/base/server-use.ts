@@ -12,6 +12,11 @@ export function serverUseText({ name, servers = [] }: LockFinding): string | nul
   return `${otherServersText(servers)}. What happens when a server fails is therefore not decided. ${envAdvice}`;
 }
 
+/** `what`: the reason, such as "starts threads". */
+export function unseenText(what: string): string {
+  return `lockbench cannot see all connections of this lock, because it ${what}. It must use only the servers that lockbench names`;
+}
+
 export function otherServersText(servers: readonly string[]): string {
   const where = servers.length === 0 ? 'does not connect to' : `connects to ${servers.join(', ')}, and not to`;
   return `this lock ${where} the servers that lockbench has given to it`;

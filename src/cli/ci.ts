@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { LockbenchError, exitCodes, mostSeriousExitCode } from '../contract/index.js';
+import { setPermission, type Permission } from '../base/other-servers.js';
 import { hidePasswords } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { painter, printable } from '../base/terminal-text.js';
@@ -14,6 +15,7 @@ import type { Args } from './args.js';
 import { prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
 import {
+  checkOtherServers,
   exitCodeAfter,
   listenForInterruption,
   type Interruption,
@@ -56,7 +58,10 @@ export async function ciCommand(args: Args): Promise<number> {
       await print(`${steps.map(commandLine).join('\n')}\n`);
       return exitCodes.ok;
     }
-    const codes = await runAll(steps, prepared, args);
+    const permissions: Permission[] = [];
+    for (const [at, step] of prepared.entries())
+      permissions.push(await checkOtherServers(step, { ...steps[at].options, ...args }, progress));
+    const codes = await runAll(steps, prepared, permissions, args);
     await print(summary(steps, codes));
     return mostSeriousExitCode(codes);
   } finally {
@@ -103,7 +108,7 @@ async function prepare(
   onPhase: (text: string) => void,
 ): Promise<PreparedCommand> {
   try {
-    return await prepares[section]({ _: [section], ...options, quiet: args['quiet'] }, onPhase);
+    return await prepares[section]({ _: [section], ...options, config: file, quiet: args['quiet'] }, onPhase);
   } catch (error) {
     if (!(error instanceof LockbenchError)) throw error;
     const message = error.message
@@ -119,7 +124,7 @@ async function prepare(
  * configuration file.
  */
 function withOverrides(steps: readonly ConfigStep[], args: Args): readonly ConfigStep[] {
-  const ciOptions = ['_', '$0', 'config', 'quiet', 'dry-run', 'help', 'version'];
+  const ciOptions = ['_', '$0', 'config', 'quiet', 'dry-run', 'allow-other-servers', 'help', 'version'];
   const given = Object.entries(args).filter(
     (entry): entry is [string, string] => !ciOptions.includes(entry[0]) && entry[1] !== undefined,
   );
@@ -144,6 +149,7 @@ function withOverrides(steps: readonly ConfigStep[], args: Args): readonly Confi
 async function runAll(
   steps: readonly ConfigStep[],
   prepared: readonly PreparedCommand[],
+  permissions: readonly Permission[],
   args: Args,
 ): Promise<number[]> {
   const paint = painter(terminalStyle(process.stdout, process.env).colour);
@@ -154,6 +160,7 @@ async function runAll(
     if (interruption.signal.aborted) break;
     progress = progressFor(args);
     await print(`${i === 0 ? '' : '\n'}${paint('bold', printable(steps[i].title))}\n`);
+    setPermission(permissions[i]);
     codes.push(await runStep(step, progress, interruption));
   }
   return codes;

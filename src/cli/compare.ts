@@ -33,6 +33,7 @@ async function prepare(
     const header = headerOf(kind, comparison.plan);
     return {
       plan: comparison.plan,
+      locks: comparison.benchmark.strategies,
       warnings: comparison.warnings,
       dispose: () => revisions.remove(),
       async run(progress, interruption) {

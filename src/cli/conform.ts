@@ -2,7 +2,7 @@
  * `bench conform`: tests the behaviour of a lock on real servers. For example, a lock must be free again when its lease
  * ends.
  */
-import { LockbenchError, type ClientName, type LockStrategy } from '../contract/index.js';
+import { LockbenchError, type ClientName, type LockStrategy, type StrategyPlan } from '../contract/index.js';
 import { installedPackage, packageVersion } from '../base/packages.js';
 import { listPlugins, unknownName } from '../base/plugins.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -41,6 +41,7 @@ export const prepareConformance: PrepareCommand = async (args) => {
   const facts = await factsOf(given, wantedCases, contestants);
   return {
     plan: { contestants, cases: names ?? cases.map(({ name }) => name) },
+    locks: contestants as readonly StrategyPlan[],
     dispose: () => {},
     async run(progress, interruption) {
       const found = await conform({

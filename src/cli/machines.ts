@@ -1,5 +1,6 @@
 /** Connects the machines of one run: `bench --machines` gathers them, and `bench worker` makes this machine available. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
+import { setPermission } from '../base/other-servers.js';
 import { isCommand, isPath, parseStrategies } from '../plan/strategy-text.js';
 import { resolve } from 'node:path';
 import type { Machines } from '../worker/machines.js';
@@ -47,6 +48,7 @@ export async function workerCommand(args: Args): Promise<number> {
   const progress = progressFor(args);
   const interruption = listenForInterruption(progress);
   const names = parseStrategies([args['strategy'] ?? []].flat().map(String)).map(({ name }) => name);
+  if (args['allow-other-servers'] === true) setPermission({ allows: 'all', known: [] });
   await serveRuns(
     {
       endpoint: coordinatorEndpoint(textOption(args, 'join'), process.env),

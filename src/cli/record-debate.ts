@@ -9,7 +9,7 @@ import {
 } from '../contract/index.js';
 import { verdictOf } from '../reports/debate/verdicts.js';
 import { Stage } from '../simulation/stage.js';
-import { planOfLock } from './simulate-lock.js';
+import { planSimulation } from './simulate-options.js';
 
 const workerTroubles: readonly WorkerTrouble[] = ['none', 'before-charge', 'before-answer'];
 const serverTroubles: readonly ServerTrouble[] = ['none', 'clock', 'restart', 'away'];
@@ -27,7 +27,7 @@ export async function recordDebate(): Promise<{ readonly stories: DebateStories;
   const stories: Record<string, DebateStory> = {};
   let versions = '';
   for (const [lock, checksTokens] of locks) {
-    const plan = await planOfLock(`${lock}${checksTokens ? '-fenced' : ''}`, {});
+    const { strategy: plan } = await planSimulation(`${lock}${checksTokens ? '-fenced' : ''}`, {});
     const stage = await Stage.open(plan, ['none']);
     try {
       await stage.withPlayer(new AbortController().signal, async (player) => {

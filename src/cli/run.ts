@@ -15,6 +15,7 @@ export const prepareRun: PrepareCommand = async (args) => {
   const reports = await chooseReports(args, true);
   return {
     plan,
+    locks: plan.strategies,
     warnings,
     dispose: () => {},
     async run(progress, interruption) {

@@ -51,13 +51,14 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   if (explained !== null) return prepareExplanation(explained, catalogue, args, onPhase);
   const strategies = chosen ?? (isFull ? installedLocks(catalogue) : usual);
   // Check the names of the locks before any server starts. `resolvePlan` throws if a name is wrong.
-  resolvePlan({ strategy: strategies }, catalogue, 0);
+  const { strategies: locks } = resolvePlan({ strategy: strategies, env: given['env'] }, catalogue, 0);
   const seed = freshSeed();
   const out = textOption(given, 'out');
   const finished = isFull ? join(out, finishedTests) : null;
   const plan = { strategies, trials: Number(given['trials'] ?? 1), full: isFull };
   return {
     plan,
+    locks,
     dispose: () => {},
     async run(progress, interruption) {
       const card = await runScorecard({

@@ -1,14 +1,10 @@
-import { isBreak, type Simulation, type StrategyPlan } from '../contract/index.js';
-import { shellQuoted } from '../base/shell-text.js';
-import { catalogueFor } from '../plan/catalogue.js';
-import { allOptions } from '../plan/command-options.js';
-import type { RawOptions } from '../plan/options.js';
-import { resolvePlan } from '../plan/resolve.js';
-import { simulationText } from '../reports/simulation/page.js';
-import { troublesOf } from '../simulation/faults.js';
-import { simulate, StorySupply } from '../simulation/simulate.js';
+/** The export `simulate()`, for the tests of a project that has a lock of its own. */
+import { fileURLToPath } from 'node:url';
+import { Child } from '../base/child-process.js';
+import { fromErrorData } from '../contract/errors.js';
+import { LockbenchError, type ErrorData, type Simulation } from '../contract/index.js';
 
-interface ServerOptions {
+export interface SimulateOptions {
   /** Environment variables that get the address of the server, such as `REDIS_URL`. Default: none */
   readonly env?: string | readonly string[];
   /** Redis client, for the locks that come with lockbench. */
@@ -18,9 +14,6 @@ interface ServerOptions {
   /** `single`, `quorum` or `replicated`. Default: depends on the lock */
   readonly topology?: string;
   readonly replicas?: number;
-}
-
-export interface SimulateOptions extends ServerOptions {
   /** Names of faults that no lock on one server can survive, such as `clock-jump`. Default: none */
   readonly fault?: string | readonly string[];
   /** How many stories are played if the lock does not break. Default: 330 */
@@ -37,51 +30,56 @@ export interface SimulatedLock extends Simulation {
   readonly message: string;
 }
 
-const storiesPerSeed = 1_000_000;
-
-export function firstStoryOf(seed: number): number {
-  return 1 + seed * storiesPerSeed;
+export interface SimulateRequest {
+  readonly lock: string;
+  readonly options: SimulateOptions;
 }
 
-export const defaultStories = Number(allOptions['stories']!.default);
-
-/** `lock`: the path of a file, or the name of a lock of lockbench. */
-export async function planOfLock(
-  lock: string,
-  { env, client, nodes, topology, replicas }: ServerOptions,
-): Promise<StrategyPlan> {
-  const raw: RawOptions = { strategy: lock, env, client, nodes, topology, replicas };
-  const [strategy] = resolvePlan(raw, await catalogueFor(raw), 0).strategies;
-  return strategy!;
-}
-
-/** Returns the arguments of `bench simulate` that play the same stories. */
-export function simulateWords(
-  lock: string,
-  { env, client, nodes, topology, replicas, fault }: SimulateOptions,
-): string {
-  const options = Object.entries({ env, client, nodes, topology, replicas, fault }).flatMap(([name, value]) =>
-    [value ?? []].flat().map((one) => `--${name} ${shellQuoted(String(one))}`),
-  );
-  return [shellQuoted(lock), ...options].join(' ');
-}
+export type SimulateAnswer =
+  | { readonly kind: 'simulated'; readonly result: SimulatedLock }
+  | { readonly kind: 'failed'; readonly error: ErrorData };
 
 /**
- * Plays short stories with a lock in virtual time, until the lock breaks. The stories run in processes of their own, so
- * the clock of the caller does not change. For tests of a project that has a lock of its own.
+ * Plays short stories with a lock in virtual time, until the lock breaks. `lock` is the path or URL of a file, or the name
+ * of a lock of lockbench. Everything runs in other processes, so the caller can use any clock. Rejects if an option is wrong.
  */
-export async function simulateLock(lock: string, options: SimulateOptions = {}): Promise<SimulatedLock> {
-  const { story, stories = defaultStories, seed = 0 } = options;
-  const simulation = await simulate({
-    strategy: await planOfLock(lock, options),
-    supply: new StorySupply(story ?? firstStoryOf(seed), story === undefined ? stories : 1),
-    troubles: troublesOf([options.fault ?? []].flat()),
-    signal: new AbortController().signal,
-    onProgress: () => {},
-  });
-  return {
-    ...simulation,
-    isBroken: isBreak(simulation.found),
-    message: simulationText(simulation, simulateWords(lock, options)),
-  };
+export async function simulateLock(lock: string | URL, options: SimulateOptions = {}): Promise<SimulatedLock> {
+  const request = { lock: pathOf(lock), options: plainOptions(options) };
+  let onAnswer: (answer: SimulateAnswer) => void = () => {};
+  const main = new URL('./simulate-main.js', import.meta.url);
+  const child = new Child<SimulateRequest, SimulateAnswer>(main, (answer) => onAnswer(answer), { env: process.env });
+  try {
+    const answer = await new Promise<SimulateAnswer>((resolve, reject) => {
+      onAnswer = resolve;
+      void child.ended.then((reason) => reject(new LockbenchError('WORKER_LOST', `the simulation failed: ${reason}`)));
+      child.send(request);
+    });
+    if (answer.kind === 'failed') throw fromErrorData(answer.error);
+    return answer.result;
+  } finally {
+    await child.kill();
+  }
+}
+
+function pathOf(lock: unknown): string {
+  // Test environments such as jsdom have their own class `URL`.
+  if (String(lock).startsWith('file:')) return fileURLToPath(String(lock));
+  if (typeof lock === 'string' && lock.trim() !== '') return lock;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    "simulate() needs the path or URL of the file that exports the lock, such as simulate('./our-lock.mjs')",
+  );
+}
+
+/** Turns all values into texts, as on the command line. */
+function plainOptions(options: unknown): SimulateOptions {
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      "the options of simulate() must be an object, such as { env: 'REDIS_URL' }",
+    );
+  const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== null);
+  return Object.fromEntries(
+    given.map(([name, value]) => [name, Array.isArray(value) ? value.map(String) : String(value)]),
+  );
 }

@@ -4,10 +4,9 @@ import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
 import { simulationPage } from '../reports/simulation/page.js';
 import { searchFor } from '../simulation/search.js';
-import { checkSimulation, simulate, StorySupply } from '../simulation/simulate.js';
-import { troublesOf } from '../simulation/faults.js';
+import { simulate, StorySupply } from '../simulation/simulate.js';
 import { parsedOption } from './args.js';
-import { defaultStories, firstStoryOf, planOfLock, simulateWords, type SimulateOptions } from './simulate-lock.js';
+import { planSimulation, simulateWords } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
 
@@ -20,21 +19,13 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       'Add a file with your lock, or the name of a lock, such as bench simulate ./our-lock.mjs.',
     );
   const reports = await chooseReports(args, false);
-  const options = args as SimulateOptions;
-  const strategy = await planOfLock(lock, options);
-  const numberOf = (name: string): number | null => {
-    const value = parsedOption(args, name);
-    return value === null ? null : Number(value);
-  };
-  const story = numberOf('story');
-  const forMs = story === null ? numberOf('for') : null;
-  const stories = story === null ? (numberOf('stories') ?? defaultStories) : 1;
-  const firstStory = story ?? firstStoryOf(numberOf('seed') ?? 0);
-  const asked = troublesOf([options.fault ?? []].flat().map(String));
-  checkSimulation(strategy, asked);
-  const plan = { strategy, firstStory, stories, troubles: asked };
+  const plan = await planSimulation(lock, args);
+  const { strategy, firstStory, stories, troubles: asked } = plan;
+  const forMs = args['story'] === undefined ? (parsedOption(args, 'for') as number | null) : null;
   return {
     plan,
+    locks: [strategy],
+    isVirtual: true,
     dispose: () => {},
     async run(progress, interruption) {
       const { signal } = interruption;
@@ -62,7 +53,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
         : isBreak(simulation.found)
           ? exitCodes.violation
           : exitCodes.ok;
-      const page = simulationPage(simulation, exitCode, `bench simulate ${simulateWords(lock, options)}`);
+      const page = simulationPage(simulation, exitCode, `bench simulate ${simulateWords(lock, args)}`);
       return publish(reports, page, exitCode, (text) => progress.note(text));
     },
   };

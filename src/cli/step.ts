@@ -4,11 +4,14 @@
  */
 import { exitCodes } from '../contract/index.js';
 import type { Args } from './args.js';
+import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
+import { setPermission, type Permission } from '../base/other-servers.js';
+import type { RawOptions } from '../plan/options.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
 
-export interface PreparedCommand {
+export interface PreparedCommand extends LocksOfCommand {
   /** The plan that --dry-run prints as JSON. */
   readonly plan: unknown;
   /** Warnings about the options. `run` prints them, too. Default: none */
@@ -34,7 +37,12 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
   try {
     step = await Promise.race([prepare(args, (text) => progress.phase(text)), interrupted(interruption)]);
     if (step === null) return interruption.exitCode();
-    if (args['dry-run'] !== true) return await step.run(progress, interruption);
+    if (args['dry-run'] !== true) {
+      const permission = await Promise.race([checkOtherServers(step, args, progress), interrupted(interruption)]);
+      if (permission === null) return interruption.exitCode();
+      setPermission(permission);
+      return await step.run(progress, interruption);
+    }
     for (const text of step.warnings ?? []) progress.note(text);
     await print(`${JSON.stringify(step.plan, null, 2)}\n`);
     return exitCodes.ok;
@@ -44,6 +52,16 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
     progress.end();
     step?.dispose();
   }
+}
+
+/** Returns which servers the user's own locks may use. */
+export async function checkOtherServers(
+  step: PreparedCommand,
+  args: RawOptions,
+  progress: Progress,
+): Promise<Permission> {
+  if (step.locks.every(({ file }) => file === null)) return { allows: 'announced', known: [] };
+  return (await import('./other-servers.js')).permissionFor(step, args, progress);
 }
 
 /**

@@ -90,6 +90,7 @@ async function prepare(
   const warnings = [...new Set(planned.flatMap((one) => one.warnings))];
   return {
     plan,
+    locks: first.strategies,
     warnings,
     dispose: () => {},
     async run(progress, interruption) {

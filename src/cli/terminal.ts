@@ -4,7 +4,7 @@
  */
 import type { ReportStyle } from '../reports/shared/page.js';
 import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
-import { hidePasswords } from '../base/passwords.js';
+import { hideSecrets } from '../base/passwords.js';
 import { explainSystemError } from '../base/system-errors.js';
 import { sanitizeForTerminal, visible } from '../base/terminal-text.js';
 
@@ -88,5 +88,5 @@ export function reportError(given: unknown): number {
 }
 
 function printError(text: string): void {
-  process.stderr.write(sanitizeForTerminal(visible(hidePasswords(`bench: ${text}`))));
+  process.stderr.write(sanitizeForTerminal(visible(hideSecrets(`bench: ${text}`))));
 }

@@ -11,6 +11,7 @@ import { LockbenchError, exitCodes } from '../contract/index.js';
 import { makeFolder } from '../record/run-folder.js';
 import type { Page, Reporter } from '../reports/shared/page.js';
 import type { Args } from './args.js';
+import { whyKept } from './kept-files.js';
 import { terminalStyle, print, write } from './terminal.js';
 
 export interface Reports {
@@ -48,7 +49,8 @@ export async function chooseReports(args: Args, hasHistograms: boolean): Promise
     const at = text.indexOf('=');
     const [name, path] = at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
     const reporter = await find(name);
-    const wrong = pathProblem(path, files);
+    const kept = whyKept(path, args);
+    const wrong = kept === null ? pathProblem(path, files) : `${kept}, and the report would replace it`;
     if (wrong !== null)
       throw new LockbenchError('BAD_ARGUMENT', `--report: got ${JSON.stringify(text)}, but ${wrong}`, hint);
     files.push({ reporter, path });

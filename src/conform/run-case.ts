@@ -1,3 +1,4 @@
+import { hideSecrets } from '../base/passwords.js';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { delay, nowMs } from '../base/clock.js';
 import { checkOpenFiles } from '../base/system-errors.js';
@@ -100,7 +101,7 @@ async function attemptCase(
     found = {
       verdict: 'fail',
       fails: true,
-      evidence: `the lock threw an error in the background, for example in a timer: ${strayErrors[0]}`,
+      evidence: `the lock threw an error in the background, for example in a timer: ${hideSecrets(strayErrors[0]!)}`,
     };
   }
   return { found, stalledMs: stalls.max / 1e6 };
@@ -116,9 +117,9 @@ export function notTested({ name, behaviour, source }: ConformCase): CaseResult 
 /** Throws if the process has no files left, because the lock is not to blame for that. */
 export function resultOf(error: unknown): AttemptResult {
   checkOpenFiles();
-  if (error instanceof Violation) return { verdict: 'fail', fails: true, evidence: error.message };
+  if (error instanceof Violation) return { verdict: 'fail', fails: true, evidence: hideSecrets(error.message) };
   if (error instanceof NotApplicable) return { verdict: 'not-applicable', fails: false, evidence: error.message };
   if (error instanceof Undecided) return { verdict: 'undecided', fails: false, evidence: error.message };
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  return { verdict: 'error', fails: false, evidence: text };
+  return { verdict: 'error', fails: false, evidence: hideSecrets(text) };
 }

@@ -35,6 +35,8 @@ export const errorCodes = {
   BAD_PLAN: exitCodes.usage,
   BAD_PLUGIN: exitCodes.usage,
   BAD_RUN_FOLDER: exitCodes.usage,
+  /** A lock of the user connects to a server that it may not use. */
+  OTHER_SERVER: exitCodes.usage,
   NO_REDIS: exitCodes.environment,
   NO_SERVER: exitCodes.environment,
   NO_LIBRARY: exitCodes.environment,

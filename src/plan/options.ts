@@ -597,6 +597,12 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
     help: 'end after one run instead of waiting for the next one',
     commands: ['worker'],
   },
+  'allow-other-servers': {
+    kind: 'boolean',
+    default: false,
+    help: 'let your own lock use servers that lockbench has not named, without a question. The test then puts load on them',
+    commands: [...testing, 'ci', 'worker'],
+  },
   'dry-run': {
     kind: 'boolean',
     default: false,

@@ -5,9 +5,10 @@
 import type { LockStrategy } from '../contract/index.js';
 import { answerRequests } from '../base/child-process.js';
 import { after } from '../base/clock.js';
-import { holdConnections } from '../base/connections.js';
+import { addressOf, watchConnections, watchUnseenCode } from '../base/connections.js';
 import { loadPluginFile, strategyOf } from '../base/plugins.js';
 import { serverVariables } from '../base/server-variables.js';
+import { startStandInServer } from '../base/stand-in-server.js';
 import { checkStrategy } from './check-strategy.js';
 import { Problems } from './problems.js';
 import { callJudge, settingsOf } from './resolve-strategies.js';
@@ -20,18 +21,25 @@ const connectWaitMs = 1000;
  * Loads the file without connections, because no server is running yet. A file that waits for a connection while it is
  * loaded must be a lock module, because lockbench connects all other strategies.
  */
-function loadUnconnected(file: string, env: readonly string[]): Promise<LockStrategy> {
-  Object.assign(process.env, serverVariables(env, { kind: 'single' }, ['redis://127.0.0.1:6379']));
+async function loadUnconnected(file: string, env: readonly string[]): Promise<LockStrategy> {
+  // A native add-on really connects to this address.
+  const url = `redis://${addressOf(await startStandInServer())}`;
+  Object.assign(process.env, serverVariables(env, { kind: 'single' }, [url]));
   return new Promise((resolve, reject) => {
     const giveUp = (): void => resolve(strategyOf(file, () => Promise.reject(new Error())));
     let isWaiting = false;
-    holdConnections(() => {
+    let hasUnseenCode = false;
+    watchConnections(() => {
       isWaiting = true;
       after(connectWaitMs, giveUp);
+      return false;
     });
+    watchUnseenCode(() => void (hasUnseenCode = true));
     // The timeout of the Redis client can be shorter than `connectWaitMs`.
     loadPluginFile<LockStrategy>('strategy', file).then(resolve, (error: Error) =>
-      isWaiting && /timed? ?out/i.test(String(error.cause)) ? giveUp() : reject(error),
+      (isWaiting && /timed? ?out/i.test(String(error.cause))) || (hasUnseenCode && /connect/i.test(String(error.cause)))
+        ? giveUp()
+        : reject(error),
     );
   });
 }

@@ -3,11 +3,14 @@
  * that a test can kill the client.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { exitWithParent, sendToParent } from '../base/child-process.js';
+import { exitWithParent, sendToParent, sendToParentNow } from '../base/child-process.js';
 import { delay, every, nowMs } from '../base/clock.js';
-import { watchConnections, type Connected } from '../base/connections.js';
+import { watchUnseenCode } from '../base/connections.js';
 import { lineIn } from '../base/import-file.js';
 import { loadLockModule, whyNoLock } from '../base/lock-file.js';
+import { guardConnections } from '../base/other-servers.js';
+import { hideSecrets } from '../base/passwords.js';
+import { errorData } from '../contract/errors.js';
 import type { HandleLock, JobLock, LockFacts, ModuleLock } from '../contract/index.js';
 import { PendingTimers } from './pending-timers.js';
 import type { ClientError, FromClient, JobRequest, ToClient } from './protocol.js';
@@ -23,7 +26,8 @@ class JobFailure extends Error {
 
 const context = new AsyncLocalStorage<number>();
 const timers = new PendingTimers(context);
-const connected = new Map<string, Connected>();
+let connected: ReadonlySet<string> = new Set();
+let hasUnseenCode = false;
 /** Functions that end a running job early. */
 const running = new Map<number, () => void>();
 const ended = new Set<number>();
@@ -36,12 +40,22 @@ function report(message: FromClient): void {
 }
 
 function errorOf(error: unknown): ClientError {
-  return { text: String(error), line: lineIn(file, error) };
+  return { text: hideSecrets(String(error)), line: lineIn(file, error) };
 }
 
 async function open(request: Extract<ToClient, { kind: 'open' }>): Promise<void> {
   ({ file } = request);
   Object.assign(process.env, request.env);
+  const named = request.urls
+    .map((url) => new URL(url))
+    .map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
+  connected = guardConnections({
+    lock: request.strategy,
+    topology: request.strategy.topology,
+    named: () => named,
+    announce: (text) => sendToParentNow({ kind: 'announced', text } as FromClient),
+    refuse: (error) => report({ kind: 'refused', error: errorData(error) }),
+  });
   try {
     const module = await loadLockModule(file);
     lock = await module!({ urls: request.urls });
@@ -134,7 +148,7 @@ function watchEventLoop(): void {
 exitWithParent();
 // A rejection without a handler must not end the process, because the other jobs in it would end too.
 process.on('unhandledRejection', () => {});
-watchConnections((to) => connected.set(`${to.host}:${to.port}`, to));
+watchUnseenCode(() => void (hasUnseenCode = true));
 process.on('message', (request: ToClient) => {
   switch (request.kind) {
     case 'open':
@@ -146,6 +160,6 @@ process.on('message', (request: ToClient) => {
     case 'run-timers':
       return report({ kind: 'ran-timers', id: request.id, intervalsMs: timers.run(request.id, request.leastMs) });
     case 'report':
-      return report({ kind: 'reported', blockedMs, connected: [...connected.values()] });
+      return report({ kind: 'reported', blockedMs, connected: [...connected], hasUnseenCode });
   }
 });

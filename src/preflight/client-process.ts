@@ -2,8 +2,10 @@
 import { Child } from '../base/child-process.js';
 import { after, nowMs } from '../base/clock.js';
 import { LockbenchError } from '../contract/index.js';
+import { fromErrorData } from '../contract/errors.js';
+import { printable } from '../base/terminal-text.js';
 import { documentPath } from '../base/documents.js';
-import type { ClientError, Connected, FromClient, JobRequest, ToClient } from './protocol.js';
+import type { ClientError, ClientSetup, FromClient, JobRequest, ToClient } from './protocol.js';
 
 /** Time in ms for a call of the user's code to return. */
 const callLimitMs = 10_000;
@@ -76,17 +78,15 @@ export class Job {
   }
 }
 
-export interface ClientSetup {
-  readonly file: string;
-  readonly urls: readonly string[];
-  readonly env: NodeJS.ProcessEnv;
-}
+const announced = new Set<string>();
 
 export class ClientProcess {
   readonly #child: Child<ToClient, FromClient>;
   readonly #jobs = new Map<number, Job>();
   readonly #answers = new Map<FromClient['kind'], (message: FromClient) => void>();
   #end: string | null = null;
+  /** The error that has ended this client, because it has connected to a server that it may not use. */
+  refusal: LockbenchError | null = null;
 
   /** `ttlMs`: the TTL of all locks for which a job names no other. */
   constructor(
@@ -110,8 +110,12 @@ export class ClientProcess {
 
   /** Loads the user's file. Rejects if the file is unusable. */
   async open(): Promise<{ readonly hasJobs: boolean; readonly canExtend: boolean }> {
-    const { file, urls, env } = this.setup;
-    const answer = await this.#ask({ kind: 'open', file, urls, env }, ['opened', 'unusable'], 2 * callLimitMs);
+    const { strategy, file, urls, env } = this.setup;
+    const answer = await this.#ask(
+      { kind: 'open', strategy, file, urls, env },
+      ['opened', 'unusable'],
+      2 * callLimitMs,
+    );
     if (answer.kind === 'opened') return answer;
     const { reason, line } = answer as Extract<FromClient, { kind: 'unusable' }>;
     throw new LockbenchError(
@@ -137,7 +141,7 @@ export class ClientProcess {
     return job;
   }
 
-  async report(): Promise<{ readonly blockedMs: number; readonly connected: readonly Connected[] }> {
+  async report(): Promise<Extract<FromClient, { kind: 'reported' }>> {
     const answer = await this.#ask({ kind: 'report' }, ['reported'], callLimitMs);
     return answer as Extract<FromClient, { kind: 'reported' }>;
   }
@@ -147,6 +151,14 @@ export class ClientProcess {
   }
 
   #receive(message: FromClient): void {
+    if (message.kind === 'refused') {
+      this.refusal ??= fromErrorData(message.error);
+      return void this.kill();
+    }
+    if (message.kind === 'announced' && !announced.has(message.text)) {
+      announced.add(message.text);
+      process.stderr.write(`${printable(message.text)}\n`);
+    }
     if ('id' in message && message.kind !== 'ran-timers') return this.#jobs.get(message.id)?.receive(message);
     this.#answers.get(message.kind)?.(message);
   }

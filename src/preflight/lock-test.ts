@@ -1,5 +1,6 @@
 /** Tests a lock from a user's file before it is measured. Mistakes are reported only if a second test confirms them. */
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
+import { addressOf } from '../base/connections.js';
 import { envAdvice, otherServersText } from '../base/server-use.js';
 import {
   isBreak,
@@ -11,9 +12,9 @@ import {
 } from '../contract/index.js';
 import { lockWords } from '../simulation/refusal.js';
 import { simulate, StorySupply } from '../simulation/simulate.js';
-import { ClientProcess, type ClientSetup } from './client-process.js';
+import { ClientProcess } from './client-process.js';
 import { LockKeys } from './lock-keys.js';
-import type { Connected } from './protocol.js';
+import type { ClientSetup } from './protocol.js';
 import { Trial, type TrialResult } from './trial.js';
 
 /** Usual duration in ms of the test of a lock without mistakes. */
@@ -40,7 +41,8 @@ export interface LockTestRequest extends ClientSetup {
 interface DoneTrial extends TrialResult {
   readonly ttlMs: number;
   readonly blockedMs: number;
-  readonly connected: readonly Connected[];
+  readonly connected: readonly string[];
+  readonly hasUnseenCode: boolean;
 }
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
@@ -122,14 +124,15 @@ function confirmed(trials: readonly DoneTrial[]): readonly LockFinding[] {
 function conclude(
   trials: readonly DoneTrial[],
   endpoints: readonly NodeEndpoint[],
-  { topology, file }: StrategyPlan,
+  { topology }: StrategyPlan,
 ): LockTest {
   const calm = trials.filter(isCalm);
   const last = (calm.at(-1) ?? trials.at(-1))!;
   const mistakes = confirmed(calm).filter(({ name }, at, all) => all.findIndex((one) => one.name === name) === at);
   const notes = last.findings.filter(({ isMistake }) => !isMistake);
   const hasOpenMistake = mistakes.length === 0 && last.findings.some(({ isMistake }) => isMistake);
-  const used = file?.startsWith('exec:') === true ? null : usedServers(last.connected, endpoints);
+  const seen = usedServers(last.connected, endpoints);
+  const used = last.hasUnseenCode && seen.length < topology.nodes ? null : seen;
   const isPlain = topology.kind === 'single' || topology.kind === 'quorum';
   return {
     ttlMs: last.ttlMs,
@@ -142,26 +145,22 @@ function conclude(
   };
 }
 
-function usedServers(connected: readonly Connected[], endpoints: readonly NodeEndpoint[]): readonly number[] {
-  return [...endpoints.entries()].flatMap(([at, endpoint]) => (connected.some((to) => isSame(to, endpoint)) ? at : []));
-}
-
-function isSame(a: Connected, b: Connected): boolean {
-  const plain = (host: string): string => (host === 'localhost' || host === '::1' ? '127.0.0.1' : host.toLowerCase());
-  return a.port === b.port && plain(a.host) === plain(b.host);
+function usedServers(connected: readonly string[], endpoints: readonly NodeEndpoint[]): readonly number[] {
+  return endpoints.flatMap((endpoint, at) => (connected.includes(addressOf(endpoint)) ? at : []));
 }
 
 function serverNotes(
   used: readonly number[] | null,
   isPlain: boolean,
-  connected: readonly Connected[],
+  connected: readonly string[],
   endpoints: readonly NodeEndpoint[],
 ): readonly LockFinding[] {
   if (used === null) return [];
-  const names = (list: readonly Connected[]): readonly string[] => list.map(({ host, port }) => `${host}:${port}`);
-  if (used.length === 0) return [{ name: 'other-servers', isMistake: false, servers: names(connected) }];
+  if (used.length === 0) return [{ name: 'other-servers', isMistake: false, servers: connected }];
   const unused = endpoints.filter((_, at) => !used.includes(at));
-  return isPlain && unused.length > 0 ? [{ name: 'unused-servers', isMistake: false, servers: names(unused) }] : [];
+  return isPlain && unused.length > 0
+    ? [{ name: 'unused-servers', isMistake: false, servers: unused.map(addressOf) }]
+    : [];
 }
 
 async function runTrial(request: LockTestRequest, keys: LockKeys, number: number, ttlMs: number): Promise<DoneTrial> {
@@ -179,15 +178,15 @@ async function runTrial(request: LockTestRequest, keys: LockKeys, number: number
     );
     const result = await trial.run();
     const reports = await Promise.all([near.report(), far.report()]);
-    const connected = new Map(reports.flatMap((one) => one.connected.map((to) => [`${to.host}:${to.port}`, to])));
     return {
       ...result,
       ttlMs,
       blockedMs: Math.max(...reports.map(({ blockedMs }) => blockedMs)),
-      connected: [...connected.values()],
+      connected: [...new Set(reports.flatMap(({ connected }) => connected))],
+      hasUnseenCode: reports.some(({ hasUnseenCode }) => hasUnseenCode),
     };
   } catch (error) {
-    throw await withServers(error, near, request.endpoints);
+    throw near.refusal ?? far.refusal ?? doomed.refusal ?? (await withServers(error, near, request.endpoints));
   } finally {
     signal.removeEventListener('abort', kill);
     await Promise.all([near, far, doomed].map((client) => client.kill()));
@@ -203,6 +202,6 @@ async function withServers(
   const { connected } = await client.report().catch(() => ({ connected: [] }));
   if (!(error instanceof LockbenchError) || connected.length === 0 || usedServers(connected, endpoints).length > 0)
     return error;
-  const where = otherServersText(connected.map(({ host, port }) => `${host}:${port}`));
+  const where = otherServersText(connected);
   return new LockbenchError(error.code, `${error.message}. Note that ${where}`, `${envAdvice}.`, { cause: error });
 }

@@ -1,7 +1,12 @@
 /** Messages between the test and the processes in which it runs the clients of a user's lock. */
-import type { Connected } from '../base/connections.js';
+import type { ErrorData, StrategyPlan } from '../contract/index.js';
 
-export type { Connected };
+export interface ClientSetup {
+  readonly strategy: Pick<StrategyPlan, 'label' | 'env' | 'topology'>;
+  readonly file: string;
+  readonly urls: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+}
 
 export interface JobRequest {
   readonly kind: 'job';
@@ -18,7 +23,7 @@ export interface JobRequest {
 }
 
 export type ToClient =
-  | { readonly kind: 'open'; readonly file: string; readonly urls: readonly string[]; readonly env: NodeJS.ProcessEnv }
+  | ({ readonly kind: 'open' } & ClientSetup)
   | JobRequest
   /** Ends a job early. If the client still waits for the lock, it stops waiting. */
   | { readonly kind: 'end'; readonly id: number }
@@ -30,6 +35,9 @@ export type ToClient =
 export type FromClient =
   | { readonly kind: 'opened'; readonly hasJobs: boolean; readonly canExtend: boolean }
   | { readonly kind: 'unusable'; readonly reason: string; readonly line: number | null }
+  /** The lock connects to a server that lockbench has not named. */
+  | { readonly kind: 'announced'; readonly text: string }
+  | { readonly kind: 'refused'; readonly error: ErrorData }
   | {
       readonly kind: 'entered';
       readonly id: number;
@@ -46,7 +54,10 @@ export type FromClient =
       readonly kind: 'reported';
       /** Longest time in ms during which the event loop of the process was blocked. */
       readonly blockedMs: number;
-      readonly connected: readonly Connected[];
+      /** Addresses of all servers that the process has connected to. */
+      readonly connected: readonly string[];
+      /** True if the lock runs code whose connections lockbench cannot see. */
+      readonly hasUnseenCode: boolean;
     };
 
 export interface ClientError {

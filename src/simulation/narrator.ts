@@ -1,5 +1,6 @@
 /** Puts a story into sentences and a drawing. A search plays its stories without a narrator, because this takes time. */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { hideSecrets } from '../base/passwords.js';
 import type { OverlapCause, Scene, SceneBar, StoryEvent } from '../contract/index.js';
 import type { LockState } from './lock-state.js';
 import { isSetup } from './command-kinds.js';
@@ -87,7 +88,8 @@ export class Narrator {
   }
 
   tell(text: string, kind: StoryEvent['kind'] = 'client', line: number | null = null): void {
-    if (!this.#hasEnded) this.events.push({ kind, atMs: Math.round(this.setup.time.nowMs * 10) / 10, text, line });
+    if (!this.#hasEnded)
+      this.events.push({ kind, atMs: Math.round(this.setup.time.nowMs * 10) / 10, text: hideSecrets(text), line });
   }
 
   /** Tells the last event of the story. */

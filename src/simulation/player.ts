@@ -1,4 +1,5 @@
 /** Plays stories in this process. Must be the only user of the process, because it replaces the clocks of Node.js. */
+import { hideSecrets } from '../base/passwords.js';
 import {
   isBreak,
   LockbenchError,
@@ -99,7 +100,7 @@ export class StoryPlayer {
 
   #neverGranted(error: unknown): LockbenchError {
     const line = error instanceof Error ? this.options.lineOf(error) : null;
-    const cause = `: ${String(error)}${line === null ? '' : ` (line ${line})`}`;
+    const cause = `: ${hideSecrets(String(error))}${line === null ? '' : ` (line ${line})`}`;
     return new LockbenchError(
       'BAD_PLUGIN',
       `no client got the lock in virtual time, although it was free${error === null ? '' : cause}`,

@@ -5,6 +5,9 @@
  */
 import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
+import { addressIn, isCompiling } from '../base/connections.js';
+import type { LockbenchError } from '../contract/errors.js';
+import { notSimulated, otherServer } from './refusal.js';
 import { builtin, type Functions, type Replacements } from './replacements.js';
 import type { VirtualTime } from './virtual-time.js';
 
@@ -74,18 +77,24 @@ export function watchRealWork(globals: Replacements): () => boolean {
 }
 
 /** Calls `refuse` with a description of the lock if a process of the simulation starts work that goes on by itself. */
-export function refuseRealWork(globals: Replacements, time: VirtualTime, refuse: (what: string) => never): void {
-  const forbid = (target: object, names: RegExp, what: string): void => {
-    const check = (): void => {
-      if (time.current !== null && !isCompiling()) refuse(`a lock that ${what}`);
+export function refuseRealWork(
+  globals: Replacements,
+  time: VirtualTime,
+  isNamed: (address: string) => boolean,
+  refuse: (error: LockbenchError) => never,
+): void {
+  const forbid = (target: object, names: RegExp, what: string | ((args: unknown[]) => LockbenchError)): void => {
+    const check = (args: unknown[]): void => {
+      if (time.current !== null && !isCompiling())
+        refuse(typeof what === 'string' ? notSimulated(`a lock that ${what}`) : what(args));
     };
     wrap(globals, target, names, {
       apply(original, self, args: unknown[]) {
-        check();
+        check(args);
         return original.apply(self, args);
       },
       construct(original, args, subclass) {
-        check();
+        check(args);
         return Reflect.construct(original, args, subclass) as object;
       },
     });
@@ -95,15 +104,15 @@ export function refuseRealWork(globals: Replacements, time: VirtualTime, refuse:
   forbid((programs['ChildProcess'] as AnyFunction).prototype as object, /^spawn$/, 'starts other programs');
   forbid(builtin('node:worker_threads'), /^Worker$/, 'starts threads');
   forbid(process, /^dlopen$/, 'loads a native add-on');
-  forbid(builtin('node:tls'), /^connect$/, 'uses TLS');
+  forbid(builtin('node:tls'), /^connect$/, (args) => otherServer(`${addressIn(args)} with TLS`));
   forbid(globalThis, /^fetch$/, 'sends HTTP requests');
   forbid(builtin('node:dgram'), /^createSocket$/, 'sends UDP messages');
-  forbid(Socket.prototype, /^connect$/, 'opens connections without a Redis client');
-}
-
-/** tsx compiles TypeScript with esbuild, which uses a thread or a program, but returns only when the work is done. */
-function isCompiling(): boolean {
-  return new Error().stack?.includes('/node_modules/esbuild/') === true;
+  forbid(Socket.prototype, /^connect$/, (args) => {
+    const address = addressIn(args) ?? '';
+    return isNamed(address)
+      ? notSimulated('a lock that opens connections without a Redis client')
+      : otherServer(address);
+  });
 }
 
 function wrap(globals: Replacements, target: object, names: RegExp, handler: ProxyHandler<AnyFunction>): void {

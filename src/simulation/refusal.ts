@@ -1,10 +1,20 @@
 import { relative } from 'node:path';
+import { envAdvice } from '../base/server-use.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 
 /** Returns the error for a lock that needs real time. `what`: for example, "a lock that starts threads". */
 export function notSimulated(what: string): LockbenchError {
   return new LockbenchError('BAD_PLAN', `${what} cannot run in virtual time`);
+}
+
+/** Returns the error for a lock that connects to a server which does not belong to the simulation. */
+export function otherServer(address: string): LockbenchError {
+  return new LockbenchError(
+    'OTHER_SERVER',
+    `a lock that connects to ${address} cannot run in virtual time, because lockbench has not named this server. Nothing was sent there`,
+    `${envAdvice}.`,
+  );
 }
 
 /** Returns the words that name a lock and its servers on the command line. */

@@ -11,13 +11,18 @@ export interface SearchRequest extends Omit<SimulationRequest, 'onProgress'> {
 
 export async function searchFor({ forMs, onProgress, ...request }: SearchRequest): Promise<Simulation> {
   const { supply } = request;
-  const untilMs = nowMs() + forMs;
-  const stopTimer = after(forMs, () => supply.close());
+  let untilMs = Infinity;
+  let stopTimer = (): void => {};
   const played = Array.from({ length: availableParallelism() }, () => 0);
   const search = async (core: number): Promise<Simulation> => {
     const simulation = await simulate({
       ...request,
       onProgress(count) {
+        // The time begins with the first stories, because loading the lock can take longer than the search.
+        if (untilMs === Infinity) {
+          untilMs = nowMs() + forMs;
+          stopTimer = after(forMs, () => supply.close());
+        }
         played[core] = count;
         const sum = played.reduce((total, one) => total + one, 0);
         onProgress(sum, untilMs - nowMs());

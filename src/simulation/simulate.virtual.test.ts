@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import { clockShimAvailable } from '../backends/shared/preload/clock.js';
-import { planOfLock, simulateLock, type SimulatedLock, type SimulateOptions } from '../cli/simulate-lock.js';
+import { planSimulation } from '../cli/simulate-options.js';
+import { simulateLock, type SimulatedLock, type SimulateOptions } from '../cli/simulate-lock.js';
 import { simulate, StorySupply } from './simulate.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-stories-'));
@@ -548,7 +549,7 @@ export default async () => {
 
   it('tells how the storage refuses a late write', { tags: ['slow'] }, async () => {
     const { refusal } = await simulate({
-      strategy: await planOfLock('single-fenced', {}),
+      strategy: (await planSimulation('single-fenced', {})).strategy,
       supply: new StorySupply(1, 3),
       troubles: ['pause-before-write'],
       signal: new AbortController().signal,

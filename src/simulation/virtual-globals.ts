@@ -3,6 +3,7 @@
  * virtual time.
  */
 import { Socket, type OnReadOpts } from 'node:net';
+import { addressIn } from '../base/connections.js';
 import { epochMs } from './network.js';
 import { builtin, type Functions, type Replacements } from './replacements.js';
 import type { SimSocket } from './sim-socket.js';
@@ -25,9 +26,8 @@ export interface VirtualWorld {
   random(): number;
   /** Like `random`, but for tokens. Some packages get the bytes for many tokens at once, and this must not change a story. */
   tokenRandom(): number;
-  refuse(what: string): never;
   /** Opens a connection. Throws if the address cannot be simulated. */
-  connect(port: number, host: string): SimSocket;
+  connect(address: string): SimSocket;
 }
 
 type Callback = (...args: unknown[]) => void;
@@ -98,21 +98,10 @@ export function installVirtualGlobals(globals: Replacements, world: VirtualWorld
   installClocks(globals, time);
   installRandom(globals, world);
   const connect = (...args: unknown[]): unknown => {
-    const [first, second] = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
-    // tsx looks for its parent process at this path, and works without it.
-    if (typeof first === 'string' && /\/tsx-[^/]+\/\d+\.pipe$/.test(first)) return new Socket();
-    const {
-      port,
-      host = 'localhost',
-      path,
-      onread,
-    } = (
-      typeof first === 'object' && first !== null
-        ? first
-        : { port: first, host: typeof second === 'string' ? second : undefined }
-    ) as { port?: unknown; host?: string; path?: string; onread?: OnReadOpts };
-    if (path !== undefined) world.refuse('a lock that connects to a Unix socket');
-    const socket = world.connect(Number(port), host);
+    const address = addressIn(args);
+    if (address === null) return new Socket();
+    const { onread } = ([args[0]].flat()[0] ?? {}) as { onread?: OnReadOpts };
+    const socket = world.connect(address);
     if (onread !== undefined) socket.readInto(onread);
     const listener = args.find((one) => typeof one === 'function');
     if (listener !== undefined) socket.once('connect', listener as Callback);

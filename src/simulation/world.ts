@@ -7,7 +7,7 @@ import { LockbenchError } from '../contract/errors.js';
 import { Network } from './network.js';
 import { refuseRealWork, watchRealWork } from './real-work.js';
 import { Replacements } from './replacements.js';
-import { notSimulated } from './refusal.js';
+import { notSimulated, otherServer } from './refusal.js';
 import type { ServerLink } from './server-link.js';
 import { SimSocket } from './sim-socket.js';
 import { installVirtualGlobals, real } from './virtual-globals.js';
@@ -45,15 +45,18 @@ export class World {
   readonly #hasRealWork = watchRealWork(this.#globals);
 
   constructor(private readonly links: readonly ServerLink[]) {
-    const refuse = (what: string): never => this.#refuse(what);
     installVirtualGlobals(this.#globals, {
       time: this.time,
       random: () => this.random(),
       tokenRandom: () => this.#tokenRandom(),
-      connect: (port, host) => this.#connect(port, host),
-      refuse,
+      connect: (address) => this.#connect(address),
     });
-    refuseRealWork(this.#globals, this.time, refuse);
+    refuseRealWork(
+      this.#globals,
+      this.time,
+      (address) => this.#serverAt(address) !== undefined,
+      (error) => this.#refuse(error),
+    );
     this.#globals.publish();
   }
 
@@ -112,8 +115,8 @@ export class World {
   }
 
   /** Ends the simulation, even if the lock catches the error. */
-  #refuse(what: string): never {
-    this.#refusal ??= notSimulated(what);
+  #refuse(what: string | LockbenchError): never {
+    this.#refusal ??= typeof what === 'string' ? notSimulated(what) : what;
     throw this.#refusal;
   }
 
@@ -155,10 +158,12 @@ export class World {
     });
   }
 
-  #connect(port: number, host: string): SimSocket {
-    const server = this.servers[port - firstPort];
-    if (server === undefined || !['127.0.0.1', 'localhost', '::1'].includes(host))
-      this.#refuse(`a lock that connects to ${host}:${port}`);
-    return new SimSocket(server);
+  #serverAt(address: string): Network | undefined {
+    return this.servers.find(({ port }) => address === `127.0.0.1:${port}`);
+  }
+
+  #connect(address: string): SimSocket {
+    const server = this.#serverAt(address);
+    return server === undefined ? this.#refuse(otherServer(address)) : new SimSocket(server);
   }
 }

@@ -1,13 +1,19 @@
+import { writeSync } from 'node:fs';
+import { guardConnections } from '../base/other-servers.js';
 import { loadPlugin, loadStrategy } from '../base/plugins.js';
+import { printable } from '../base/terminal-text.js';
 import { loadBackend } from '../backends/clients.js';
 import { shortenClientWarnings } from './client-warnings.js';
 import { connect, type Connection } from './connection.js';
 import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
 import { WorkerRound } from './work.js';
 
+const standardError = 2;
+
 export class RoundRunner {
   #connecting: Promise<Connection> | null = null;
   #work: WorkerRound | null = null;
+  #task: WorkerTask | null = null;
 
   constructor(
     private readonly onError: (error: unknown) => void,
@@ -15,6 +21,7 @@ export class RoundRunner {
   ) {}
 
   begin(task: WorkerTask, port: Port): void {
+    this.#task = task;
     this.#connecting ??= this.#connect(task);
     this.#work = new WorkerRound(task, port);
     this.#work.run(this.#connecting).catch(this.onError);
@@ -27,6 +34,7 @@ export class RoundRunner {
 
   async #connect(task: WorkerTask): Promise<Connection> {
     if (task.strategy.file !== null) shortenClientWarnings();
+    if (task.strategy.env !== undefined) this.#guard(task);
     const connection = await connect(task);
     // Without a listener, Node would end this worker, and the run would say nothing about the lock.
     process.on('unhandledRejection', (error) => {
@@ -34,6 +42,17 @@ export class RoundRunner {
       this.#work?.notHandled(error as Error);
     });
     return connection;
+  }
+
+  #guard({ strategy }: WorkerTask): void {
+    guardConnections({
+      lock: strategy,
+      topology: strategy.topology,
+      named: () => [...this.#task!.endpoints, ...(this.#task!.resource === null ? [] : [this.#task!.resource])],
+      // In a thread, `process.stderr` would print the text only later.
+      announce: (text) => void writeSync(standardError, `${printable(text)}\n`),
+      refuse: this.onError,
+    });
   }
 
   async #end(): Promise<void> {

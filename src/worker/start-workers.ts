@@ -3,6 +3,7 @@
  * tasks later.
  */
 import { Worker } from 'node:worker_threads';
+import { hideSecrets } from '../base/passwords.js';
 import type { Plan } from '../contract/index.js';
 import { Child, semiSpaceMb } from '../base/child-process.js';
 import { backgroundDelay } from '../base/clock.js';
@@ -50,7 +51,7 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
   // because it would add listeners to process.stderr for each worker.
   worker.stdout.on('data', (bytes: Buffer) => process.stderr.write(bytes));
   const ended = new Promise<string>((resolve) => {
-    worker.on('error', (error: Error) => resolve(`${error.name}: ${error.message}`));
+    worker.on('error', (error: Error) => resolve(hideSecrets(`${error.name}: ${error.message}`)));
     worker.on('exit', (code) => resolve(`the thread ended with exit code ${code}`));
   });
   const kill = async (): Promise<void> => {

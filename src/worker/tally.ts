@@ -1,3 +1,4 @@
+import { hideSecrets } from '../base/passwords.js';
 import type { Plan, ReleaseOutcome } from '../contract/index.js';
 import { nowNs } from '../base/clock.js';
 import { at } from '../record/counters.js';
@@ -95,13 +96,13 @@ export class Tally {
     this.failed(name);
     if (this.errorSamples.has(name)) return;
     const message = error instanceof Error ? `${name}: ${error.message}` : String(error);
-    this.errorSamples.set(name, `the strategy threw ${message}`);
+    this.errorSamples.set(name, `the strategy threw ${hideSecrets(message)}`);
   }
 
   notHandled({ message }: Error): void {
     this.errorSamples.set(
       'not handled',
-      `a command failed, and the library does not handle this error (${message}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`,
+      `a command failed, and the library does not handle this error (${hideSecrets(message)}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`,
     );
   }
 

@@ -1,3 +1,4 @@
+import { hideSecrets } from '../base/passwords.js';
 import { LockbenchError } from '../contract/index.js';
 import { delay, backgroundDelay } from '../base/clock.js';
 import { fromErrorData } from '../contract/errors.js';
@@ -32,6 +33,8 @@ export class WorkerPool {
   readonly #workers: readonly RunningWorker[];
   readonly #listeners = new Set<WorkerListener>();
   #isReady = false;
+  /** The error of a worker whose lock has connected to a server that it may not use. It ends the whole run. */
+  #refusal: LockbenchError | null = null;
 
   constructor(
     readonly tasks: readonly WorkerTask[],
@@ -101,7 +104,7 @@ export class WorkerPool {
   async stop(): Promise<(WorkerReport | string)[]> {
     this.#sendToAll({ kind: 'stop' });
     const limitMs = this.tasks[0].plan.machines === undefined ? stopLimitMs : remoteStopLimitMs;
-    return Promise.all(
+    const reports = await Promise.all(
       this.#workers.map(async (running) => {
         const timeout = backgroundDelay(limitMs).then(() => {
           const reason = `the worker did not stop within ${limitMs / 1000} s, because a call to the strategy (acquire, release or quiesce) did not return`;
@@ -112,6 +115,8 @@ export class WorkerPool {
         return Promise.race([running.done, timeout]);
       }),
     );
+    if (this.#refusal !== null) throw this.#refusal;
+    return reports;
   }
 
   async killWorkers(): Promise<void> {
@@ -157,7 +162,8 @@ export class WorkerPool {
           return;
         case 'failed':
           onFailed(fromErrorData(message.error));
-          lose(message.error.message);
+          if (message.error.code === 'OTHER_SERVER') this.#refusal ??= fromErrorData(message.error);
+          lose(hideSecrets(message.error.message));
       }
     };
     const running: RunningWorker = {

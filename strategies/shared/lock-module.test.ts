@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest';
 import { noCancel } from '../../src/base/cancel.js';
 import { after, nowMs, sleep } from '../../src/base/clock.js';
-import { ModuleSession, type RenewedLock } from './lock-module.js';
+import type { LibraryServers } from '../../src/contract/index.js';
+import { ModuleSession, strategyOf, type RenewedLock } from './lock-module.js';
 
 const minuteMs = 60_000;
+const env = { nowMs, after, sleep, random: () => 0, token: () => 'token', retry: { delayMs: () => null } };
 
 it.each([
   ['a renewal makes a lease longer', 10, 20, 20],
@@ -17,10 +19,17 @@ it.each([
       acquire: () => Promise.resolve({ ...held, expiresAt: Date.now() + grantedMinutes * minuteMs }),
       release: () => Promise.resolve(),
     },
-    { nowMs, after, sleep, random: () => 0, token: () => 'token', retry: { delayMs: () => null } },
+    env,
   );
   const outcome = await session.acquire('key', { ttlMs: minuteMs, waitMs: 0, cancel: noCancel });
   report(Date.now() + reportedMinutes * minuteMs);
   const endMs = outcome.kind === 'granted' ? outcome.grant.validUntilMs : NaN;
   expect((endMs - nowMs()) / minuteMs).toBeCloseTo(expectedMinutes, 0);
+});
+
+it('runs a withLock that begins its job before its first await', async () => {
+  const strategy = strategyOf('eager', () => ({ withLock: (_, __, job) => job() }));
+  const session = await strategy.open({ endpoints: [] } as unknown as LibraryServers, env, {});
+  const outcome = await session.acquire('key', { ttlMs: minuteMs, waitMs: 0, cancel: noCancel });
+  expect(outcome.kind === 'granted' && (await session.release(outcome.grant))).toEqual({ kind: 'released' });
 });

@@ -22,6 +22,7 @@ import type {
 } from '../../src/contract/index.js';
 import { monotonicMs } from '../../src/base/client-clock.js';
 import { serverUrl, whyNoLock } from '../../src/base/lock-file.js';
+import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { Lease, letGo } from './lease.js';
 import { RenewedLeases } from './renewed-leases.js';
@@ -99,25 +100,24 @@ function judge({ kind, nodes }: Topology): Judgement {
 
 interface RunningJob {
   end(): void;
-  readonly ended: Promise<unknown>;
+  ended(): Promise<unknown>;
 }
 
 function handlesOf(lock: JobLock): HandleLock {
   return {
     acquire: (key, ttlMs) =>
       new Promise((resolve, reject) => {
-        const ended = lock.withLock(
-          key,
-          ttlMs,
-          () => new Promise<void>((end) => resolve({ end, ended } satisfies RunningJob)),
-        );
+        // The job can begin before `withLock` has returned its promise.
+        const job = (): Promise<void> =>
+          new Promise((end) => resolve({ end, ended: () => ended } satisfies RunningJob));
+        const ended: Promise<unknown> = Promise.resolve(lock.withLock(key, ttlMs, job));
         // If `withLock` ends without calling its callback, the lock was busy.
         ended.then(() => resolve(null), reject);
       }),
     async release(job) {
       const { end, ended } = job as RunningJob;
       end();
-      await ended;
+      await ended();
     },
     ...(lock.close === undefined ? {} : { close: () => lock.close!() }),
   };
@@ -242,7 +242,7 @@ export class ModuleSession implements LockSession {
 
 /** The request may have reached the server before the lock threw the error. */
 function failureOf(cause: unknown): Failure {
-  return { code: 'ERR', fate: 'maybe-executed', message: String(cause), cause };
+  return { code: 'ERR', fate: 'maybe-executed', message: hideSecrets(String(cause)), cause };
 }
 
 function isRenewed(lock: unknown): lock is RenewedLock {

@@ -84,7 +84,7 @@ export class JobWorld {
       clockAheadMs === undefined
         ? { file: file!, env: variables }
         : { file: fastClock, env: { ...variables, LOCKBENCH_FILE: file!, LOCKBENCH_AHEAD_MS: String(clockAheadMs) } };
-    const client = new ClientProcess({ ...setup, urls }, this.test.ttlMs);
+    const client = new ClientProcess({ ...setup, strategy: this.contestant, urls }, this.test.ttlMs);
     this.#clients.push(client);
     // The lock has already passed the test with real jobs, so a slow start does not prove a mistake. The same is true for
     // the first lock.

@@ -77,6 +77,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   const { strategy, found, stories, runsCronJobsTwice, staysAfterFailedJob, refusedWrites = 0 } = simulation;
   const count = `${formatCount(stories)} ${plural(stories, 'story', 'stories')}`;
   const nothing = `${strategy}: no mistake was found in ${count}. This does not prove that the lock is safe.`;
+  if (stories === 0) return [`${strategy}: not decided, because no story was played.`];
   if (found === null && refusedWrites > 0) return [refusedNote(strategy, refusedWrites), nothing];
   const notes = [...(staysAfterFailedJob ? [failedJobNote] : []), ...(runsCronJobsTwice ? [cronNote] : [])];
   if (found === null) return [nothing, ...notes];
@@ -126,7 +127,7 @@ export function simulationPage(simulation: Simulation, exitCode: number, command
           {
             name: 'simulation',
             group: 'check',
-            outcome: isBroken ? 'failure' : 'passed',
+            outcome: isBroken ? 'failure' : stories === 0 ? 'skipped' : 'passed',
             message: isBroken ? storyText(found!) : '',
             evidence: isBroken && found !== null ? shortStory(found).map(({ text }) => text) : [],
           },

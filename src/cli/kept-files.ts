@@ -1,0 +1,41 @@
+/** Knows the files that a report must never replace, because they belong to the user's project or to the command. */
+import { statSync, type Stats } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Args } from './args.js';
+
+const sourceCode = /\.([cm]?[jt]sx?|py|php|rb|go|rs|java|kt|cs|sh|lua|sql)$/i;
+const projectFile = /^(package(-lock)?\.json|[jt]sconfig(\..+)?\.json|bench\.config\.json|\.env(\..+)?)$/i;
+const storedResults = [
+  'summary',
+  'plan',
+  'histograms',
+  'verdicts',
+  'series',
+  'faults',
+  'environment',
+  'compare',
+  'study',
+];
+const inputOptions = ['_', 'strategy', 'baseline', 'candidate', 'explain', 'plan', 'config', 'redis-auth-file'];
+
+function statsOf(path: string): Stats | null {
+  try {
+    return statSync(path);
+  } catch {
+    return null;
+  }
+}
+
+/** Returns why a report of this command must not replace the file. Null if it may, or if there is no such file. */
+export function whyKept(path: string, args: Args): string | null {
+  const target = statsOf(path);
+  if (target === null || !target.isFile() || target.size === 0) return null;
+  // A value can be a list of locks, a lock with settings, or the command line of a program.
+  const inputs = inputOptions
+    .flatMap((name) => [args[name] ?? []].flat().map(String))
+    .flatMap((text) => [text, ...text.split(/[,@]/), ...text.split(/[\s:'"]/)])
+    .flatMap((input) => [input, ...storedResults.map((name) => join(input, `${name}.json`))]);
+  if (inputs.map(statsOf).some((input) => input?.ino === target.ino && input.dev === target.dev))
+    return 'this command reads this file';
+  return sourceCode.test(path) || projectFile.test(basename(path)) ? 'this file belongs to your project' : null;
+}

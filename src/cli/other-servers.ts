@@ -1,0 +1,52 @@
+/** Refuses, asks or warns before a user's lock sends anything to a server that lockbench has not named. */
+import { createInterface } from 'node:readline';
+import { announcement, notAllowedError, wrongRedisError, type Permission } from '../base/other-servers.js';
+import { unseenText } from '../base/server-use.js';
+import { printable } from '../base/terminal-text.js';
+import type { StrategyPlan } from '../contract/index.js';
+import type { RawOptions } from '../plan/options.js';
+import { lookAtLock } from '../preflight/first-look.js';
+import type { Progress } from './progress.js';
+
+export interface LocksOfCommand {
+  /** All locks that the command runs. */
+  readonly locks: readonly StrategyPlan[];
+  /** Set if the locks run only in virtual time, where they reach no real server. Default: false */
+  readonly isVirtual?: boolean;
+}
+
+/** Returns what the locks may do in this command. Throws if one of them would use a server that it must not use. */
+export async function permissionFor(
+  { locks, isVirtual = false }: LocksOfCommand,
+  args: RawOptions,
+  progress: Pick<Progress, 'note'>,
+): Promise<Permission> {
+  const isAllowed = args['allow-other-servers'] === true;
+  const hasTerminal = process.stdin.isTTY && process.stderr.isTTY;
+  const files = locks.filter(({ file, env = [] }) => file !== null && (!isVirtual || env.length > 0));
+  const own = [...new Map(files.map((lock) => [lock.file, lock])).values()];
+  const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
+  for (const { lock, servers } of isAllowed ? [] : looks)
+    for (const error of servers.map((server) => wrongRedisError(lock, server))) if (error !== null) throw error;
+  const known: string[] = [];
+  for (const { lock, servers, unseen } of isVirtual ? [] : looks) {
+    if (unseen !== null) progress.note(`${lock.label}: ${unseenText(unseen)}`);
+    const addresses = servers.map(({ address }) => address).filter((address) => !known.includes(address));
+    if (addresses.length === 0) continue;
+    const text = announcement(lock, addresses);
+    if (isAllowed || !hasTerminal) progress.note(text);
+    else if (!(await agrees(text))) throw notAllowedError(lock, addresses);
+    known.push(...addresses);
+  }
+  return { allows: isAllowed ? 'all' : hasTerminal && known.length === 0 ? 'known' : 'announced', known };
+}
+
+function agrees(text: string): Promise<boolean> {
+  // Without `terminal`, Ctrl-C stays a signal.
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  process.stderr.write(`\r\u001b[J${printable(text)}.\nGo on? [y/N] `);
+  return new Promise<boolean>((resolve) => {
+    lines.once('line', (line) => resolve(/^\s*y(es)?\s*$/i.test(line)));
+    lines.once('close', () => resolve(false));
+  }).finally(() => lines.close());
+}

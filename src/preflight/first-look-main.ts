@@ -1,0 +1,79 @@
+/**
+ * Uses a lock from a user's file once, and reports where it wants to connect. Only connections to a stand-in server are
+ * really opened. Runs in a child process, because it replaces functions of Node.
+ */
+import { answerRequests } from '../base/child-process.js';
+import { after, delay } from '../base/clock.js';
+import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../base/connections.js';
+import { loadLockModule } from '../base/lock-file.js';
+import { serverVariables } from '../base/server-variables.js';
+import { startStandInServer } from '../base/stand-in-server.js';
+import type { ModuleLock, StrategyPlan } from '../contract/index.js';
+import { moduleOfDesign } from '../simulation/design-module.js';
+import type { FirstLook, LookRequest } from './first-look.js';
+
+/** Time in ms that a lock gets for its first use, and for its next step after a connection that never answers. */
+const patienceMs = 500;
+/** Clients that a module has created connect a moment later. */
+const settleMs = 20;
+const ttlMs = 1000;
+
+async function useOnce(lock: ModuleLock): Promise<unknown> {
+  if ('withLock' in lock) return lock.withLock('first-look', ttlMs, () => Promise.resolve());
+  const held = await lock.acquire('first-look', ttlMs, 0);
+  return held ? lock.release(held) : null;
+}
+
+async function look(strategy: StrategyPlan): Promise<FirstLook> {
+  const { file, env = [], topology, backend } = strategy;
+  const named = await Promise.all(Array.from({ length: topology.nodes + topology.replicas }, startStandInServer));
+  const urls = named.map((server) => `redis://${addressOf(server)}`);
+  Object.assign(process.env, serverVariables(env, topology, urls));
+  const isRedisAt = new Map<string, boolean>();
+  let unseen: string | null = null;
+  let isLoaded = false;
+  await new Promise<void>((done) => {
+    watchConnections((address, socket) => {
+      if (named.some((server) => addressOf(server) === address)) return true;
+      isRedisAt.set(address, isRedisAt.get(address) ?? false);
+      beforeFirstByte(socket, (isRedis) => {
+        isRedisAt.set(address, isRedis);
+        return false;
+      });
+      // The first message shows the protocol, and clients send it only when they seem to be connected.
+      socket._read = () => {};
+      after(0, () => {
+        Reflect.set(socket, 'connecting', false);
+        for (const event of ['connect', 'ready', 'secureConnect']) socket.emit(event);
+      });
+      after(patienceMs, done);
+      return false;
+    });
+    watchUnseenCode((what) => {
+      unseen ??= what;
+      if (isLoaded) throw new Error('lockbench must tell the user about this first');
+    });
+    const use = async (): Promise<void> => {
+      const module = await loadLockModule(file!);
+      after(patienceMs, done);
+      // Nothing can hold back the connections of such code, so the lock is not used.
+      if (unseen !== null) return;
+      isLoaded = true;
+      const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy, () => 0) : null);
+      if (opens !== null) await useOnce(await opens({ urls }));
+    };
+    // The later tests report errors of the lock.
+    void use()
+      .catch(() => {})
+      .then(() => delay(settleMs))
+      .then(done);
+  });
+  return { servers: [...isRedisAt].map(([address, isRedis]) => ({ address, isRedis })), unseen };
+}
+
+process.on('unhandledRejection', () => {});
+answerRequests(
+  async ({ strategy }: LookRequest) => ({ kind: 'looked', ...(await look(strategy)) }),
+  undefined,
+  () => true,
+);

@@ -1,0 +1,34 @@
+/** Finds out where a lock from a user's file connects, without sending anything there. */
+import { RequestChild } from '../base/child-process.js';
+import type { OtherServer } from '../base/other-servers.js';
+import type { StrategyPlan } from '../contract/index.js';
+
+export interface FirstLook {
+  /** The servers that lockbench has not named. */
+  readonly servers: readonly OtherServer[];
+  /** The reason why lockbench cannot see all connections, such as "starts threads". Null if it can. */
+  readonly unseen: string | null;
+}
+
+export interface LookRequest {
+  readonly kind: 'look';
+  readonly strategy: StrategyPlan;
+}
+
+const limitMs = 15_000;
+
+export async function lookAtLock(strategy: StrategyPlan): Promise<FirstLook> {
+  if (strategy.file!.startsWith('exec:')) return { servers: [], unseen: 'is another program' };
+  const main = new URL('./first-look-main.js', import.meta.url);
+  const options = { env: process.env, quiet: true };
+  const child = new RequestChild<LookRequest, FirstLook & { readonly kind: 'looked' }>(strategy.label, main, options);
+  try {
+    return await child.ask({ kind: 'look', strategy }, limitMs, 'looked');
+  } catch (error) {
+    if (!child.isLost) throw error;
+    // The lock has ended or blocked its process. The later tests report this, and guard its connections too.
+    return { servers: [], unseen: null };
+  } finally {
+    await child.kill();
+  }
+}
