@@ -64,7 +64,7 @@ async function witness(coordinating: NodeEndpoint, tested: NodeEndpoint): Promis
   const rateHz = async (where: Machines | null): Promise<number> => {
     const external = { redis: [tested] };
     const { runs }: Result = await runBenchmark(plan, { out, external, machines: where, control: false });
-    return runs[0].throughputHz;
+    return runs[0].throughputHz ?? NaN;
   };
   const ratios: number[] = [];
   for (let pair = 0; pair < pairs; pair += 1) {

@@ -20,7 +20,7 @@ function ratioText({ estimate, low, high }: NonNullable<Comparison['ratio']>): s
 }
 
 function speedHz({ freeKey, throughputHz }: RunResult): number {
-  return freeKey?.throughputHz ?? throughputHz;
+  return freeKey?.throughputHz ?? throughputHz ?? 0;
 }
 
 export function speedTable(title: string, result: Result): string {

@@ -14,7 +14,8 @@ export interface Tick {
   readonly grants: number;
   readonly rateHz: number;
   readonly p99Us: number | null;
-  readonly violations: number;
+  /** Null instead of 0 if the workers are processes. Violations between them are found only after the measurement. */
+  readonly violations: number | null;
   /** One item for each machine that runs workers. Missing if all of them run on this machine. */
   readonly machines?: readonly MachineTick[];
 }

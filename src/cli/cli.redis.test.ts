@@ -90,7 +90,7 @@ describe('bench', { timeout: 180_000 }, () => {
       const { busy, tooLate, unreachable } = one.refused;
       // `errors` includes errors during the warm-up, but `attempts` counts only the time after the warm-up.
       const failed = Object.values(one.errors).reduce((sum, count) => sum + count, 0);
-      const settled = one.grants + busy + tooLate + unreachable + one.cancelled + one.unknown;
+      const settled = one.grants + busy! + tooLate! + unreachable! + one.cancelled + one.unknown!;
       expect(one.attempts).toBeGreaterThanOrEqual(settled);
       expect(one.attempts).toBeLessThanOrEqual(settled + failed);
       expect(one.commandsPerGrant).toBeGreaterThanOrEqual(2);

@@ -2,6 +2,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
 import { etcd, keyPrefix, runsEtcd, skipped } from '../backends/etcd/etcd.testing.js';
+import { expectHonestMetrics } from '../reports/metrics.testing.js';
 import { bench, processesIn, removeTempFolders } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
 
@@ -28,6 +29,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
       ]);
       expect(runs[1].grants).toBeGreaterThan(2);
       expect(runs[1].commandsPerGrant).toBeGreaterThan(2.9);
+      expectHonestMetrics(runs[1], []);
       expect(runs[1].resources.serverUsPerCycle).toBeGreaterThan(0);
     },
   );

@@ -4,6 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
 import { runsPostgres, postgres, skipped } from '../backends/postgres/postgres.testing.js';
+import { expectHonestMetrics } from '../reports/metrics.testing.js';
 import { bench, processesIn, removeTempFolders } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
 
@@ -34,6 +35,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
       for (const run of runs) {
         expect(run.grants).toBeGreaterThan(2);
         expect(run.commandsPerGrant).toBeGreaterThan(1);
+        expectHonestMetrics(run, []);
         expect(run.resources.serverUsPerCycle).toBeGreaterThan(0);
       }
     },

@@ -172,7 +172,7 @@ function tickPieces(state: Tick, columns: number): readonly Piece[] {
     { text: name, ink: 'bold' },
     ...(freeColumns < barLeast ? [] : [{ text: `  ${bar(doneRatio(state), freeColumns)}`, ink: 'green' as const }]),
     { text: figures },
-    state.violations > 0 ? { text: found, ink: 'red' } : { text: found },
+    state.violations ? { text: found, ink: 'red' } : { text: found },
     { text: machinesText(state), ink: 'dim' },
   ];
 }
@@ -214,7 +214,8 @@ function rateText({ rateHz, p99Us }: Tick): string {
   return `${formatRate(rateHz)}, p99 ${formatUs(p99Us)}`;
 }
 
-function violationsText(violations: number): string {
+function violationsText(violations: number | null): string {
+  if (violations === null) return 'not checked yet';
   return `${formatCount(violations)} ${violations === 1 ? 'violation' : 'violations'}`;
 }
 

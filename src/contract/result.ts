@@ -96,7 +96,8 @@ export interface RepeatResult {
 }
 
 export interface FreeKey {
-  readonly throughputHz: number;
+  /** Null if the measurement was so short that clients got their locks only after it. */
+  readonly throughputHz: number | null;
   readonly acquireUs: LatencySummary;
   readonly releaseUs: LatencySummary;
   readonly grants: number;
@@ -174,23 +175,30 @@ export interface RunResult {
   readonly grants: number;
   /** Number of locks that were granted during the measurement. The throughput is calculated from this number. */
   readonly grantsInWindow: number;
-  readonly refused: { readonly busy: number; readonly tooLate: number; readonly unreachable: number };
+  /**
+   * Number of attempts that failed for each reason. Null instead of 0 if attempts ended with an error of the lock, because
+   * such an error does not say why the attempt failed. The same applies to `unknown`.
+   */
+  readonly refused: Readonly<Record<'busy' | 'tooLate' | 'unreachable', number | null>>;
   readonly cancelled: number;
-  readonly unknown: number;
+  readonly unknown: number | null;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
 
   readonly claims: Claims;
   readonly unreachable: readonly string[];
 
-  readonly throughputHz: number;
-  /** How often per second the lock was passed from one contender to another. */
-  readonly handoffHz: number;
+  /** Null if the run ended before this measurement, or if clients got their locks only after it. */
+  readonly throughputHz: number | null;
+  /** How often per second the lock was passed from one contender to another. Null if `throughputHz` is null. */
+  readonly handoffHz: number | null;
+  /** Null if the commands were not counted, for example because the lock has its own connections. */
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
   readonly fairness: {
     readonly jain: number | null;
-    readonly starved: number;
+    /** Number of clients that never got the lock while others did. Null if no client got it. */
+    readonly starved: number | null;
     /**
      * Number of locks that each client got. Each round adds one number for each client. Missing in results of older
      * versions.

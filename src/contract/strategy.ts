@@ -122,6 +122,8 @@ export interface LockSession {
   signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
   /** Name, version and options of the Redis client, for the report. Default: those of the client of lockbench */
   readonly clientOptions?: Readonly<Record<string, unknown>>;
+  /** True if the lock opens its own connections to the servers, so that its commands are not counted. Default: false */
+  readonly hasOwnConnections?: boolean;
   backlog(): Backlog;
   close(): Promise<void>;
 }

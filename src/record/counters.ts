@@ -33,6 +33,22 @@ export function noCounts(): Counters {
   return sumCounters([]);
 }
 
+/**
+ * Adds up numbers of commands or round trips. Returns null if a number is missing, or if locks were granted without any
+ * command: the lock then uses connections that lockbench does not see.
+ */
+export function sumOfSent(counts: readonly (number | null)[], grants: number): number | null {
+  if (counts.includes(null)) return null;
+  const total = counts.reduce((sum: number, count) => sum + count!, 0);
+  return total === 0 && grants > 0 ? null : total;
+}
+
+/** Returns the number of commands or round trips for each grant. Null if they were not counted, or without grants. */
+export function sentPerGrant(counts: readonly (number | null)[], grants: number): number | null {
+  const total = sumOfSent(counts, grants);
+  return total === null || grants === 0 ? null : total / grants;
+}
+
 export function mergeNodeFailures(parts: readonly (readonly NodeFailure[])[]): NodeFailure[] {
   const merged = new Map<string, NodeFailure>();
   for (const one of parts.flat()) {

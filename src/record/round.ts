@@ -43,8 +43,9 @@ export interface Round {
    * without requests. Missing in results of older versions.
    */
   readonly waitUsOf?: readonly (number | null)[];
-  readonly commands: number;
-  readonly roundTrips: number;
+  /** Null if the commands of this lock were not counted. The same applies to `roundTrips`. */
+  readonly commands: number | null;
+  readonly roundTrips: number | null;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
   readonly backlog: Backlog;

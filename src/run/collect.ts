@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
-import { sumCounters, mergeNodeFailures } from '../record/counters.js';
+import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { Handoffs, ViolationSeries, OrphanedLocks } from './grant-counts.js';
 import { mergeHistograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
@@ -55,6 +55,11 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
   const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
   // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
   const alive = columns.filter((_, worker) => !dead.has(worker));
+  const sent = (what: 'commands' | 'roundTrips'): number | null =>
+    sumOfSent(
+      reports.map((report) => report[what]),
+      stored.history.counters.grants,
+    );
   const round: Round = {
     strategy: spec.strategy.label,
     measurement: spec.measurement,
@@ -70,8 +75,8 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
       [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),
     ),
-    commands: total((report) => report.commands),
-    roundTrips: total((report) => report.roundTrips),
+    commands: sent('commands'),
+    roundTrips: sent('roundTrips'),
     errors: mergeErrors(reports),
     nodeFailures,
     backlog: {

@@ -21,6 +21,7 @@ import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../checks/shared/resource-operations.js';
 import { contextOf, judgeHistory, isViolation } from '../checks/shared/judge.js';
 import { hasLostTooManyServers, invalidity, rateReached } from '../checks/shared/run-validity.js';
+import { judgeThreshold, thresholdsFor } from '../checks/shared/thresholds.js';
 import type { Round, RoundData } from '../record/round.js';
 import { comparisonsOf } from './ranking.js';
 import { detectionPower } from './detection.js';
@@ -98,8 +99,11 @@ export function resultOf(
   const tested = withTest(strategy, lockTests);
   const summary = summarise(plan, tested, { rounds, free: freeKeys }, detection, durability, workload.harm);
   const lockTest = lockTests.get(strategy.label) ?? null;
-  const result =
+  const judgedRun =
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
+  // The thresholds come last, because `violations` includes the mistakes that the test of the lock has found.
+  const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
+  const result = { ...judgedRun, thresholds };
   return [
     machines === null ? result : { ...result, machines: machineResults(plan, strategy, rounds, machines.members) },
   ];

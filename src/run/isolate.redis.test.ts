@@ -56,7 +56,7 @@ describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeo
     expect(ended).toMatchObject({ partial: false, exitCode: 0 });
     const [run] = ended.runs;
     const { busy, tooLate, unreachable } = run.refused;
-    expect(run.attempts).toBe(run.grants + busy + tooLate + unreachable + run.cancelled + run.unknown);
+    expect(run.attempts).toBe(run.grants + busy! + tooLate! + unreachable! + run.cancelled + run.unknown!);
     expect(run.grants).toBeGreaterThan(2);
     expect(run.latencyUs.acquire.count).toBe(run.grants);
     expect(run.latencyUs.response.count).toBe(run.attempts);

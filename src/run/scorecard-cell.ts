@@ -20,8 +20,8 @@ export interface ScorecardCell {
   readonly prediction: Prediction | null;
   /** The longest time during which no client could get the lock, in ms. The median of several trials. Null if unknown. */
   readonly outageMs: number | null;
-  /** Number of reads and writes that the storage refused, because their fencing token was too old. */
-  readonly refusedOperations: number;
+  /** Number of reads and writes that the storage refused, because their fencing token was too old. Null if the test did not run. */
+  readonly refusedOperations: number | null;
   /** Number of trials in which the fault had an effect, or of stories in virtual time. */
   readonly trials: number;
   /** Number of trials with each result. Missing for stories in virtual time, which end with the first error. */
@@ -57,7 +57,7 @@ export function emptyCell(test: Test, why: string): ScorecardCell {
     outcome: 'not tested',
     prediction,
     outageMs: null,
-    refusedOperations: 0,
+    refusedOperations: null,
     trials: 0,
     why,
     command,

@@ -11,7 +11,8 @@ import {
 } from '../contract/index.js';
 import { standstillEvidence } from '../checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../checks/shared/judge.js';
-import { counterNames, mergeNodeFailures } from '../record/counters.js';
+import { hasNoRate } from '../checks/shared/run-validity.js';
+import { counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import type { UncontendedResults, WindowResult } from './window.js';
 import type { Durability } from './durability.js';
 import { mergeHistograms, windowMs, type Histograms, type MachineRound, type Round } from '../record/round.js';
@@ -19,7 +20,6 @@ import { formatMs } from '../base/units.js';
 import { jainIndex, starvedCount, median } from '../base/statistics.js';
 import { summariseLatency } from '../record/hdr.js';
 import { combineRounds } from '../checks/shared/metrics.js';
-import { judgeThreshold, thresholdsFor } from '../checks/shared/thresholds.js';
 
 export interface JudgedRound {
   readonly round: Round;
@@ -30,6 +30,7 @@ export interface JudgedRound {
   readonly refusedOperations: number;
 }
 
+/** Returns the result of one lock, still without its thresholds. */
 export function summarise(
   plan: Plan,
   strategy: StrategyPlan,
@@ -55,7 +56,11 @@ export function summarise(
   const repeats = rounds.map(repeatResult);
   const durationMs = sum(rounds, ({ round }) => windowMs(round));
   const shown = rounds.find((_, at) => repeats[at].violations > 0) ?? rounds[0];
-  const result: RunResult = {
+  const combined = combineRounds(rounds.map(({ round }) => round));
+  const faults = rounds.flatMap(({ round }) => round.history.faults);
+  // An attempt that ended with an error of the lock can have failed for any reason.
+  const known = (count: number): number | null => (count === 0 && counters.errors > 0 ? null : count);
+  return {
     strategy: strategy.label,
     design: strategy.name,
     options: strategy.options,
@@ -88,10 +93,12 @@ export function summarise(
     waitMs: plan.waitMs,
     operations: plan.operations,
     durationMs,
-    ...combineRounds(rounds.map(({ round }) => round)),
+    ...combined,
+    ...(hasNoRate({ grants: combined.grants, repeats, faults }) ? { throughputHz: null, handoffHz: null } : {}),
+    unknown: known(counters.unknown),
     tries: counters.tries,
     grantsInWindow: sum(rounds, ({ round }) => round.grantsInWindow),
-    refused: { busy: counters.busy, tooLate: counters.tooLate, unreachable: counters.unreachable },
+    refused: { busy: known(counters.busy), tooLate: known(counters.tooLate), unreachable: known(counters.unreachable) },
     cancelled: counters.cancelled,
     errors: sumErrors(rounds),
     nodeFailures: mergeNodeFailures(rounds.map(({ round }) => round.nodeFailures)),
@@ -107,7 +114,7 @@ export function summarise(
     resources: combineResources(rounds.map(({ round }) => round.resources)),
     verdicts: combineVerdicts(judged.map(({ verdicts }) => verdicts)),
     detectionPower,
-    faults: rounds.flatMap(({ round }) => round.history.faults),
+    faults,
     trials: plan.trials
       ? { count: rounds.length, violated: repeats.filter(({ violations }) => violations > 0).length }
       : null,
@@ -136,10 +143,6 @@ export function summarise(
     freeKey,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late),
     thresholds: [],
-  };
-  return {
-    ...result,
-    thresholds: thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, result)),
   };
 }
 
@@ -174,14 +177,20 @@ function summariseFreeKeys({ windows, histograms, standstillMs }: UncontendedRes
     windows.reduce((count, { result }) => count + of(result), 0);
   const grants = total((window) => window.grants);
   const ratesHz = windows.map(({ result }) => (result.locks * 1000) / result.windowMs);
+  const throughputHz = median(ratesHz);
+  const perGrant = (what: 'commands' | 'roundTrips'): number | null =>
+    sentPerGrant(
+      windows.map(({ result }) => result[what]),
+      grants,
+    );
   return {
-    throughputHz: medianOr0(ratesHz),
+    throughputHz: throughputHz === 0 && grants > 0 ? null : throughputHz,
     acquireUs: summariseLatency(histograms.service),
     releaseUs: summariseLatency(histograms.release),
     grants,
     failed: total(({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
-    commandsPerGrant: grants === 0 ? null : total((window) => window.commands) / grants,
-    roundTripsPerGrant: grants === 0 ? null : total((window) => window.roundTrips) / grants,
+    commandsPerGrant: perGrant('commands'),
+    roundTripsPerGrant: perGrant('roundTrips'),
     windows: windows.map(({ generation, result }, at) => ({
       generation,
       throughputHz: ratesHz[at],
@@ -203,8 +212,8 @@ function repeatResult(one: JudgedRound): RepeatResult {
   const { throughputHz, handoffHz } = combineRounds([one.round]);
   return {
     round: one.round.round,
-    throughputHz,
-    handoffHz,
+    throughputHz: throughputHz!,
+    handoffHz: handoffHz!,
     waitUs: summariseLatency(one.histograms.wait),
     acquireUs: summariseLatency(one.histograms.acquire),
     violations: violationsOf(one),
@@ -219,7 +228,7 @@ function fairness(rounds: readonly JudgedRound[]): RunResult['fairness'] {
   const indices = rounds.flatMap(({ round }) => jainIndex(round.grantsOf) ?? []);
   return {
     jain: indices.length > 0 ? median(indices) : null,
-    starved: Math.max(0, ...rounds.map(({ round }) => starvedCount(round.grantsOf))),
+    starved: indices.length === 0 ? null : Math.max(0, ...rounds.map(({ round }) => starvedCount(round.grantsOf))),
     grantsOf: rounds.flatMap(({ round }) => round.grantsOf),
     waitUsOf: rounds.flatMap(({ round }) => round.waitUsOf ?? round.grantsOf.map(() => null)),
   };
@@ -267,8 +276,4 @@ function sumErrors(rounds: readonly JudgedRound[]): Record<string, number> {
 
 function sum(rounds: readonly JudgedRound[], of: (one: JudgedRound) => number): number {
   return rounds.reduce((total, one) => total + of(one), 0);
-}
-
-function medianOr0(values: readonly number[]): number {
-  return values.length > 0 ? median(values) : 0;
 }

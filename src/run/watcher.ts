@@ -40,7 +40,7 @@ export class Watcher {
   constructor(
     buffers: SharedBuffers,
     private readonly label: string,
-    private readonly limits: Pick<Plan, 'durationMs' | 'operations' | 'faults'>,
+    private readonly limits: Pick<Plan, 'durationMs' | 'operations' | 'faults' | 'isolate'>,
     private readonly observer: Observer,
     /** Names of the machines that run the workers. Empty if all workers run on this machine. */
     private readonly machines: readonly string[] = [],
@@ -108,7 +108,7 @@ export class Watcher {
       grants: snapshot.grants,
       rateHz: ((snapshot.grants - shown.grants) * 1e9) / (snapshot.atNs - shown.atNs),
       p99Us,
-      violations: snapshot.violations,
+      violations: snapshot.violations === 0 && this.limits.isolate === 'process' ? null : snapshot.violations,
       // Other machines send their first figures a second after the start.
       ...(this.machines.length === 0 || snapshot.grants === 0
         ? {}

@@ -1,5 +1,5 @@
 import type { NodeFailure } from '../contract/index.js';
-import { sumCounters, mergeNodeFailures } from '../record/counters.js';
+import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms } from '../record/round.js';
 import { controlIndex, controlOf, liveIndex, windowIndex, workerColumns } from '../record/shared.js';
@@ -22,8 +22,9 @@ export interface WindowResult {
   readonly refused: number;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
-  readonly commands: number;
-  readonly roundTrips: number;
+  /** Null if the commands of this lock were not counted. The same applies to `roundTrips`. */
+  readonly commands: number | null;
+  readonly roundTrips: number | null;
   /** Number of times that two clients held the same lock at the same time. */
   readonly violations: number;
   /** Number of release requests that did not finish in time. */
@@ -67,8 +68,14 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
       ...(tooLate > 0 ? { tooLate } : {}),
     },
     nodeFailures: mergeNodeFailures(reports.map(({ nodeFailures }) => nodeFailures)),
-    commands: total(({ commands }) => commands),
-    roundTrips: total(({ roundTrips }) => roundTrips),
+    commands: sumOfSent(
+      reports.map(({ commands }) => commands),
+      grants,
+    ),
+    roundTrips: sumOfSent(
+      reports.map(({ roundTrips }) => roundTrips),
+      grants,
+    ),
     violations: words[controlIndex.doubleGrants],
     unsettled: total(({ unsettled }) => unsettled),
   };

@@ -48,6 +48,7 @@ export function inRealTime(session: LockSession): LockSession {
             return outcome.kind === 'extended' ? { ...outcome, validUntilMs: toRealMs(outcome.validUntilMs) } : outcome;
           },
         }),
+    hasOwnConnections: session.hasOwnConnections ?? false,
     quiesce: () => session.quiesce(),
     backlog: () => session.backlog(),
     close: () => session.close(),

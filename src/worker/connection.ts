@@ -71,9 +71,11 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
       const before = { ...opened.meter, failures: opened.failures(), dropped: session.backlog().dropped };
       return () => {
         const { pending, peak, dropped } = session.backlog();
+        const counted = (what: 'commands' | 'roundTrips'): number | null =>
+          session.hasOwnConnections === true ? null : opened.meter[what] - before[what];
         return {
-          commands: opened.meter.commands - before.commands,
-          roundTrips: opened.meter.roundTrips - before.roundTrips,
+          commands: counted('commands'),
+          roundTrips: counted('roundTrips'),
           nodeFailures: nodeFailuresSince(before.failures, opened.failures()),
           backlog: { pending, peak, dropped: dropped - before.dropped },
         };

@@ -100,8 +100,9 @@ export type FromWorker =
 export interface WorkerReport {
   readonly errors: Readonly<Record<string, number>>;
   readonly backlog: Backlog;
-  readonly commands: number;
-  readonly roundTrips: number;
+  /** Null if the lock has its own connections, whose commands are not counted. The same applies to `roundTrips`. */
+  readonly commands: number | null;
+  readonly roundTrips: number | null;
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
   readonly expectedUpdates: readonly number[];
   readonly waits: readonly Wait[];

@@ -11,6 +11,7 @@ import { bench, removeTempFolders } from '../../src/cli/testing.js';
 import { openClient } from '../../src/conform/client.js';
 import type { Result } from '../../src/contract/index.js';
 import { eachCase } from '../../src/base/slow.testing.js';
+import { commandMetrics, expectHonestMetrics } from '../../src/reports/metrics.testing.js';
 import kazoo from './kazoo.js';
 
 afterAll(removeTempFolders);
@@ -22,7 +23,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
     0,
     [
       ['redis-py', []],
-      ['kazoo', []],
+      ['kazoo,zookeeper', []],
       ['redis-py,kazoo', ['--fault', 'crash-holder']],
       ['redis-py,kazoo', ['--fault', 'pause-holder']],
       ['kazoo', ['--fault', 'isolate-follower'], '4s'],
@@ -32,8 +33,11 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
       const args = ['--strategy', strategy, '--keys', '1', '--duration', duration, '--ttl', '1s', '--format', 'json'];
       const { code, out, err } = await bench([...args, ...more]).ended;
       expect(code, err).toBe(0);
-      for (const { grants, clientOptions, faults } of (JSON.parse(out) as Result).runs) {
+      for (const run of (JSON.parse(out) as Result).runs) {
+        const { grants, clientOptions, faults, design } = run;
         expect(grants).toBeGreaterThan(5);
+        if (faults.length === 0) expectHonestMetrics(run, design === 'zookeeper' ? [] : commandMetrics);
+        if (design === 'zookeeper') continue;
         expect(clientOptions).toMatchObject({ library: expect.any(String), processRoundTripUs: expect.any(Number) });
         expect(faults.every(({ effective }) => effective)).toBe(true);
       }

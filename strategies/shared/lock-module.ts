@@ -140,6 +140,7 @@ export class ModuleSession implements LockSession {
   readonly extend?: (grant: Grant, ttlMs: number) => Promise<ExtendOutcome>;
   readonly signalProcesses?: NonNullable<LockSession['signalProcesses']>;
   readonly clientOptions: Readonly<Record<string, unknown>>;
+  readonly hasOwnConnections = true;
   readonly #calls = new Set<Promise<unknown>>();
   #peak = 0;
 

@@ -12,9 +12,11 @@ import {
 } from '../../contract/index.js';
 import { median } from '../../base/statistics.js';
 import { formatCount } from '../../base/units.js';
+import { sentPerGrant } from '../../record/counters.js';
 import { minSamplesAbove } from '../../record/histogram.js';
 import { windowMs, type Round } from '../../record/round.js';
 import { violationsOrUndecided } from './judge.js';
+import { hasNoRate } from './run-validity.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -30,7 +32,7 @@ export interface Metric {
   readonly ofRounds?: (rounds: readonly Round[]) => number | null;
   /** Returns the value of one round. Missing if the result contains no such values. */
   readonly ofRound?: (round: RepeatResult) => number | null;
-  /** Returns the value in `unit`, or a text that explains why there is no value. */
+  /** Returns the value in `unit`, or a text that explains why there is no value. Call it through `valueOrReason`. */
   readonly of: (run: RunResult) => number | string;
 }
 
@@ -65,6 +67,9 @@ const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
   'release.p99': { rank: 1 },
 };
 
+const nobodyGotIt = 'no client got the lock';
+const unknownCause = 'the lock threw errors, and an error does not say why an attempt failed. Use the metric errors';
+
 export const metrics: readonly Metric[] = [
   {
     name: 'throughput',
@@ -74,7 +79,7 @@ export const metrics: readonly Metric[] = [
     column: { title: 'grants/s' },
     ofRounds: medianRate(({ grantsInWindow }) => grantsInWindow),
     ofRound: (round) => round.throughputHz,
-    of: (run) => run.throughputHz,
+    of: (run) => rate(run, run.throughputHz),
   },
   {
     name: 'handoffs',
@@ -84,7 +89,7 @@ export const metrics: readonly Metric[] = [
     column: { title: 'hand-offs/s', head: ['hand-', 'offs/s'], rank: 6 },
     ofRounds: medianRate(({ handoffs }) => handoffs),
     ofRound: (round) => round.handoffHz,
-    of: (run) => run.handoffHz,
+    of: (run) => rate(run, run.handoffHz),
   },
   ...(['wait', 'acquire', 'release', 'extend', 'service', 'response', 'sendDelay'] as const).flatMap((latency) =>
     statistics.map((statistic) => latencyMetric(latency, statistic)),
@@ -101,15 +106,20 @@ export const metrics: readonly Metric[] = [
     help: "fairness from 0 to 1 (Jain's index). 1: all clients got the lock equally often",
     unit: 'ratio',
     column: { title: 'fairness (Jain)', head: ['fair-', 'ness'], rank: 3 },
-    of: (run) => run.fairness.jain ?? 'no client got the lock',
+    of: (run) => run.fairness.jain ?? nobodyGotIt,
   },
-  { name: 'starved', help: 'clients that never got the lock', unit: 'count', of: (run) => run.fairness.starved },
+  {
+    name: 'starved',
+    help: 'clients that never got the lock',
+    unit: 'count',
+    of: ({ fairness: { jain, starved } }) => (jain === null ? null : starved) ?? nobodyGotIt,
+  },
   counter('attempts', 'how often a client asked for a lock, not counting retries'),
   counter('grants', 'how often a client got a lock'),
   counter('unknown', 'how often it is unknown whether the client got the lock, because no answer came'),
   {
     name: 'errors',
-    help: 'errors that the lock threw',
+    help: 'errors that the lock threw, not counting those after which the client tried again',
     unit: 'count',
     field: null,
     of: (run) => Object.values(run.errors).reduce((total, count) => total + count, 0),
@@ -120,7 +130,7 @@ export const metrics: readonly Metric[] = [
     name: 'trialsViolated',
     help: 'trials in which the lock broke (see --trials)',
     unit: 'count',
-    of: (run) => run.trials?.violated ?? 'this metric is only measured with the option --trials, such as --trials 20',
+    of: trialsViolated,
   },
   refused('busy', 'because the lock was busy until the client gave up'),
   refused('tooLate', 'because the servers answered too late'),
@@ -131,9 +141,19 @@ export function metricNamed(name: string): Metric | undefined {
   return metrics.find((metric) => metric.name === name);
 }
 
+/** Returns whether the run ended before the measurement that all metrics describe, for example after Ctrl-C. */
+export function endedBeforeMetrics({ repeats, freeKey }: RunResult): boolean {
+  return repeats.length === 0 && freeKey !== null;
+}
+
+/** Returns the value of a metric, or a text that explains why there is no value. */
+export function valueOrReason({ of }: Pick<Metric, 'of'>, run: RunResult): number | string {
+  return endedBeforeMetrics(run) ? 'the run ended before clients competed for the lock' : of(run);
+}
+
 /** Returns the value of a metric, or null if it has none. */
-export function valueOf({ of }: Pick<Metric, 'of'>, run: RunResult): number | null {
-  const value = of(run);
+export function valueOf(metric: Pick<Metric, 'of'>, run: RunResult): number | null {
+  const value = valueOrReason(metric, run);
   return typeof value === 'number' ? value : null;
 }
 
@@ -161,19 +181,23 @@ export function isLatency(metric: string): boolean {
   return latencyNames.some((latency) => metric.startsWith(`${latency}.`));
 }
 
-function medianRate(countOf: (round: Round) => number): (rounds: readonly Round[]) => number {
-  return (rounds) => (rounds.length === 0 ? 0 : median(rounds.map((one) => (countOf(one) * 1000) / windowMs(one))));
+function rate(run: RunResult, hz: number | null): number | string {
+  return hz === null || hasNoRate(run)
+    ? 'the measurement was so short that clients got the lock only after it. Use a longer --duration'
+    : hz;
+}
+
+function medianRate(countOf: (round: Round) => number): (rounds: readonly Round[]) => number | null {
+  return (rounds) => (rounds.length === 0 ? null : median(rounds.map((one) => (countOf(one) * 1000) / windowMs(one))));
 }
 
 function counter(name: 'attempts' | 'grants' | 'unknown', help: string): Metric {
   const ofRounds = (rounds: readonly Round[]): number => sum(rounds, ({ measured }) => measured[name]);
-  return { name, help, unit: 'count', ofRounds, of: (run) => run[name] };
+  return { name, help, unit: 'count', ofRounds, of: (run) => run[name] ?? unknownCause };
 }
 
 function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
   const name = `${what}PerGrant` as const;
-  const why =
-    'lockbench could not calculate this value, because no client got the lock, a worker failed, or the strategy uses no servers';
   return {
     name,
     help,
@@ -181,11 +205,23 @@ function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
     ofRounds(rounds) {
       const grants = sum(rounds, ({ history }) => history.counters.grants);
       // If a worker was killed, its commands were not counted.
-      const isKnown = rounds.every(({ history, nodeNames }) => history.lost.length === 0 && nodeNames.length > 0);
-      return grants === 0 || !isKnown ? null : sum(rounds, (round) => round[what]) / grants;
+      const counts = rounds.map((round) => (round.history.lost.length === 0 ? round[what] : null));
+      return sentPerGrant(counts, grants);
     },
-    of: (run) => run[name] ?? why,
+    // Earlier versions stored 0 for commands that they did not count.
+    of: (run) => run[name] || whyNotCounted(run),
   };
+}
+
+function whyNotCounted({ topology, grants, verdicts }: RunResult): string {
+  if (topology.kind === 'none') return 'this strategy uses no servers';
+  if (grants === 0) return nobodyGotIt;
+  const isIncomplete = verdicts.some(({ evidence }) =>
+    evidence.some((one) => one.kind === 'reason' && one.what === 'records-missing'),
+  );
+  return isIncomplete
+    ? 'the commands of a worker that failed were not counted'
+    : 'this lock has its own connections to the servers, and lockbench does not count their commands';
 }
 
 function refused(why: keyof RunResult['refused'], help: string): Metric {
@@ -194,8 +230,8 @@ function refused(why: keyof RunResult['refused'], help: string): Metric {
     help: `share of the attempts that failed ${help}`,
     unit: 'ratio',
     field: null,
-    of: ({ attempts, refused: counts }) =>
-      attempts === 0 ? 'no client tried to get the lock' : counts[why] / attempts,
+    of: ({ attempts, refused: { [why]: count } }) =>
+      attempts === 0 ? 'no client tried to get the lock' : count === null ? unknownCause : count / attempts,
   };
 }
 
@@ -229,6 +265,12 @@ function figureOf(latency: string, statistic: (typeof statistics)[number], summa
     summary[statistic] ??
     `the ${latency} latency was measured only ${formatCount(summary.count)} times, but ${statistic} needs ${formatCount(needed)} values. Use a --duration that is ${factor} times as long`
   );
+}
+
+function trialsViolated(run: RunResult): number | string {
+  if (run.trials === null) return 'this metric is only measured with the option --trials, such as --trials 20';
+  const all = violations(run);
+  return run.trials.violated === 0 && typeof all === 'string' ? all : run.trials.violated;
 }
 
 function violations(run: RunResult): number | string {

@@ -42,7 +42,7 @@ export function refusedWrites({ nodeFailures, faults, claims }: RunResult): read
 }
 
 /** Returns whether clients got locks, but only after the measurement, so that their rate is unknown. */
-export function hasNoRate({ grants, repeats, faults }: RunResult): boolean {
+export function hasNoRate({ grants, repeats, faults }: Pick<RunResult, 'grants' | 'repeats' | 'faults'>): boolean {
   return (
     grants > 0 && faults.length === 0 && repeats.length > 0 && repeats.every(({ throughputHz }) => throughputHz === 0)
   );
@@ -50,7 +50,7 @@ export function hasNoRate({ grants, repeats, faults }: RunResult): boolean {
 
 /** Like `hasNoRate`, for the measurement in which each client uses its own lock. */
 export function hasNoFreeRate({ freeKey }: RunResult): boolean {
-  return freeKey !== null && freeKey.grants > 0 && freeKey.throughputHz === 0;
+  return freeKey !== null && freeKey.grants > 0 && !freeKey.throughputHz;
 }
 
 export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {
@@ -95,6 +95,6 @@ const minHoldsPerMeasurement = 3;
 
 function wasTooShort({ durationMs, holdMs, unknown, errors, lockTest }: RunResult): boolean {
   const keptMs = lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
-  const hasFailed = unknown > 0 || Object.values(errors).some((count) => count > 0);
+  const hasFailed = unknown !== 0 || Object.values(errors).some((count) => count > 0);
   return !hasFailed && durationMs < Math.max(minMeasuredMs, minHoldsPerMeasurement * (holdMs + keptMs));
 }

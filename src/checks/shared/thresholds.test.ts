@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import type { RunResult, ThresholdOperator, ThresholdPlan } from '../../contract/index.js';
-import { control, failed, latency, nothingMeasured, run, undecided } from '../../reports/benchmark/testing.js';
+import {
+  control,
+  failed,
+  fault,
+  latency,
+  nothingMeasured,
+  round,
+  run,
+  undecided,
+} from '../../reports/benchmark/testing.js';
 import { metricNamed, metrics } from './metrics.js';
 import { firstImpossibleThreshold, judgeThreshold, thresholdsFor } from './thresholds.js';
 
@@ -53,7 +62,17 @@ describe('a threshold', () => {
     ['wait.max', { waitUs: nothingMeasured }, 'no wait latency was measured'],
     ['violations', { verdicts: [] }, 'did not check'],
     ['violations', { verdicts: [undecided('mutual-exclusion', 'a worker died')] }, 'could not decide'],
-    ['commandsPerGrant', { commandsPerGrant: null }, 'could not calculate this value'],
+    ['commandsPerGrant', { commandsPerGrant: null }, 'does not count their commands'],
+    ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'no client got the lock'],
+    // Earlier versions stored 0 for lock files.
+    ['roundTripsPerGrant', { roundTripsPerGrant: 0 }, 'does not count their commands'],
+    ['starved', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
+    ['throughput', { throughputHz: 0, repeats: [round(1, 0)] }, 'Use a longer --duration'],
+    [
+      'trialsViolated',
+      { trials: { count: 5, violated: 0 }, faults: [fault({ effective: false })] },
+      'could not decide',
+    ],
     ['jain', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
   ])('on %s counts as failed if there is no value', (metric, changes, words) => {
     for (const operator of ['<', '>=', '!='] as const) {

@@ -3,7 +3,7 @@
  * be measured, its limit counts as exceeded.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
-import { metricNamed } from './metrics.js';
+import { metricNamed, valueOrReason } from './metrics.js';
 
 /**
  * Returns the thresholds that apply to a strategy. The strategy `none` has no lock, so general thresholds do not apply
@@ -18,7 +18,9 @@ export function thresholdsFor(
 
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
   const { strategy: _, ...shown } = threshold;
-  const figure = metricNamed(threshold.metric)?.of(run) ?? `lockbench has no metric with the name ${threshold.metric}`;
+  const metric = metricNamed(threshold.metric);
+  const figure =
+    metric === undefined ? `lockbench has no metric with the name ${threshold.metric}` : valueOrReason(metric, run);
   if (typeof figure === 'string') return { ...shown, observed: null, ok: false, why: figure };
   return { ...shown, observed: figure, ok: holds(threshold, figure), why: '' };
 }

@@ -1,6 +1,7 @@
 import { defaultRetry, type Comparison, type Result, type RunResult } from '../../contract/index.js';
 import { formatCount, formatNumber, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.js';
+import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
 import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { lockNotes } from '../shared/lock-findings.js';
@@ -125,9 +126,7 @@ function causeOf(run: RunResult, check: string): string {
 
 function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   // After Ctrl-C, the part to which the thresholds apply may be missing.
-  const all = runs.flatMap(({ thresholds, repeats, freeKey }) =>
-    repeats.length === 0 && freeKey !== null ? [] : thresholds,
-  );
+  const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
   return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met.`];
@@ -193,7 +192,7 @@ function hotKeyAnswer({ runs, comparisons }: Result): string[] {
 
 function useShare({ throughputHz, holdMs, latencyUs, keys }: RunResult): number {
   const cycleMs = holdMs + ((latencyUs.acquire.p50 ?? 0) + (latencyUs.release.p50 ?? 0)) / 1000;
-  return (throughputHz * cycleMs) / 1000 / keys;
+  return ((throughputHz ?? 0) * cycleMs) / 1000 / keys;
 }
 
 function isApart({ ratio }: Comparison): boolean {

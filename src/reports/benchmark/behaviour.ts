@@ -86,7 +86,8 @@ function gapCauses({ grants, tries, errors, commandsPerGrant, topology, nodeFail
         ? '1 client is stuck, because its call to acquire or release the lock never returned'
         : `${formatCount(hung)} clients are stuck, because their calls to acquire or release the lock never returned`,
     ];
-  if (tries === 0 && commandsPerGrant === null) return [];
+  // Without the number of commands, it is unknown what the lock did while its clients waited.
+  if (tries <= grants && !commandsPerGrant) return [];
   // `tries` counts only attempts that have ended. A high number of commands shows that clients asked again while they
   // waited.
   const askedAgain = (commandsPerGrant ?? 0) > topology.nodes * 2 * commandsPerNode;
@@ -123,16 +124,18 @@ function unfairness(run: RunResult): readonly string[] {
   if (grants === 0 || contenders < 2) return [];
   const { jain, starved } = run.fairness;
   return [
-    ...(starved > 0 ? [`${starved} of ${contenders} clients never got the lock`] : []),
+    ...(starved !== null && starved > 0 ? [`${starved} of ${contenders} clients never got the lock`] : []),
     ...(jain !== null && jain < fairJain ? [`${jainTitle} ${formatNumber(jain)}`] : []),
-    ...(keys < contenders && handoffHz < throughputHz * handoffShare
+    ...(keys < contenders && handoffHz !== null && throughputHz !== null && handoffHz < throughputHz * handoffShare
       ? [`in ${formatPercent(1 - handoffHz / throughputHz)} of all cases, the last holder got the lock again`]
       : []),
   ];
 }
 
 function refusals(run: RunResult): Finding[] {
-  const { attempts, refused, waitMs } = run;
+  const { attempts, waitMs } = run;
+  const { busy, tooLate, unreachable } = run.refused;
+  const refused = { busy: busy ?? 0, tooLate: tooLate ?? 0, unreachable: unreachable ?? 0 };
   const shareText = (count: number): string =>
     `${formatCount(count)} (${formatPercent(count / Math.max(1, attempts))})`;
   const found = [

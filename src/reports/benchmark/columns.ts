@@ -3,10 +3,10 @@
  * joined.
  */
 import { latencyNames, type FaultRecord, type Result, type RunResult, type Verdict } from '../../contract/index.js';
-import { metrics, valueOf } from '../../checks/shared/metrics.js';
+import { endedBeforeMetrics, metrics, valueOf } from '../../checks/shared/metrics.js';
 import { highestRate } from '../shared/evidence.js';
 import type { Field, Page } from '../shared/page.js';
-import { cleanGrants, libraryOf } from './contestant.js';
+import { cleanGrants, libraryOf, throughputOf } from './contestant.js';
 
 type Columns = Readonly<Record<string, (run: RunResult, result: Result) => Field>>;
 
@@ -30,17 +30,19 @@ const planColumns: Columns = {
 };
 
 const countColumns: Columns = {
-  ...same('attempts', 'tries', 'grants'),
-  refusedBusy: (run) => run.refused.busy,
-  refusedTooLate: (run) => run.refused.tooLate,
-  refusedUnreachable: (run) => run.refused.unreachable,
-  ...same('cancelled', 'unknown'),
+  ...metricColumns('attempts'),
+  tries: measured((run) => run.tries),
+  ...metricColumns('grants'),
+  refusedBusy: measured((run) => run.refused.busy),
+  refusedTooLate: measured((run) => run.refused.tooLate),
+  refusedUnreachable: measured((run) => run.refused.unreachable),
+  cancelled: measured((run) => run.cancelled),
+  ...metricColumns('unknown'),
   errors: (run) => pairs(run.errors),
-  throughputHz: (run) => run.throughputHz,
-  throughputMinHz: (run) => Math.min(...roundsHz(run)),
-  throughputMaxHz: (run) => Math.max(...roundsHz(run)),
-  ...same('handoffHz', 'commandsPerGrant', 'roundTripsPerGrant'),
-  ...metricColumns('jain', 'starved'),
+  ...metricColumns('throughputHz'),
+  throughputMinHz: (run) => throughputRange(run)?.[0] ?? null,
+  throughputMaxHz: (run) => throughputRange(run)?.[1] ?? null,
+  ...metricColumns('handoffHz', 'commandsPerGrant', 'roundTripsPerGrant', 'jain', 'starved'),
 };
 
 const latencyColumns = metricColumns(
@@ -50,8 +52,8 @@ const latencyColumns = metricColumns(
 );
 
 const resourceColumns: Columns = {
-  backlogPeak: (run) => run.backlog.peak,
-  backlogDropped: (run) => run.backlog.dropped,
+  backlogPeak: measured((run) => run.backlog.peak),
+  backlogDropped: measured((run) => run.backlog.dropped),
   limitedBy: (run) => run.resources.limitedBy,
   generatorCpuPerGrantUs: (run) => run.resources.generatorUsPerCycle,
   serverCpuPerGrantUs: (run) => run.resources.serverUsPerCycle,
@@ -76,7 +78,7 @@ const faultColumns: Columns = {
   trials: (run) => run.trials?.count ?? null,
   ...metricColumns('trialsViolated'),
   harm: (run) => run.harm?.words ?? null,
-  harmCount: (run) => run.harm?.count ?? null,
+  harmCount: measured((run) => run.harm?.count ?? null),
   harmIsCostOnly: (run) => run.harm?.costOnly ?? null,
   orphans: (run) => run.orphans.count,
   orphansLongestMs: (run) => run.orphans.longestMs,
@@ -123,8 +125,17 @@ function same(...names: readonly PlainField[]): Columns {
   return Object.fromEntries(names.map((name) => [name, (run: RunResult) => run[name]]));
 }
 
-function roundsHz({ repeats, throughputHz }: RunResult): readonly number[] {
-  return repeats.length > 0 ? repeats.map((round) => round.throughputHz) : [throughputHz];
+/** Leaves a column empty if the run ended before its value was measured. */
+function measured(of: (run: RunResult) => Field): (run: RunResult) => Field {
+  return (run) => (endedBeforeMetrics(run) ? null : of(run));
+}
+
+/** Returns the lowest and the highest throughput of all rounds. Null if the throughput was not measured. */
+function throughputRange(run: RunResult): readonly [number, number] | null {
+  const typicalHz = throughputOf(run);
+  if (typicalHz === null) return null;
+  const ratesHz = run.repeats.length === 0 ? [typicalHz] : run.repeats.map(({ throughputHz }) => throughputHz);
+  return [Math.min(...ratesHz), Math.max(...ratesHz)];
 }
 
 function checks({ verdicts }: RunResult, kind: Verdict['verdict']): string {

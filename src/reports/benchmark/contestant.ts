@@ -1,5 +1,6 @@
 import type { FaultRecord, RunResult } from '../../contract/index.js';
 import { isExclusion, isViolation } from '../../checks/shared/judge.js';
+import { metricNamed, valueOf } from '../../checks/shared/metrics.js';
 import { invalidity } from '../../checks/shared/run-validity.js';
 import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
@@ -16,6 +17,11 @@ export function runsWithoutLock(run: RunResult): boolean {
 /** Returns whether the results of a lock may be green. A green result would contradict a headline that reports a failure. */
 export function hasPassed(run: RunResult): boolean {
   return !run.verdicts.some(isViolation) && run.thresholds.every(({ ok }) => ok) && invalidity(run).length === 0;
+}
+
+/** Returns the locks per second, or null if they were not measured. */
+export function throughputOf(run: RunResult): number | null {
+  return valueOf(metricNamed('throughput')!, run);
 }
 
 export function libraryOf({ client, clientOptions, backend }: RunResult): string {

@@ -47,7 +47,8 @@ function errors(run: RunResult): Finding[] {
     .filter(([, count]) => count > 0)
     .sort(([, a], [, b]) => b - a)
     .map(([code, count]) => `${code} ${timesText(count)}`);
-  const unknown = `${formatCount(run.unknown)} ${plural(run.unknown, 'request')} for the lock got no answer, so it is unknown whether the lock was granted`;
+  const unanswered = run.unknown ?? 0;
+  const unknown = `${formatCount(unanswered)} ${plural(unanswered, 'request')} for the lock got no answer, so it is unknown whether the lock was granted`;
   return [
     ...(codes.length > 0
       ? [
@@ -58,7 +59,7 @@ function errors(run: RunResult): Finding[] {
           ),
         ]
       : []),
-    ...(run.unknown > 0 ? [createFinding('warning', run, unknown)] : []),
+    ...(unanswered > 0 ? [createFinding('warning', run, unknown)] : []),
   ];
 }
 

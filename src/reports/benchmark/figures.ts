@@ -2,7 +2,6 @@ import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { formatCount, formatFigure, formatNumber, noFigure } from '../../base/units.js';
 import { violationsOrUndecided } from '../../checks/shared/judge.js';
 import { metrics, valueOf, type Metric } from '../../checks/shared/metrics.js';
-import { hasNoRate } from '../../checks/shared/run-validity.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { runsWithoutLock, trialsText } from './contestant.js';
 import { outageColumns } from './overview.js';
@@ -65,8 +64,7 @@ function serverColumn(name: string, title: string, textOf: (run: RunResult) => s
 function metricCell(metric: Metric, run: RunResult): Cell {
   const { unit } = metric;
   const shownUnit = unit === 'hz' || unit === 'ratio' ? 'number' : unit;
-  const value = unit === 'hz' && hasNoRate(run) ? null : valueOf(metric, run);
-  return numberCell(value, (shown) => formatFigure(shown, shownUnit));
+  return numberCell(valueOf(metric, run), (shown) => formatFigure(shown, shownUnit));
 }
 
 function violationsCell(run: RunResult): Cell {

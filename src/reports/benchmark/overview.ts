@@ -1,10 +1,10 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { heldTwice } from '../../checks/shared/judge.js';
-import { hasNoFreeRate, hasNoRate } from '../../checks/shared/run-validity.js';
+import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
-import { hasPassed, runsWithoutLock } from './contestant.js';
+import { hasPassed, runsWithoutLock, throughputOf } from './contestant.js';
 
 export function overviewOf(runs: readonly RunResult[]): Table {
   const damage = runs.flatMap((run) => damageOf(run) ?? [])[0];
@@ -25,9 +25,7 @@ export function overviewOf(runs: readonly RunResult[]): Table {
         contentionText(runs),
         'wait',
         runs.map(({ waitUs }) => waitUs),
-        runs.map((run) =>
-          (run.repeats.length === 0 && run.freeKey !== null) || hasNoRate(run) ? null : run.throughputHz,
-        ),
+        runs.map(throughputOf),
       ),
       ...outageColumns(runs),
       { title: 'held twice', head: ['held', 'twice'], cells: runs.map(heldTwiceCell) },

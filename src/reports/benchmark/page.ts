@@ -19,7 +19,7 @@ import {
 } from '../shared/page.js';
 import { answerOf, safetyAnswer } from './answer.js';
 import { behaviourFindings } from './behaviour.js';
-import { checkedGrants, createFinding, runsWithoutLock, libraryOf, windowMs } from './contestant.js';
+import { checkedGrants, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
 import { differenceFindings } from './differences.js';
 import { doubtFindings, partialText } from './doubts.js';
 import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
@@ -191,7 +191,7 @@ function figuresText(run: RunResult): string {
         ? 'violations undecided'
         : `${formatCount(count)} violations found in ${formatCount(checkedGrants(run))} grants`;
   const { p50, p99 } = run.latencyUs.acquire;
-  return `${formatNumber(run.throughputHz)} grants per second, acquire latency p50 ${formatUs(p50)} and p99 ${formatUs(p99)}, ${exclusion}`;
+  return `${formatNumber(throughputOf(run))} grants per second, acquire latency p50 ${formatUs(p50)} and p99 ${formatUs(p99)}, ${exclusion}`;
 }
 
 /** Charts of the formats for github-action-benchmark. Their names must stay, because they identify the stored values. */

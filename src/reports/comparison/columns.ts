@@ -9,9 +9,10 @@ type Columns = Readonly<Record<string, (document: CompareDocument, metric: Metri
 const counts: Readonly<Record<string, (side: SideCounts) => Field>> = {
   Grants: ({ grants }) => grants,
   CheckedGrants: ({ checked }) => checked,
-  Violations: ({ violations }) => violations,
-  CommandsPerGrant: ({ commandsPerGrant }) => commandsPerGrant,
-  RoundTripsPerGrant: ({ roundTripsPerGrant }) => roundTripsPerGrant,
+  Violations: ({ checked, violations }) => (checked === 0 && violations === 0 ? null : violations),
+  // Earlier versions stored 0 for commands that they did not count.
+  CommandsPerGrant: ({ commandsPerGrant }) => commandsPerGrant || null,
+  RoundTripsPerGrant: ({ roundTripsPerGrant }) => roundTripsPerGrant || null,
 };
 
 const columns: Columns = {

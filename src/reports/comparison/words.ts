@@ -149,8 +149,14 @@ export function countSentences(document: CompareDocument): string[] {
       ['commands per lock', baseline.commandsPerGrant, candidate.commandsPerGrant],
       ['round trips per lock', baseline.roundTripsPerGrant, candidate.roundTripsPerGrant],
     ] as const
-  ).map(([what, before, now]) => {
-    const same = before === now || (before !== null && now !== null && Math.abs(now - before) < strayShare * before);
+  ).map(([what, ...values]) => {
+    // Earlier versions stored 0 for commands that they did not count.
+    const [before, now] = values.map((value) => value || null);
+    if (before === null || now === null) {
+      const textOf = (value: number | null): string => (value === null ? 'not counted' : formatNumber(value));
+      return `${what}: baseline ${textOf(before)}, candidate ${textOf(now)}. lockbench counts only the commands of granted locks that use its connections`;
+    }
+    const same = Math.abs(now - before) < strayShare * before;
     const figures = same ? formatNumber(now) : `baseline ${formatNumber(before)}, candidate ${formatNumber(now)}`;
     if (!comparable)
       return `${what}: ${figures}. Do not compare these numbers, because clients that wait for a lock send a random number of commands`;
@@ -188,6 +194,9 @@ export function violationSentence({ exact, plan }: CompareDocument): string {
     );
   if (found.length > 0)
     return `two clients held the same lock at the same time. Number of violations: ${found.join(', ')}`;
+  const unchecked = sides.filter((side) => exact[side].checked === 0);
+  if (unchecked.length > 0)
+    return `not decided: whether two clients can hold the same lock of the ${unchecked.join(' or the ')} at the same time`;
   const fewer =
     candidate.checked < fewerShare * baseline.checked
       ? `. The candidate got only ${formatPercent(candidate.checked / baseline.checked)} as many locks as the baseline, so this result is less certain for the candidate`
@@ -196,7 +205,7 @@ export function violationSentence({ exact, plan }: CompareDocument): string {
 }
 
 function boundText({ checked }: SideCounts): string {
-  return `${formatCount(checked)}${checked > 0 ? ` (violation rate below ${formatPercent(highestRate(checked))})` : ''}`;
+  return `${formatCount(checked)} (violation rate below ${formatPercent(highestRate(checked))})`;
 }
 
 /** Describes how much other programs disturbed the comparison. Leaves out values that are unknown. */

@@ -91,8 +91,9 @@ function waitAnswer(option: string, measured: readonly Measured[]): string {
   const [shortest, longest] = [example[0], example.at(-1)!];
   const others = settingsText(without(shortest.settings, option));
   const { fairness, contenders, strategy } = longest.run;
-  const unlucky =
-    fairness.starved === 0 ? '' : ` In that run, ${fairness.starved} of ${contenders} clients never got the lock.`;
+  const unlucky = !fairness.starved
+    ? ''
+    : ` In that run, ${fairness.starved} of ${contenders} clients never got the lock.`;
   return (
     `${strategy}${others === '' ? '' : ` with ${others}`}: 9 of 10 requests wait less than ` +
     `${formatUs(highWaitUs(shortest))} with --${option} ${shortest.settings[option]}, but up to ` +
@@ -110,10 +111,10 @@ function highWaitUs({ run }: Measured): number {
  */
 function limitAnswer(runs: readonly RunResult[]): readonly string[] {
   const limited = runs.filter((run) => {
-    const { holdMs, thinkMs, contenders, load, keys, workload } = run;
-    if (workload !== 'hold' || keys !== 1 || holdMs === 0) return false;
+    const { holdMs, thinkMs, contenders, load, keys, workload, throughputHz } = run;
+    if (workload !== 'hold' || keys !== 1 || holdMs === 0 || throughputHz === null) return false;
     const wantedHz = load.targetHz ?? (1000 * contenders) / (holdMs + thinkMs);
-    return wantedHz > limitHz(run) && run.throughputHz <= limitHz(run) && run.throughputHz >= busyShare * limitHz(run);
+    return wantedHz > limitHz(run) && throughputHz <= limitHz(run) && throughputHz >= busyShare * limitHz(run);
   });
   if (limited.length === 0) return [];
   const most = limited.reduce((a, b) => (b.holdMs * b.contenders > a.holdMs * a.contenders ? b : a));

@@ -1,6 +1,7 @@
 /** Builds the charts of a study, which have one of the varied options on the x-axis. */
 import type { RunResult } from '../../contract/index.js';
 import { settingsText, type Study } from '../../run/study.js';
+import { throughputOf } from '../benchmark/contestant.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
@@ -72,7 +73,10 @@ export function trendsOf(study: Study): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
-              points: found.flatMap((run, x) => (run === null ? [] : { x, value: run.throughputHz })),
+              points: found.flatMap((run, x) => {
+                const value = run === null ? null : throughputOf(run);
+                return value === null ? [] : { x, value };
+              }),
             })),
           },
         ])),
@@ -116,7 +120,7 @@ function loadTrend(
     return {
       label,
       detail,
-      points: runs.map((run) => ({ x: loadHz(run), value: run.waitUs[percentile]!, median: run.waitUs.p50! })),
+      points: runs.map((run) => ({ x: loadHz(run)!, value: run.waitUs[percentile]!, median: run.waitUs.p50! })),
       ...(bend === null ? {} : { bend: runs.indexOf(bend) }),
     };
   });

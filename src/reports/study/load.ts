@@ -15,13 +15,13 @@ export function highPercentile(study: Study): 'p99' | 'p90' {
   return runs.every(({ waitUs }) => waitUs.p99 !== null) ? 'p99' : 'p90';
 }
 
-/** Leaves out runs that were not measured, or that have too few requests for the percentile. */
+/** Leaves out runs whose load was not measured, or that have too few requests for the percentile. */
 export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult | null)[]): readonly RunResult[] {
-  return found.flatMap((run) => (run === null || run.waitUs[percentile] === null ? [] : run));
+  return found.flatMap((run) => (run === null || loadHz(run) === null || run.waitUs[percentile] === null ? [] : run));
 }
 
 /** Returns the number of requests per second that clients really made. Without `--rate`, returns the locks per second. */
-export function loadHz({ load, throughputHz }: RunResult): number {
+export function loadHz({ load, throughputHz }: RunResult): number | null {
   return load.achievedHz ?? throughputHz;
 }
 

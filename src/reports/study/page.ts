@@ -12,7 +12,7 @@ import { mapResults, settingsText, type Study } from '../../run/study.js';
 import { csvTableOf } from '../benchmark/columns.js';
 import { speedColumns } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
-import { hasPassed, runsWithoutLock } from '../benchmark/contestant.js';
+import { hasPassed, runsWithoutLock, throughputOf } from '../benchmark/contestant.js';
 import { outcomeOf, type Cell, type Page, type Table } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { studyAnswer } from './answer.js';
@@ -118,7 +118,7 @@ function tablesOf(study: Study): readonly Table[] {
             strategy,
             'wait',
             found.map((run) => run?.waitUs ?? null),
-            found.map((run) => run?.throughputHz ?? null),
+            found.map((run) => (run === null ? null : throughputOf(run))),
           ).map((column) => ({ ...column, hasBars: false })),
         ),
         {

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { csvTableOf } from '../../reports/comparison/columns.js';
+import { countSentences, violationSentence } from '../../reports/comparison/words.js';
 import { conclude, type Conclusion } from './conclude.js';
 import { exitCodeOf } from './document.js';
 import type { WorkerSetResults } from './generation.js';
-import { evidence, generationsOf, plan, still, windowWith } from './testing.js';
+import { documentOf, evidence, generationsOf, plan, still, windowWith } from './testing.js';
 
 const slower = { ...still, effect: Math.log(1.2) };
 const metric = ({ metrics }: Conclusion, name: string) => metrics.find((one) => one.name === name)!;
@@ -38,6 +40,23 @@ describe('conclude', () => {
   it('finds an improvement if the candidate is faster, and equivalence if there is no difference', () => {
     expect(conclude(evidence(generationsOf({ ...still, effect: Math.log(0.8) }, 1))).verdict).toBe('improvement');
     expect(conclude(evidence(generationsOf(still, 1))).verdict).toBe('equivalent');
+  });
+
+  it('has no number of commands for a lock whose commands were not counted', () => {
+    const generations = changed(generationsOf(still, 1), 'candidate', { commands: null, roundTrips: 0 });
+    const document = documentOf(generations);
+    expect(document.exact.candidate).toMatchObject({ commandsPerGrant: null, roundTripsPerGrant: null });
+    expect(countSentences(document)[0]).toContain('baseline 2.00, candidate not counted');
+    const { columns, rows } = csvTableOf(document);
+    for (const name of ['candidateCommandsPerGrant', 'candidateViolations'])
+      expect(rows[0][columns.indexOf(name)], name).toBeNull();
+  });
+
+  it('does not say that no violation was seen if a disturbance may have caused one', () => {
+    const generations = changed(generationsOf(still, 1), 'candidate', { violations: 1 });
+    const disturbances = { changes: ['primary was restarted'], doubts: [] };
+    const document = documentOf(generations, { plan: { ...plan, keys: 1 }, disturbances });
+    expect(violationSentence(document)).toMatch(/^not decided: .* of the candidate/);
   });
 
   it('gives the same result for the same measurements', () => {

@@ -6,7 +6,7 @@ import { formatCount, formatPercent } from '../../base/units.js';
 import type { Disturbances } from '../../backends/servers.js';
 import { minClusters } from '../../base/statistics.js';
 import type { Confirmation, OverallVerdict } from './document.js';
-import { countOperations, type OperationCounts } from './exact.js';
+import { countOperations, type OperationCounts, type SideCounts } from './exact.js';
 import { judge, overallVerdict, type SmallestRelevantChanges, type Metric } from './judge.js';
 import type { WorkerSetResults } from './generation.js';
 import { noiseOf, type Noise } from './noise.js';
@@ -98,8 +98,11 @@ function disturbanceIn(
   ];
 }
 
+/** After a disturbance, two holders prove nothing. The grants of such a lock count as not checked. */
 function withoutViolations({ baseline, candidate, comparable }: OperationCounts): OperationCounts {
-  return { baseline: { ...baseline, violations: 0 }, candidate: { ...candidate, violations: 0 }, comparable };
+  const unchecked = (side: SideCounts): SideCounts =>
+    side.violations === 0 ? side : { ...side, violations: 0, checked: 0 };
+  return { baseline: unchecked(baseline), candidate: unchecked(candidate), comparable };
 }
 
 function reasons({ generations, failure }: Evidence, exact: OperationCounts): string[] {

@@ -1,4 +1,5 @@
 import { median } from '../../base/statistics.js';
+import { sentPerGrant } from '../../record/counters.js';
 import type { WorkerSetResults } from './generation.js';
 import { contended, type ComparePlan, type Side } from './plan.js';
 import type { WindowResult } from '../window.js';
@@ -6,7 +7,7 @@ import type { WindowResult } from '../window.js';
 export interface SideCounts {
   /**
    * Number of granted locks that were checked for a second holder. 0 if each client uses its own lock, because two
-   * clients can then never hold the same one.
+   * clients can then never hold the same one. Also 0 if a disturbance of the servers may have caused a second holder.
    */
   readonly checked: number;
   readonly grants: number;
@@ -17,7 +18,7 @@ export interface SideCounts {
   readonly unsettled: number;
   /**
    * Number of commands that the lock sends for each successful acquire. This is the median of all measurements, or null
-   * if unknown.
+   * if the commands were not counted.
    */
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
@@ -51,8 +52,8 @@ export function countsOf(windows: readonly WindowResult[], shareKeys: boolean): 
   const errors: Record<string, number> = {};
   for (const window of windows)
     for (const [code, count] of Object.entries(window.errors)) errors[code] = (errors[code] ?? 0) + count;
-  const perGrant = (count: (window: WindowResult) => number): number | null => {
-    const ratios = windows.filter((window) => window.grants > 0).map((window) => count(window) / window.grants);
+  const perGrant = (what: 'commands' | 'roundTrips'): number | null => {
+    const ratios = windows.flatMap((window) => sentPerGrant([window[what]], window.grants) ?? []);
     return ratios.length === 0 ? null : Number(median(ratios).toFixed(4));
   };
   return {
@@ -62,8 +63,8 @@ export function countsOf(windows: readonly WindowResult[], shareKeys: boolean): 
     violations: sum(windows.map((window) => window.violations)),
     errors,
     unsettled: sum(windows.map((window) => window.unsettled)),
-    commandsPerGrant: perGrant((window) => window.commands),
-    roundTripsPerGrant: perGrant((window) => window.roundTrips),
+    commandsPerGrant: perGrant('commands'),
+    roundTripsPerGrant: perGrant('roundTrips'),
   };
 }
 
