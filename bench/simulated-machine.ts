@@ -42,6 +42,7 @@ const report: WorkerReport = {
   waits: [],
   eventLoopUtilisation: 0,
   eventLoopDelayUsP99: null,
+  eventLoopDelayMsMax: null,
   kept: [],
   trouble: null,
   droppedRows: 0,

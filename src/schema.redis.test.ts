@@ -9,6 +9,7 @@ import type { CompareDocument } from './run/compare/document.js';
 import { documentOf, generationsOf, still } from './run/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { studyOf } from './reports/study/testing.js';
+import { lostFields, releasedDocument } from './released/fields.testing.js';
 import { eachCase } from './base/slow.testing.js';
 
 const folder = fileURLToPath(new URL('../../results/schema/', import.meta.url));
@@ -178,6 +179,17 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
       const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
       const document = JSON.parse((await ended).out) as CompareDocument;
       expect(problems('compare', document)).toEqual([]);
+      const [written] = runFolders(room)
+        .map((run) => join(run, 'compare.json'))
+        .filter(existsSync);
+      expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
+      const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
+      expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
+      const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
+      expect([totals!.baseline.cycleP50Us, pairs[0].baseline.loopDelayMs]).toEqual([
+        expect.any(Number),
+        expect.any(Number),
+      ]);
       const stored = join(room, 'results', 'calibration.json');
       expect(document.verdict).not.toBe('regression');
       expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });

@@ -8,10 +8,13 @@ import type {
   Claims,
   Endpoint,
   FaultRecord,
+  Plan,
   Result,
   RunResult,
+  StrategyPlan,
   Verdict,
 } from '../contract/index.js';
+import { omit } from './omit.js';
 
 /** The backend of a lock. `library`: the lock comes from a published library, and all of these libraries use Redis. */
 export type Engine = BackendName | 'library';
@@ -22,6 +25,49 @@ export function backendOf(engine: Engine = 'redis'): BackendName {
 
 export function addressesOf<E extends Endpoint>(redis: readonly E[], others: Addresses<E> = {}): Addresses<E> {
   return redis.length === 0 ? others : { redis, ...others };
+}
+
+/** A stored comparison of version 1 keeps its engine, because it does not name the library. */
+export function withEngine<T extends { readonly backend: BackendName; readonly library?: string | null }>(
+  strategy: T,
+): T & { readonly engine: Engine } {
+  const { backend, library = null } = strategy;
+  const { engine = backend === 'redis' && library !== null ? 'library' : backend } = strategy as { engine?: Engine };
+  return { ...strategy, engine };
+}
+
+export function strategyWithEarlierNames<T extends Pick<StrategyPlan, 'backend' | 'library' | 'claims'>>(
+  strategy: T,
+): T {
+  return { ...withEngine(strategy), claims: claimsWithEarlierNames(strategy.claims) };
+}
+
+export function strategyInFirstVersion(strategy: StrategyPlan): unknown {
+  return {
+    ...omit(withEngine(strategy), 'backend'),
+    claims: omit(claimsWithEarlierNames(strategy.claims), 'honoursWaitTime'),
+  };
+}
+
+/** In version 1, `external` lists the Redis servers, and `addresses` has all other servers. */
+export function addressesInFirstVersion({ external: { redis = [], ...addresses } }: Pick<Plan, 'external'>): {
+  readonly external: readonly Endpoint[];
+  readonly addresses: Addresses;
+} {
+  return { external: redis, addresses };
+}
+
+export function withOtherAddresses<T extends Pick<Plan, 'external'>>(plan: T): T {
+  return { ...plan, addresses: addressesInFirstVersion(plan).addresses };
+}
+
+export function planWithEarlierNames(plan: Plan): Plan {
+  return { ...withOtherAddresses(plan), strategies: plan.strategies.map(strategyWithEarlierNames) };
+}
+
+export function planInFirstVersion(plan: Plan): unknown {
+  const strategies = plan.strategies.map(strategyInFirstVersion);
+  return { ...plan, schemaVersion: 1, ...addressesInFirstVersion(plan), strategies };
 }
 
 const recheck = 'mutual-exclusion-recheck';
@@ -47,17 +93,23 @@ export function withoutEarlierVerdicts(result: Result): Result {
 }
 
 function runWithEarlierNames(run: RunResult): RunResult & { readonly engine: Engine } {
-  const verdicts = run.verdicts.map(verdictWithBound);
   return {
     ...run,
     engine: 'package' in run.clientOptions ? 'library' : run.backend,
     claims: claimsWithEarlierNames(run.claims),
-    verdicts: [
-      ...verdicts,
-      ...verdicts.flatMap((one) => (one.check === recheck ? { ...one, check: earlierRecheck } : [])),
-    ],
+    verdicts: verdictsWithEarlierNames(run.verdicts),
     faults: run.faults.map(faultWithTarget),
   };
+}
+
+export function verdictsWithEarlierNames(current: readonly Verdict[]): readonly Verdict[] {
+  const verdicts = current.map(verdictWithBound);
+  return [...verdicts, ...verdicts.flatMap((one) => (one.check === recheck ? { ...one, check: earlierRecheck } : []))];
+}
+
+/** Adds the earlier name to a list of names of claims. */
+export function claimNamesWithEarlierNames(names: readonly (keyof Claims)[]): readonly string[] {
+  return names.includes('honoursWaitTime') ? [...names, 'waitsAsAsked'] : names;
 }
 
 export function claimsWithEarlierNames(claims: Claims): Claims & { readonly waitsAsAsked?: boolean } {
@@ -75,6 +127,6 @@ function verdictWithBound(verdict: Verdict): Verdict & { readonly upperBound: nu
   return { ...verdict, upperBound: verdict.verdict === 'pass' && samples > 0 ? Math.min(1, 3 / samples) : null };
 }
 
-function faultWithTarget(fault: FaultRecord): FaultRecord & { readonly target: string } {
+export function faultWithTarget(fault: FaultRecord): FaultRecord & { readonly target: string } {
   return { ...fault, target: fault.servers.join(', ') };
 }

@@ -5,6 +5,7 @@
 import { holdText } from '../base/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import type { CompareDocument } from '../run/compare/document.js';
+import { comparePlanInFirstVersion, comparePlanWithEarlierNames } from '../run/compare/earlier-fields.js';
 import { runExperiment } from '../run/compare/experiment.js';
 import { confirmingDesign, designMs, type ComparePlan } from '../run/compare/plan.js';
 import { designOf } from '../run/compare/comparison-run.js';
@@ -32,7 +33,8 @@ async function prepare(
     // Create the header before any server starts, because `headerOf` throws if the time budget is too short.
     const header = headerOf(kind, comparison.plan);
     return {
-      plan: comparison.plan,
+      plan: comparePlanWithEarlierNames(comparison.plan),
+      firstVersion: comparePlanInFirstVersion(comparison.plan),
       locks: comparison.benchmark.strategies,
       warnings: comparison.warnings,
       dispose: () => revisions.remove(),

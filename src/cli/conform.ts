@@ -14,6 +14,7 @@ import { listCases, type Contestant } from '../conform/types.js';
 import type { ServerChoice } from '../conform/case-servers.js';
 import type { ConformDocument } from '../conform/results.js';
 import { earlierCaseNames } from '../earlier/case-names.js';
+import { strategyWithEarlierNames } from '../base/earlier-names.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
@@ -40,7 +41,7 @@ export const prepareConformance: PrepareCommand = async (args) => {
   const contestants = await chosenContestants(given);
   const facts = await factsOf(given, wantedCases, contestants);
   return {
-    plan: { contestants, cases: names ?? cases.map(({ name }) => name) },
+    plan: { contestants: contestants.map(strategyWithEarlierNames), cases: names ?? cases.map(({ name }) => name) },
     locks: contestants as readonly StrategyPlan[],
     dispose: () => {},
     async run(progress, interruption) {

@@ -1,3 +1,4 @@
+import { planInFirstVersion, planWithEarlierNames } from '../base/earlier-names.js';
 import { describePlan } from '../plan/describe.js';
 import { variedOptions } from '../plan/study.js';
 import { runBenchmark } from '../run/benchmark.js';
@@ -14,7 +15,8 @@ export const prepareRun: PrepareCommand = async (args) => {
   const { plan, external, warnings } = await createPlan(args);
   const reports = await chooseReports(args, true);
   return {
-    plan,
+    plan: planWithEarlierNames(plan),
+    firstVersion: planInFirstVersion(plan),
     locks: plan.strategies,
     warnings,
     dispose: () => {},

@@ -14,6 +14,8 @@ import { nowMs, yieldTurn } from '../base/clock.js';
 export interface PreparedCommand extends LocksOfCommand {
   /** The plan that --dry-run prints as JSON. */
   readonly plan: unknown;
+  /** The plan that --dry-run prints with --format json-v1. Default: the same as `plan` */
+  readonly firstVersion?: unknown;
   /** Warnings about the options. `run` prints them, too. Default: none */
   readonly warnings?: readonly string[];
   /** Resolves with the exit code. */
@@ -44,7 +46,8 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
       return await step.run(progress, interruption);
     }
     for (const text of step.warnings ?? []) progress.note(text);
-    await print(`${JSON.stringify(step.plan, null, 2)}\n`);
+    const plan = args['format'] === 'json-v1' ? (step.firstVersion ?? step.plan) : step.plan;
+    await print(`${JSON.stringify(plan, null, 2)}\n`);
     return exitCodes.ok;
   } catch (error) {
     return await exitCodeAfter(error, interruption);

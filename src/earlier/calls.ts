@@ -4,7 +4,6 @@ import {
   LockbenchError,
   planSchemaVersion,
   type Addresses,
-  type BackendName,
   type Endpoint,
   type LockStrategy,
   type Plan,
@@ -12,7 +11,7 @@ import {
   type Result,
   type StrategyPlan,
 } from '../contract/index.js';
-import { addressesOf, withEarlierNames } from '../base/earlier-names.js';
+import { addressesInFirstVersion, addressesOf, withEarlierNames, withEngine } from '../base/earlier-names.js';
 import { omit } from '../base/omit.js';
 import { missingLibrary } from '../base/packages.js';
 import { loadPluginFile } from '../base/plugins.js';
@@ -80,8 +79,7 @@ export function resolvePlan(
   if (!isList(rest[0])) return resolveCurrentPlan(raw, catalogue, checkSeed(rest[0]), rest[1] as Addresses);
   const [redis, seed, addresses] = rest as EarlierArguments;
   const plan = resolveCurrentPlan(raw, catalogue, checkSeed(seed), addressesOf(redis, addresses));
-  const { redis: external = [], ...others } = plan.external;
-  return Object.freeze({ ...plan, external, addresses: others, strategies: plan.strategies.map(withEngine) });
+  return Object.freeze({ ...plan, ...addressesInFirstVersion(plan), strategies: plan.strategies.map(withEngine) });
 }
 
 /** For a plan in the earlier form, the result has the earlier form too. */
@@ -123,13 +121,6 @@ function checkSeed(seed: unknown): number {
     `resolvePlan() needs a number as its seed, but got ${JSON.stringify(seed)}`,
     'Example: resolvePlan(options, catalogue, 42)',
   );
-}
-
-function withEngine<T extends { readonly backend: BackendName; readonly library?: string | null }>(
-  strategy: T,
-): T & WithEngine {
-  const { backend, library = null } = strategy;
-  return { ...strategy, engine: backend === 'redis' && library !== null ? 'library' : backend };
 }
 
 function isList(value: unknown): value is readonly unknown[] {

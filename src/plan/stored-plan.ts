@@ -10,7 +10,7 @@ import {
   type Plan,
   type StrategyPlan,
 } from '../contract/index.js';
-import { addressesOf, backendOf, type Engine } from '../base/earlier-names.js';
+import { addressesOf, backendOf, planWithEarlierNames, type Engine } from '../base/earlier-names.js';
 import { omit } from '../base/omit.js';
 import { parseJson } from './parse-json.js';
 import { Problems } from './problems.js';
@@ -82,7 +82,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     thresholds,
     abortOnFail: stored.abortOnFail ?? false,
   };
-  const problems = differences(withoutClaims(stored), plan);
+  const problems = differences(withoutClaims(stored), planWithEarlierNames(plan));
   if (problems.length > 0)
     throw new LockbenchError('BAD_PLAN', `the plan in this file was edited: ${problems.join('; ')}`, hint);
   return deepFreeze(plan);

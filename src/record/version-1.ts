@@ -59,7 +59,7 @@ export function convertRound(round: Round): Round {
     ...round.history,
     disturbances: round.history.disturbances ?? [],
     doubts: round.history.doubts ?? [],
-    faults: faults.map((fault) => ('target' in fault ? convertFault(fault) : fault)),
+    faults: faults.map((fault) => ('servers' in fault ? fault : convertFault(fault))),
   };
   return { ...round, history };
 }

@@ -1,4 +1,10 @@
 /** Compares the fields of JSON documents, whatever their values are. */
+import { readFileSync } from 'node:fs';
+
+/** Reads a JSON file of an earlier version, such as `1661b1c/results/faults/plan.json`. */
+export function releasedDocument(path: string): unknown {
+  return JSON.parse(readFileSync(new URL(`../../../src/released/${path}`, import.meta.url), 'utf8'));
+}
 
 type Fields = Map<string, Set<string>>;
 

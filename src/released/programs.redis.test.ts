@@ -3,15 +3,16 @@
  * each version, and are never changed.
  */
 import { spawn } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer, type TestServer } from '../backends/redis/client/testing.js';
 import { eachCase } from '../base/slow.testing.js';
-import { bench, makeTempFolder, removeTempFolders } from '../cli/testing.js';
+import { bench, makeTempFolder, removeTempFolders, runFolders } from '../cli/testing.js';
+import type { Result } from '../contract/index.js';
 import type { Scorecard } from '../run/scorecard.js';
-import { lostFields } from './fields.testing.js';
+import { lostFields, releasedDocument } from './fields.testing.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const programsOf = (version: string): string => join(root, 'src/released', version, 'programs');
@@ -103,6 +104,63 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
     },
   );
 
+  it('find all fields in the files of a run', { tags: ['slow'] }, async () => {
+    const words =
+      '--strategy single --keys 1 --workers 1 --duration 600ms --warmup 100ms --ttl 200ms --fault restart-empty@100ms';
+    const { ended, room } = bench([...words.split(' '), '--format', 'json-v1']);
+    const { out, err } = await ended;
+    expect(out, err).not.toBe('');
+    const [folder] = runFolders(room);
+    const round = join('history', readdirSync(join(folder, 'history')).sort()[0], 'round.json');
+    const lost = (earlier: string, file: string): string[] =>
+      lostFields(releasedDocument(`1661b1c/${earlier}`), JSON.parse(readFileSync(join(folder, file), 'utf8')))
+        // These two fields have another form today, so only json-v1 has their earlier form.
+        .filter((field) => !/(evidence\[\]|^external): /.test(field))
+        .map((field) => `${file}: ${field}`);
+    expect([
+      ...['summary.json', 'plan.json', 'histograms.json'].flatMap((file) => lost(`results/faults/${file}`, file)),
+      ...['faults.json', 'verdicts.json', 'series.json'].flatMap((file) => lost(`documents/${file}`, file)),
+      ...lost('documents/round.json', round),
+      ...lostFields(releasedDocument('1661b1c/results/faults/summary.json'), JSON.parse(out)),
+    ]).toEqual([]);
+    const again = await Promise.all(
+      [
+        ['--plan', folder, '--dry-run'],
+        ['check', folder, '--format', 'json-v1'],
+      ].map((args) => bench(args).ended),
+    );
+    expect(JSON.parse(again[0].out), again[0].err).toEqual(JSON.parse(readFileSync(join(folder, 'plan.json'), 'utf8')));
+    const faultsOf = (text: string): unknown => (JSON.parse(text) as Result).runs[0].faults;
+    expect(faultsOf(again[1].out), again[1].err).toEqual(faultsOf(out));
+  });
+
+  eachCase(
+    1,
+    [
+      ['external-plan', '--strategy single,etcd --redis 127.0.0.1:7399 --etcd 127.0.0.1:7398 --nodes 1 --keys 1'],
+      ['compare-plan', 'compare --baseline single --candidate redis-semaphore'],
+      ['conform-plan', 'conform --strategy single'],
+    ],
+    'find all fields in what --dry-run prints: %s',
+    async (name, words) => {
+      const earlier = releasedDocument(`1661b1c/documents/${name}.json`);
+      const [current, first] = await Promise.all(
+        ['json', 'json-v1'].map(async (format): Promise<unknown> => {
+          const { code, out, err } = await bench([...words.split(' '), '--dry-run', '--format', format]).ended;
+          expect(code, err).toBe(0);
+          return JSON.parse(out);
+        }),
+      );
+      expect(lostFields(earlier, first)).toEqual([]);
+      expect(lostFields(earlier, current).filter((field) => !field.startsWith('external: '))).toEqual([]);
+      const kept = (plan: unknown): unknown =>
+        JSON.stringify(plan)
+          .match(/"(engine|port|schemaVersion)":[^,}]*/g)
+          ?.sort();
+      expect(kept(first)).toEqual(kept(earlier));
+    },
+  );
+
   it(
     'can test the locks with bench conform, and with the earlier names of the test cases',
     { tags: ['slow'] },
@@ -131,8 +189,7 @@ describe('programs for the version 72363dd', { timeout: 180_000 }, () => {
 });
 
 describe('programs for the version d6527bca', { timeout: 180_000 }, () => {
-  const stored = (path: string): string => join(root, 'src/released/d6527bca', path);
-  const documentOf = (name: string): unknown => JSON.parse(readFileSync(stored(`documents/${name}.json`), 'utf8'));
+  const documentOf = (name: string): unknown => releasedDocument(`d6527bca/documents/${name}.json`);
 
   it('can call simulate(), also with the number of a story', { tags: ['slow'] }, async () => {
     // The program has its own assertions.
@@ -156,7 +213,7 @@ describe('programs for the version d6527bca', { timeout: 180_000 }, () => {
 
   it('can continue a scorecard, and keep its finished tests', async () => {
     const room = makeTempFolder();
-    cpSync(stored('results/scorecard'), join(room, 'results'), { recursive: true });
+    cpSync(join(root, 'src/released/d6527bca/results/scorecard'), join(room, 'results'), { recursive: true });
     const { code, out, err } = await bench('scorecard --full --strategy single --format json'.split(' '), { room })
       .ended;
     expect(code, err).toBe(0);

@@ -20,6 +20,7 @@ import type { Page, Reporter } from '../reports/shared/page.js';
 import { printed } from '../reports/shared/testing.js';
 import type { CompareDocument } from '../run/compare/document.js';
 import { mapResults, type Study } from '../run/study.js';
+import { lostFields, releasedDocument } from './fields.testing.js';
 
 const released = fileURLToPath(new URL('../../../src/released/', import.meta.url));
 const reporters = await listPlugins<Reporter>('reporter');
@@ -162,6 +163,14 @@ describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
 
   it('has the same results as JSON', () => {
     expect(JSON.parse(reportIn('json', page))).toMatchObject(omit(stored, 'schemaVersion', 'folder', 'plan'));
+  });
+
+  it('has all fields of version 1 in the format json-v1', () => {
+    const first: unknown = JSON.parse(reportIn('json-v1', page));
+    const lost = lostFields(releasedDocument('1661b1c/results/comparison/compare.json'), first);
+    // Each lock and each client has other options.
+    expect(lost.filter((field) => !/options\./i.test(field))).toEqual([]);
+    expect(first).toMatchObject(folder.startsWith('1661b1c') ? omit(stored, 'folder') : { schemaVersion: 1 });
   });
 
   it.each(['table', 'markdown', 'html', 'csv', 'junit'])('has its verdict and figures in the format %s', (format) => {

@@ -1,4 +1,4 @@
-/** Prints the result of a run as JSON with schema version 1, for programs that cannot read the current version. */
+/** Prints a run or a comparison as JSON with schema version 1, for programs that cannot read the current version. */
 import type { Reporter } from './shared/page.js';
 
 export default {

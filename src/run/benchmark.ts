@@ -14,6 +14,7 @@ import {
   type Workload,
 } from '../contract/index.js';
 import { wallClock, yieldTurn } from '../base/clock.js';
+import { faultWithTarget, planWithEarlierNames } from '../base/earlier-names.js';
 import { silent, type Observer } from '../base/observer.js';
 import { loadPlugin } from '../base/plugins.js';
 import { seededRandom, shuffled } from '../base/random.js';
@@ -74,7 +75,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     observer.note(text);
   };
   const store = RunStore.create(options.out, given, startedAt, warn);
-  store.writeJson('plan.json', given);
+  store.writeJson('plan.json', planWithEarlierNames(given));
   const keys = keysOfRun(given.strategies, given.keyPrefix);
   const context: BenchmarkContext = {
     plan: { ...given, keyPrefix: keys.keyPrefix },
@@ -108,7 +109,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     await hosts.close();
   }
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
-  store.writeJson('plan.json', given);
+  store.writeJson('plan.json', planWithEarlierNames(given));
   const { conclude } = await lateModules();
   return conclude(context, benchmark, {
     startedAt,
@@ -289,7 +290,11 @@ class Benchmark {
     }
     const folder = `history/${data.folder}`;
     data.kept.forEach((bytes, i) => store.write(`${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));
-    store.writeJson(`${folder}/round.json`, data.round);
+    const { history } = data.round;
+    store.writeJson(`${folder}/round.json`, {
+      ...data.round,
+      history: { ...history, faults: history.faults.map(faultWithTarget) },
+    });
     const { library, version } = clientOptions;
     if (typeof library === 'string' && typeof version === 'string') this.clients[library] = version;
   }

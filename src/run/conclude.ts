@@ -30,7 +30,7 @@ import { environment } from './environment.js';
 import { machineResults } from './machine-results.js';
 import { verdictOf, withTest, type LockTests } from './own-locks.js';
 import { summarise, type JudgedRound } from './summarise.js';
-import { withEarlierNames } from '../base/earlier-names.js';
+import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../base/earlier-names.js';
 import { formatSettingMs } from '../base/units.js';
 import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
@@ -236,11 +236,19 @@ function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRou
   );
   store.writeJson(
     'faults.json',
-    rounds.map(({ round }) => ({ strategy: round.strategy, round: round.round, faults: round.history.faults })),
+    rounds.map(({ round }) => ({
+      strategy: round.strategy,
+      round: round.round,
+      faults: round.history.faults.map(faultWithTarget),
+    })),
   );
   store.writeJson(
     'verdicts.json',
-    rounds.map(({ round, verdicts }) => ({ strategy: round.strategy, round: round.round, verdicts })),
+    rounds.map(({ round, verdicts }) => ({
+      strategy: round.strategy,
+      round: round.round,
+      verdicts: verdictsWithEarlierNames(verdicts),
+    })),
   );
   const stored = (): Result => {
     const exitCode = result.exitCode === exitCodes.ok && !store.isAsRequested ? exitCodes.environment : result.exitCode;

@@ -29,6 +29,10 @@ export interface WindowResult {
   readonly violations: number;
   /** Number of release requests that did not finish in time. */
   readonly unsettled: number;
+  /** Longest delay of the event loop of a worker. Null if unknown. Missing in results of older versions. */
+  readonly loopDelayMs?: number | null;
+  /** Longest time for which a worker waited for a CPU core. Null if unknown. Missing in results of older versions. */
+  readonly queuedMs?: number | null;
 }
 
 /** A window is disturbed if lockbench was stopped for at least this time, and for this share of the window. */
@@ -78,9 +82,15 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
     ),
     violations: words[controlIndex.doubleGrants],
     unsettled: total(({ unsettled }) => unsettled),
+    loopDelayMs: largest(reports.flatMap(({ eventLoopDelayMsMax }) => eventLoopDelayMsMax ?? [])),
+    queuedMs: largest(reports.flatMap(({ queuedNs }) => (queuedNs === null ? [] : queuedNs / 1e6))),
   };
   const isDisturbed = measured.standstillMs > Math.max(leastStandstillMs, result.windowMs * standstillShare);
   return { result, histograms, cycles, standstillMs: isDisturbed ? measured.standstillMs : 0 };
+}
+
+function largest(values: readonly number[]): number | null {
+  return values.length === 0 ? null : Math.max(...values);
 }
 
 function medianUs(histogram: Float64Array): number | null {

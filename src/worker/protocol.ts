@@ -108,6 +108,7 @@ export interface WorkerReport {
   readonly waits: readonly Wait[];
   readonly eventLoopUtilisation: number;
   readonly eventLoopDelayUsP99: number | null;
+  readonly eventLoopDelayMsMax: number | null;
   readonly kept: readonly Uint8Array[];
   /** Error message if the recorded data could not be written to a file, otherwise null. */
   readonly trouble: string | null;

@@ -21,7 +21,13 @@ const minDelays = 100;
 
 export type ThreadUsage = Pick<
   WorkerReport,
-  'eventLoopUtilisation' | 'eventLoopDelayUsP99' | 'cpuNs' | 'queuedNs' | 'pacerCpuNs' | 'standstillMs'
+  | 'eventLoopUtilisation'
+  | 'eventLoopDelayUsP99'
+  | 'eventLoopDelayMsMax'
+  | 'cpuNs'
+  | 'queuedNs'
+  | 'pacerCpuNs'
+  | 'standstillMs'
 >;
 
 interface Sample {
@@ -71,6 +77,7 @@ export function watchThread(window: Float64Array, pacerThread: number | null): (
     return {
       eventLoopUtilisation: performance.eventLoopUtilization(end.loop, begin.loop).utilization,
       eventLoopDelayUsP99: p99Us,
+      eventLoopDelayMsMax: delays.count === 0 ? null : Math.max(0, delays.max / 1e6 - resolutionMs),
       standstillMs,
       cpuNs: difference(begin.times?.cpuNs, end.times?.cpuNs),
       queuedNs: difference(begin.times?.queuedNs, end.times?.queuedNs),

@@ -116,11 +116,14 @@ describe('figures of a comparison', () => {
     const { points } = comparisonPage({ ...regression, ...labelled });
     expect(points.map(({ name, unit }) => [name, unit])).toEqual([
       ['single: acquire p50', 'us'],
+      ['single: cycle p50', 'us'],
       [`${label}: acquire p50`, 'us'],
+      [`${label}: cycle p50`, 'us'],
       [`${label} against single: acquire p50`, 'ratio'],
+      [`${label} against single: cycle p50`, 'ratio'],
     ]);
-    expect(points[2].value).toBeCloseTo(1.4, 1);
-    expect(points[2].range![0]).toBeLessThan(points[2].value);
+    expect(points[4].value).toBeCloseTo(1.4, 1);
+    expect(points[4].range![0]).toBeLessThan(points[4].value);
     expect(comparisonPage(invalid).points).toEqual([]);
   });
 });

@@ -1,4 +1,5 @@
 import type { CompareDocument } from '../../run/compare/document.js';
+import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../run/compare/earlier-fields.js';
 import type { Metric } from '../../run/compare/judge.js';
 import { sides } from '../../run/compare/plan.js';
 import { outcomeOf, type ChartPoint, type Page, type Table, type TestCase } from '../shared/page.js';
@@ -40,7 +41,8 @@ export function comparisonPage(document: CompareDocument): Page {
       ? 'the comparison did not finish, so its results are based on fewer measurements than planned'
       : null,
     folder,
-    document,
+    document: comparisonWithEarlierNames(document),
+    firstVersion: () => comparisonInFirstVersion(document),
     suites: [
       {
         name: titleOf(document),
@@ -147,23 +149,33 @@ function isOpenAndFails(
  * Returns the values for charts: the median latency of both locks, and their ratio. The ratio is more reliable, because
  * a slow machine affects both locks.
  */
+/** Stored charts find their lines by these names, so they must not change. */
+const chartTitles: Readonly<Partial<Record<Metric['name'], string>>> = {
+  acquireP50: 'acquire p50',
+  cycleP50: 'cycle p50',
+};
+
 function pointsOf(document: CompareDocument): readonly ChartPoint[] {
   const { generations, design, seed, metrics } = document;
   const extra = `each lock was measured ${generations.length * design.slices} times for ${design.sliceMs} ms, random seed ${seed}`;
-  const medians = metrics.filter(({ name }) => name === 'acquireP50');
-  const ratios = medians.flatMap(({ name, change }) => (name === 'acquireP50' ? (change ?? []) : []));
+  const medians = metrics.flatMap((metric) => {
+    const title = chartTitles[metric.name];
+    return title === undefined ? [] : { ...metric, title };
+  });
   return [
     ...sides.flatMap((side) =>
       medians.flatMap((metric): ChartPoint[] => {
-        const { name, unit, [side]: value } = metric;
+        const { title, unit, [side]: value } = metric;
         if (value === null) return [];
-        return [{ better: 'smaller', name: `${labelOf(document, side)}: ${metricTitles[name]}`, unit, value, extra }];
+        return [{ better: 'smaller', name: `${labelOf(document, side)}: ${title}`, unit, value, extra }];
       }),
     ),
-    ...ratios.map(({ estimate, low, high }): ChartPoint => {
+    ...medians.flatMap(({ title, change }): ChartPoint[] => {
+      if (change === null) return [];
+      const { estimate, low, high } = change;
       const [value, from, to] = [estimate, low, high].map((one) => Number((1 + one).toFixed(4)));
-      const name = `${titleOf(document)}: ${metricTitles.acquireP50}`;
-      return { better: 'smaller', name, unit: 'ratio', value, range: [from, to], extra };
+      const name = `${titleOf(document)}: ${title}`;
+      return [{ better: 'smaller', name, unit: 'ratio', value, range: [from, to], extra }];
     }),
   ];
 }

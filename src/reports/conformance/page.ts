@@ -1,3 +1,4 @@
+import { claimNamesWithEarlierNames } from '../../base/earlier-names.js';
 import { sentinelCount, type Topology } from '../../contract/index.js';
 import {
   needsCompleteStrategy,
@@ -41,6 +42,14 @@ const maxColumns = 4;
 
 const interrupted = 'The run was interrupted, so some behaviours were not tested.';
 
+function withEarlierClaimNames(document: ConformDocument): unknown {
+  const results = document.results.map((result) => ({
+    ...result,
+    cases: result.cases.map((one) => ({ ...one, missingClaims: claimNamesWithEarlierNames(one.missingClaims) })),
+  }));
+  return { ...document, results };
+}
+
 export function conformancePage(document: ConformDocument): Page {
   const { results, partial, exitCode, command, versions = {} } = document;
   const isLong = results.length > maxColumns;
@@ -56,7 +65,7 @@ export function conformancePage(document: ConformDocument): Page {
     startedAt: null,
     partial: partial ? interrupted : null,
     folder: null,
-    document,
+    document: withEarlierClaimNames(document),
     suites: results.map((result) => ({
       name: contestantName(result),
       summary: countsText(result),

@@ -12,6 +12,7 @@ import { calibrationOf, floorOf, readCalibration, writeCalibration } from './cal
 import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
+import { comparisonWithEarlierNames } from './earlier-fields.js';
 import { sides, type ComparePlan } from './plan.js';
 
 export interface ExperimentOptions extends RunOptions {
@@ -99,7 +100,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     generations,
     confirming,
   };
-  store.writeJson('compare.json', document);
+  store.writeJson('compare.json', comparisonWithEarlierNames(document));
   const calibration = calibrating ? calibrationOf(document) : null;
   if (calibration !== null) writeCalibration(options.out, calibration);
   return { ...document, folder: store.where };

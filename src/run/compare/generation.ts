@@ -48,16 +48,34 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
       onPair(pair);
     },
   });
+  const [baseline, candidate] = sides.map((side) => totalsOf(waits[side], cycles[side]));
   return {
     pairs,
-    acquireP99Us: { baseline: p99Us(waits.baseline), candidate: p99Us(waits.candidate) },
-    cycleP99Us: { baseline: p99Us(cycles.baseline), candidate: p99Us(cycles.candidate) },
+    acquireP99Us: { baseline: baseline.acquireP99Us, candidate: candidate.acquireP99Us },
+    cycleP99Us: { baseline: baseline.cycleP99Us, candidate: candidate.cycleP99Us },
+    totals: { baseline, candidate },
     machine: machineNoise(),
   };
 }
 
-function p99Us(histograms: readonly Float64Array[]): number | null {
-  return summariseLatency(mergedHistogram(histograms)).p99;
+function totalsOf(waits: readonly Float64Array[], cycles: readonly Float64Array[]): Totals {
+  const [wait, cycle] = [waits, cycles].map((histograms) => summariseLatency(mergedHistogram(histograms)));
+  return {
+    cycles: cycle.count,
+    cycleP50Us: cycle.p50,
+    cycleP99Us: cycle.p99,
+    acquireP50Us: wait.p50,
+    acquireP99Us: wait.p99,
+  };
+}
+
+/** Figures of all windows of one lock in a generation. A cycle is an acquire and its release. Null if unknown. */
+export interface Totals {
+  readonly cycles: number;
+  readonly cycleP50Us: number | null;
+  readonly cycleP99Us: number | null;
+  readonly acquireP50Us: number | null;
+  readonly acquireP99Us: number | null;
 }
 
 function watchMachine(): () => MachineNoise {
@@ -102,5 +120,7 @@ export interface WorkerSetResults {
   readonly acquireP99Us: Readonly<Record<Side, number | null>>;
   /** Like `acquireP99Us`, but for getting and releasing a lock. Missing in results of older versions. */
   readonly cycleP99Us?: Readonly<Record<Side, number | null>>;
+  /** Missing in results of some older versions, and null in interrupted results of version 1. */
+  readonly totals?: Readonly<Record<Side, Totals>> | null;
   readonly machine: MachineNoise;
 }

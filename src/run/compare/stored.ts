@@ -20,10 +20,6 @@ type OldWindow = Omit<WindowResult, 'locks' | 'nodeFailures'> & { readonly cycle
 
 interface OldGeneration extends Omit<WorkerSetResults, 'pairs'> {
   readonly pairs: readonly (Readonly<Record<Side, OldWindow>> & { readonly first: Side })[];
-  /** Latencies of all measurements together. Null if the comparison was interrupted before. */
-  readonly totals: Readonly<
-    Record<Side, { readonly acquireP99Us: number | null; readonly cycleP99Us: number | null }>
-  > | null;
 }
 
 interface OldDocument extends Omit<CompareDocument, 'schemaVersion' | 'plan' | 'generations' | 'confirming'> {
