@@ -1,23 +1,23 @@
-# Servers for `bench --redis`: what a run against external servers needs. On loopback only, nothing is kept.
+# Servers for `npx lockbench --redis`: what a run against external servers needs. On loopback only, nothing is kept.
 #
 #   docker compose --profile quorum up -d --wait
-#   npx bench --redis localhost:7001,localhost:7002,localhost:7003,localhost:7004,localhost:7005
+#   npx lockbench --redis localhost:7001,localhost:7002,localhost:7003,localhost:7004,localhost:7005
 #
 #   docker compose --profile replicated up -d --wait
-#   npx bench --strategy failover --replicas 2 --redis localhost:7010,localhost:7011,localhost:7012
+#   npx lockbench --strategy failover --replicas 2 --redis localhost:7010,localhost:7011,localhost:7012
 #
 #   docker compose --profile postgres up -d --wait
-#   npx bench --strategy postgres --postgres postgres://lockbench@localhost:7030/postgres
+#   npx lockbench --strategy postgres --postgres postgres://lockbench@localhost:7030/postgres
 #
 #   docker compose --profile sentinel up -d --wait
-#   npx bench --strategy failover-sentinel --redis \
+#   npx lockbench --strategy failover-sentinel --redis \
 #     localhost:7020,localhost:7021,localhost:7022,localhost:7023,localhost:7024,localhost:7025
 #
 #   docker compose --profile etcd up -d --wait
-#   npx bench --strategy etcd --etcd localhost:7041,localhost:7042,localhost:7043
+#   npx lockbench --strategy etcd --etcd localhost:7041,localhost:7042,localhost:7043
 #
 #   docker compose --profile zookeeper up -d --wait
-#   npx bench --strategy zookeeper --zookeeper localhost:7051,localhost:7052,localhost:7053
+#   npx lockbench --strategy zookeeper --zookeeper localhost:7051,localhost:7052,localhost:7053
 #
 #   docker build -f docs/deploy/Dockerfile -t lockbench .
 #   docker compose --profile machines up --scale worker=4 --abort-on-container-exit

@@ -76,6 +76,8 @@ export default defineConfig({
       // The tests start thousands of processes, and each would read these certificates. Only npm needs them.
       NODE_EXTRA_CA_CERTS: '',
       REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
+      // Tests start lockbench by its path, which differs between machines.
+      LOCKBENCH_COMMAND: 'npx lockbench',
       // Most tests with a lock file are not about its stories. The others remove this variable.
       BENCH_STORIES: '22',
     },

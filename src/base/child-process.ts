@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { LockbenchError, type ErrorData } from '../contract/index.js';
+import { commandVariable } from './command-line.js';
 import { after } from './clock.js';
 import { errorData, fromErrorData } from '../contract/errors.js';
 import { hideSecrets } from './passwords.js';
@@ -27,6 +28,7 @@ const neededVariables = [
   'SSL_CERT_FILE',
   'SSL_CERT_DIR',
   foundVariable,
+  commandVariable,
 ];
 
 /**

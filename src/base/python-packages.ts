@@ -1,6 +1,7 @@
 /** Finds the Python packages that the locks written in Python need. The packages have the names that Debian uses. */
 import { execFileSync } from 'node:child_process';
 import { cacheFolder } from './cache-folder.js';
+import { commandLine } from './command-line.js';
 import { LockbenchError } from '../contract/index.js';
 
 export interface InstalledPackage {
@@ -84,7 +85,7 @@ export function missingPythonPackage(name: string, details = ''): LockbenchError
     'NO_LIBRARY',
     `the Python package ${name.slice(prefix.length)} is not installed${details === '' ? '' : `: ${details}`}`,
     'Do one of the following, then try again:\n' +
-      '  Debian, Ubuntu:   npx lockbench doctor --install   (installs it into your cache folder, without root)\n' +
+      `  Debian, Ubuntu:   ${commandLine('doctor --install')}   # installs it into your cache folder, without root\n` +
       `  or, as root:      sudo apt-get install ${name}\n` +
       `  other systems:    python3 -m pip install ${name.slice(prefix.length)}`,
   );

@@ -90,8 +90,8 @@ describe('bench ci', { timeout: 180_000 }, () => {
     const { code, out } = await ci({ run: good, compare }, ['--dry-run', '--seed', '7']).ended;
     expect(code).toBe(0);
     expect(out).toBe(
-      'bench --duration 400ms --warmup 50ms --contenders 2 --strategy single --threshold violations==0 --seed 7\n' +
-        'bench compare --baseline single --candidate single --budget 1m --seed 7\n',
+      'npx lockbench --duration 400ms --warmup 50ms --contenders 2 --strategy single --threshold violations==0 --seed 7\n' +
+        'npx lockbench compare --baseline single --candidate single --budget 1m --seed 7\n',
     );
   });
 

@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { LockbenchError, exitCodes, mostSeriousExitCode } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { setPermission, type Permission } from '../base/other-servers.js';
 import { hidePasswords } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -55,7 +56,7 @@ export async function ciCommand(args: Args): Promise<number> {
     progress.end();
     if (args['dry-run'] === true) {
       for (const text of prepared.flatMap(({ warnings = [] }) => warnings)) progress.note(text);
-      await print(`${steps.map(commandLine).join('\n')}\n`);
+      await print(`${steps.map(commandOf).join('\n')}\n`);
       return exitCodes.ok;
     }
     const permissions: Permission[] = [];
@@ -133,8 +134,8 @@ function withOverrides(steps: readonly ConfigStep[], args: Args): readonly Confi
     if (single && steps.some(({ section }) => Object.hasOwn(fieldsOf(section), name))) continue;
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `bench ci does not support --${name} on the command line`,
-      'Set this option for the steps in the configuration file, or run the command of a step without bench ci.',
+      `lockbench ci does not support --${name} on the command line`,
+      'Set this option for the steps in the configuration file, or run the command of a step without lockbench ci.',
     );
   }
   return steps.map((step) => ({
@@ -190,7 +191,7 @@ function summary(steps: readonly ConfigStep[], codes: readonly number[]): string
   return `\nbench ci\n${lines.join('\n')}\n`;
 }
 
-function commandLine({ section, options }: ConfigStep): string {
+function commandOf({ section, options }: ConfigStep): string {
   const given = Object.entries(options).flatMap(([name, value]) =>
     [value]
       .flat()
@@ -200,5 +201,5 @@ function commandLine({ section, options }: ConfigStep): string {
           : [`--${name}`, shellQuoted(name === 'postgres' ? hidePasswords(String(one)) : String(one))],
       ),
   );
-  return ['bench', ...(section === 'run' ? [] : [section]), ...given].join(' ');
+  return commandLine([...(section === 'run' ? [] : [section]), ...given].join(' '));
 }

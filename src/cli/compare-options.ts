@@ -1,4 +1,5 @@
 import { LockbenchError, type Addresses, type Plan } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { freshSeed } from '../base/random.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import type { ComparePlan, SidePlan } from '../run/compare/plan.js';
@@ -100,8 +101,8 @@ function textsOf(kind: 'compare' | 'calibrate', args: Args, given: RawOptions): 
   if (texts.every((text) => typeof text === 'string')) return [texts[0] as string, texts[1] as string];
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    'bench compare needs one --baseline and one --candidate',
-    'Example: bench compare --baseline redlock@git=main --candidate redlock',
+    'lockbench compare needs one --baseline and one --candidate',
+    `Example: ${commandLine('compare --baseline redlock@git=main --candidate redlock')}`,
   );
 }
 

@@ -49,9 +49,9 @@ describe('bench conform', () => {
   it.each([
     [['--case', 'no-such-case'], 'there is no test case "no-such-case"'],
     [['--format', 'hlog'], 'the report format hlog needs recorded latencies'],
-    [['--ttl', '1s'], 'bench conform does not support --ttl'],
-    [['--redis', 'localhost:6379'], 'bench conform does not support --redis, because it stops servers'],
-    [['--servers', 'external'], 'bench conform cannot use your own servers'],
+    [['--ttl', '1s'], 'lockbench conform does not support --ttl'],
+    [['--redis', 'localhost:6379'], 'lockbench conform does not support --redis, because it stops servers'],
+    [['--servers', 'external'], 'lockbench conform cannot use your own servers'],
     [['--client', 'other'], 'ioredis'],
     [['--strategy', 'redlok'], 'redlock'],
   ])('exits with 2 and says why: %s', async (args, words) => {

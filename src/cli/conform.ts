@@ -3,6 +3,7 @@
  * ends.
  */
 import { LockbenchError, type ClientName, type LockStrategy, type StrategyPlan } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { installedPackage, packageVersion } from '../base/packages.js';
 import { listPlugins, unknownName } from '../base/plugins.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -67,7 +68,7 @@ function conformanceOptions(args: Args): RawOptions {
   if (given['servers'] === 'external')
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      'bench conform cannot use your own servers, because it stops servers and deletes all their data',
+      'lockbench conform cannot use your own servers, because it stops servers and deletes all their data',
     );
   return given;
 }
@@ -101,7 +102,7 @@ async function chosenContestants(given: RawOptions): Promise<readonly Contestant
     if (plan.topology.kind === 'redis-cluster')
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        'bench conform cannot test a lock on a Redis Cluster, because it disturbs the connections to the servers',
+        'lockbench conform cannot test a lock on a Redis Cluster, because it disturbs the connections to the servers',
         'Test the same lock on one server, without topology=redis-cluster.',
       );
     const design =
@@ -169,7 +170,10 @@ async function factsOf(
   }
   for (const library of libraries) versions[library] = installedPackage(library)?.version ?? 'unknown';
   return {
-    command: ['bench conform', ...options.map(([name, value]) => `--${name} ${shellQuoted(String(value))}`)].join(' '),
+    command: [
+      commandLine('conform'),
+      ...options.map(([name, value]) => `--${name} ${shellQuoted(String(value))}`),
+    ].join(' '),
     versions,
   };
 }

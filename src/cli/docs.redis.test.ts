@@ -37,7 +37,7 @@ function commandsIn(document: string): readonly string[] {
   );
   return blocks
     .flatMap((code) => code.split('\n'))
-    .flatMap((line) => /^npx (?:lock)?bench ([^#]*)/.exec(line)?.[1].trim() ?? [])
+    .flatMap((line) => /^npx lockbench ([^#]*)/.exec(line)?.[1].trim() ?? [])
     .filter((command) => !untried.test(command));
 }
 

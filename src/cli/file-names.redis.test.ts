@@ -30,7 +30,7 @@ it('a lock file can have any name', { timeout: 180_000, tags: ['slow'] }, async 
   expect(out).toContain('\\u202e🔒 \\u001b[31m<b>|a b');
   expect(texts['csv']).toContain('"\'=1+1 it');
   expect(texts['html']).not.toContain('<b>|a');
-  const [, command] = /`(bench --plan .*)`/.exec(texts['markdown'])!;
+  const [, command] = /`(npx lockbench --plan .*)`/.exec(texts['markdown'])!;
   const shell = `bench() { printf %s "$2"; }; ${command}`;
   const plan = execFileSync('bash', ['-c', shell], { cwd: room, encoding: 'utf8' });
   expect(readFileSync(join(room, plan), 'utf8')).toContain('Schlüssel');

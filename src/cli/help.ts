@@ -1,5 +1,6 @@
 /** Creates the text of `bench --help` without yargs, because loading yargs would make the command much slower. */
 import { defaultOf, optionsOf } from '../plan/command-options.js';
+import { commandLine } from '../base/command-line.js';
 import { configFile, infoOptions, type Command, type Option } from '../plan/options.js';
 import { groupBy, wrap } from '../reports/shared/text.js';
 
@@ -13,7 +14,7 @@ interface CommandHelp {
 
 export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   run: {
-    words: '[options]',
+    words: '(no command)',
     help: 'measure how fast locks are, and check that two clients never hold the same lock at the same time',
     examples: [
       ['', 'measure Redlock on five local Redis servers for about 12 seconds'],
@@ -62,7 +63,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     words: 'calibrate',
     help: 'find the smallest difference in speed that this machine can measure',
     examples: [
-      ['calibrate', 'run this once on each machine, before you use bench compare'],
+      ['calibrate', 'run this once on each machine, before you use the command compare'],
       ['calibrate --strategy single --budget 5m', 'measure for 5 minutes, to detect smaller differences'],
     ],
   },
@@ -144,23 +145,26 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
 };
 
-const footer = [
-  'To complete commands and options with the tab key, run: bench completion >> ~/.bashrc',
+const footer = (): readonly string[] => [
+  `To complete the commands and options of bench with the tab key: ${commandLine('completion >> ~/.bashrc')}`,
   'Write durations with a unit, such as 500us, 20ms, 10s or 2m. A number without a unit is in milliseconds.',
   'Exit codes: 0: success. 1: error in lockbench. 2: wrong arguments. 3: something is missing on this machine, such as a server. 4: a threshold was not met, or a lock became slower. 5: a lock failed, or a client continued to work after its lease had ended. 6: the results are not valid. 130: interrupted.',
 ];
 
 export function helpText(columns: number, command: Command = 'run'): string {
   const { help, examples } = commandHelp[command];
-  const bench = ([words, text]: Words): Entry => ({ words: `bench ${words}`.trim(), help: text });
-  const commands = Object.values(commandHelp).map((one): Words => [one.words, one.help]);
   const groups = groupBy(Object.entries(optionsOf(command)), ([, { group }]) => group);
   const sections = [
-    command === 'run' ? list(commands.map(bench), columns) : wrap(`bench ${command}: ${help}.`, columns),
-    ['Examples:', ...list(examples.map(bench), columns)],
+    command === 'run'
+      ? [`Usage: ${commandLine('[COMMAND] [options]')}`, '', ...list(Object.values(commandHelp), columns)]
+      : wrap(`lockbench ${command}: ${help}.`, columns),
+    [
+      'Examples:',
+      ...examples.flatMap(([words, text]) => [`  ${commandLine(words)}`, ...wrap(text, columns, '      ')]),
+    ],
     ...groups.map(([title, fields]) => [`${title}:`, ...list(fields.map(entryOf), columns)]),
     ['This program:', ...list(Object.entries(infoOptions).map(questionOf), columns)],
-    footer.flatMap((text) => wrap(text, columns)),
+    footer().flatMap((text) => wrap(text, columns)),
   ];
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { writeWholeFile } from '../base/whole-file.js';
+import { commandLine } from '../base/command-line.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { printable } from '../base/terminal-text.js';
@@ -12,8 +13,8 @@ export async function initCommand({ _: [, file] }: Args): Promise<number> {
   if (file === undefined || !/\.m?js$/.test(file))
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      'bench init needs the name of a new JavaScript file',
-      'Example: bench init our-lock.mjs',
+      'lockbench init needs the name of a new JavaScript file',
+      `Example: ${commandLine('init our-lock.mjs')}`,
     );
   if (existsSync(file))
     throw new LockbenchError('BAD_ARGUMENT', `${file} already exists`, 'Choose another name, or delete the file.');
@@ -23,7 +24,7 @@ export async function initCommand({ _: [, file] }: Args): Promise<number> {
   );
   const path = shellQuoted(`./${file}`);
   await print(
-    `Wrote ${printable(file)}. Try it:\n\n  npx lockbench --strategy ${path}\n  npx lockbench conform --strategy ${path}\n`,
+    `Wrote ${printable(file)}. Try it:\n\n  ${commandLine(`--strategy ${path}`)}\n  ${commandLine(`conform --strategy ${path}`)}\n`,
   );
   return exitCodes.ok;
 }

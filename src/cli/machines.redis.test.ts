@@ -73,7 +73,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
   eachCase(
     0,
     [
-      ['SIGTERM', 'bench worker was stopped there', '2s'],
+      ['SIGTERM', 'lockbench worker was stopped there', '2s'],
       ['SIGKILL', 'it sent nothing for 5 s', '10s'],
     ],
     'is not valid if a machine is lost by %s, and keeps what the others measured',

@@ -1,5 +1,6 @@
 /** Connects the machines of one run: `bench --machines` gathers them, and `bench worker` makes this machine available. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { setPermission } from '../base/other-servers.js';
 import { isCommand, isPath, parseStrategies } from '../plan/strategy-text.js';
 import { resolve } from 'node:path';
@@ -38,8 +39,8 @@ export async function workerCommand(args: Args): Promise<number> {
   if (textOption(args, 'join') === '')
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      'bench worker needs the option --join',
-      'Example: bench worker --join redis://coordinator:6379',
+      'lockbench worker needs the option --join',
+      `Example: ${commandLine('worker --join redis://coordinator:6379')}`,
     );
   const [{ serveRuns }, { coordinatorEndpoint }] = await Promise.all([
     import('../worker/machine-agent.js'),

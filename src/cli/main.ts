@@ -2,6 +2,7 @@
  * The entry point of `bench`. Each command loads only the modules that it needs, so that `bench --help` starts fast.
  */
 import { exitCodes } from '../contract/index.js';
+import { commandVariable, nameOfProgram } from '../base/command-line.js';
 import type { Command } from '../plan/options.js';
 import type { Args } from './args.js';
 import { reportError, finish, print } from './terminal.js';
@@ -60,6 +61,7 @@ async function main(words: readonly string[]): Promise<number> {
   return commands[(args._[0] ?? 'run') as Command](args);
 }
 
+process.env[commandVariable] ??= nameOfProgram(process.argv[1]!, process.cwd(), process.env);
 process.stdout.on('error', () => {});
 process.stderr.on('error', () => {});
 // An error can also occur in an event of a library, for example if a process has too many open files.

@@ -6,6 +6,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { LockbenchError, type Addresses, type Plan } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { loadPlugin, type Named } from '../base/plugins.js';
 import { hidePasswords } from '../base/passwords.js';
 import { freshSeed } from '../base/random.js';
@@ -61,7 +62,7 @@ function refuseUnusedServers({ strategies, external }: Plan): void {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `${unused.map((backend) => `--${backend}`).join(' and ')} has no effect, because no strategy of this run uses these servers (strategies: ${labels})`,
-    'Remove the option, or add a strategy that uses these servers. To see all strategies, run bench list strategies.',
+    `Remove the option, or add a strategy that uses these servers. To see all strategies: ${commandLine('list strategies')}`,
   );
 }
 
@@ -70,7 +71,7 @@ function refuseUnusedVariables({ strategies }: Plan, given: RawOptions[string]):
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `--env ${String(given)} has no effect, because this run has no lock module from your own file`,
-    'Example: bench --strategy ./our-lock.mjs --env REDIS_URL',
+    `Example: ${commandLine('--strategy ./our-lock.mjs --env REDIS_URL')}`,
   );
 }
 
@@ -79,7 +80,7 @@ function refuseLonelyMachines({ machines }: Plan, join: string): void {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     machines === undefined ? '--join has no effect without --machines' : '--machines needs the option --join',
-    'Example: bench --strategy redlock --redis ... --machines 4 --join redis://coordinator:6379',
+    `Example: ${commandLine('--strategy redlock --redis ... --machines 4 --join redis://coordinator:6379')}`,
   );
 }
 

@@ -1,5 +1,6 @@
 import yargs from 'yargs';
 import { LockbenchError } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { nearest } from '../base/plugins.js';
 import { allOptions } from '../plan/command-options.js';
 import { configSections } from '../plan/config.js';
@@ -21,7 +22,11 @@ export async function parseArguments(words: readonly string[], commands: readonl
     .version(false)
     .exitProcess(false)
     .fail((message, error) => {
-      throw new LockbenchError('BAD_ARGUMENT', message ?? error.message, 'To see all options, run bench --help.');
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        message ?? error.message,
+        `To see all options: ${commandLine('--help')}`,
+      );
     });
   for (const name of Object.keys(infoOptions)) cli.option(name, { type: 'boolean' });
   for (const [name, { kind }] of Object.entries(allOptions))
@@ -40,7 +45,7 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `there is no option --${name}`,
-      near.length > 0 ? `Did you mean --${near.join(' or --')}?` : 'To see all options, run bench --help.',
+      near.length > 0 ? `Did you mean --${near.join(' or --')}?` : `To see all options: ${commandLine('--help')}`,
     );
   }
   const [command = 'run', ...rest] = args._;
@@ -50,8 +55,8 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
       'BAD_ARGUMENT',
       `there is no command ${JSON.stringify(command)}`,
       near.length > 0
-        ? `Did you mean bench ${near.join(' or bench ')}?`
-        : `The commands are ${commands.join(', ')}. To choose a lock, use --strategy, such as bench --strategy redlock.`,
+        ? `Did you mean ${near.join(' or ')}?`
+        : `The commands are ${commands.join(', ')}. To choose a lock, use --strategy: ${commandLine('--strategy redlock')}`,
     );
   }
   refuseMisplaced(args, command as Command);
@@ -67,7 +72,7 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
       `too many arguments: ${rest.slice(taken).join(' ')}`,
       command === 'ci'
         ? 'To choose a configuration file, use --config.'
-        : 'To see the arguments of each command, run bench --help.',
+        : `To see the arguments of each command: ${commandLine('--help')}`,
     );
 }
 
@@ -114,8 +119,8 @@ function refuseMisplaced(args: Args, command: Command): void {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     args._.length === 0
-      ? `${options} works only with a command such as bench ${commands[0]}`
-      : `bench ${command} does not support ${options}${reason === undefined ? '' : `, because ${reason}`}`,
-    `Use one of these commands: ${commands.map((one) => `bench ${one}`).join(', ')}. To see the options of a command, run it with --help.`,
+      ? `${options} works only with a command such as lockbench ${commands[0]}`
+      : `lockbench ${command} does not support ${options}${reason === undefined ? '' : `, because ${reason}`}`,
+    `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`,
   );
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { readHistograms, readResult, readStored, unreadable } from '../record/stored-run.js';
 import { runPage } from '../reports/benchmark/page.js';
@@ -27,7 +28,7 @@ function storedRun(folder: string): StoredRun {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `${folder} is a ${kind}, and a report of several folders can contain only benchmark runs`,
-    `To see the ${kind}, run bench report ${shellQuoted(folder)}`,
+    `To see the ${kind}: ${commandLine(`report ${shellQuoted(folder)}`)}`,
   );
 }
 
@@ -54,7 +55,7 @@ export function runFolder(args: Args, command: string): string {
   if (folder !== undefined) return folder;
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `bench ${command} needs the folder of a run, such as: bench ${command} results/20260302T101530Z-redlock-7`,
-    `Example: bench ${command} results/20260101T120000Z-redlock-42`,
+    `lockbench ${command} needs the folder of a run`,
+    `Example: ${commandLine(`${command} results/20260101T120000Z-redlock-42`)}`,
   );
 }

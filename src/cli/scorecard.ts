@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { wallClock } from '../base/clock.js';
 import { missingLibrary } from '../base/packages.js';
 import { freshSeed } from '../base/random.js';
@@ -98,7 +99,7 @@ function refuseOthers(given: RawOptions, file: string | undefined): void {
   if (others.length === 0) return;
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `bench scorecard does not support ${others.map((name) => `--${name}`).join(' and ')}`,
+    `lockbench scorecard does not support ${others.map((name) => `--${name}`).join(' and ')}`,
     'Settings of a lock follow its name, such as --strategy redlock@nodes=3.',
   );
 }
@@ -169,7 +170,7 @@ function prepareExplanation(
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `the fault ${names.join(' or ')} is not possible with ${strategy}`,
-      `To see which servers each fault needs, run bench list faults.`,
+      `To see which servers each fault needs: ${commandLine('list faults')}`,
     );
   const { explain: _, ...others } = args;
   return prepareRun({ ...others, ...options, _: [], strategy: [strategy], verbose: true } as Args, onPhase);

@@ -1,5 +1,6 @@
 /** `bench simulate`: plays short stories with a lock in virtual time, until the lock breaks. */
 import { isBreak, LockbenchError, exitCodes } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
 import { simulationPage } from '../reports/simulation/page.js';
@@ -16,7 +17,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       'the lock is missing',
-      'Add a file with your lock, or the name of a lock, such as bench simulate ./our-lock.mjs.',
+      `Add a file with your lock, or the name of a lock: ${commandLine('simulate ./our-lock.mjs')}`,
     );
   const reports = await chooseReports(args, false);
   const plan = await planSimulation(lock, args);
@@ -53,7 +54,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
         : isBreak(simulation.found)
           ? exitCodes.violation
           : exitCodes.ok;
-      const page = simulationPage(simulation, exitCode, `bench simulate ${simulateWords(lock, args)}`);
+      const page = simulationPage(simulation, exitCode, commandLine(`simulate ${simulateWords(lock, args)}`));
       return publish(reports, page, exitCode, (text) => progress.note(text));
     },
   };

@@ -3,6 +3,7 @@
  * them on (force-color.org). If both are set, FORCE_COLOR wins, as in Node.
  */
 import type { ReportStyle } from '../reports/shared/page.js';
+import { commandLine } from '../base/command-line.js';
 import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
 import { hideSecrets } from '../base/passwords.js';
 import { explainSystemError } from '../base/system-errors.js';
@@ -60,7 +61,7 @@ export function write(text: string): Promise<void> {
           new LockbenchError(
             'NOT_WRITABLE',
             `the report could not be written to standard output: ${error.message}`,
-            'To print the report again, run bench report with the folder of the run.',
+            `To print the report again: ${commandLine('report FOLDER')}`,
           ),
         );
     });

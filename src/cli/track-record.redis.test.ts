@@ -21,7 +21,7 @@ describe('the track record', { timeout: 180_000 }, () => {
     // A machine that is busy can miss the moment at which an error is visible, so each command has three attempts.
     { tags: ['slow'], retry: 2 },
     async (_, section) => {
-      const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx bench (.+)/.exec(section) ?? [];
+      const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx lockbench (.+)/.exec(section) ?? [];
       const words = [...command.split(' '), ...(command.startsWith('conform') ? [] : short)];
       const { out, err } = await bench([...words, '--format', 'json', '--quiet']).ended;
       expect(out, err).not.toBe('');

@@ -39,7 +39,7 @@ export async function chooseReports(args: Args, hasHistograms: boolean): Promise
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `the report format ${name} needs recorded latencies, but this command does not record any`,
-      'This format works only with bench, bench check and bench report, and only if no option has several values.',
+      'This format works only with a benchmark and with the commands check and report, and only if no option has several values.',
     );
   };
   const printed = await find(typeof args['format'] === 'string' ? args['format'] : 'table');

@@ -11,8 +11,8 @@ type Schema = Readonly<Record<string, unknown>>;
 
 const titles: Readonly<Record<ConfigSection, string>> = {
   run: 'runs bench: measures how fast locks are, and checks that they work correctly',
-  conform: 'runs bench conform: tests one by one whether a lock does what it promises',
-  compare: 'runs bench compare: finds out whether a new lock (candidate) is slower than the current one (baseline)',
+  conform: 'runs lockbench conform: tests one by one whether a lock does what it promises',
+  compare: 'runs lockbench compare: finds out whether a new lock (candidate) is slower than the current one (baseline)',
 };
 
 export function configSchema(): Schema {
@@ -21,7 +21,7 @@ export function configSchema(): Schema {
     $id: 'urn:lockbench:schema:config:1',
     title: 'lockbench configuration',
     description:
-      'Steps of bench ci. They run in the order of this file, and have the same options as the command line.',
+      'Steps of lockbench ci. They run in the order of this file, and have the same options as the command line.',
     type: 'object',
     additionalProperties: false,
     required: [],

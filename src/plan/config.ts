@@ -3,6 +3,7 @@
  * "strategy": "redlock" } }` runs `bench --strategy redlock`.
  */
 import { LockbenchError, type OptionValue } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { nearest } from '../base/plugins.js';
 import { optionsOf } from './command-options.js';
 import type { Option, RawOptions } from './options.js';
@@ -45,7 +46,7 @@ export function parseConfig(text: string, file: string): readonly ConfigStep[] {
   throw new LockbenchError(
     'BAD_PLAN',
     problems.map((problem) => `${file}: ${problem}`).join('\n'),
-    'The options have the same names as on the command line. To see them, run bench --help.',
+    `The options have the same names as on the command line. To see them: ${commandLine('--help')}`,
   );
 }
 

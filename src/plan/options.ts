@@ -108,7 +108,7 @@ const table = {
     strategy: {
       kind: 'texts',
       default: 'redlock',
-      help: 'locks to test, separated by commas, such as single,redlock@quorum=all or ./my-lock.js. To see all locks, run bench list strategies',
+      help: 'locks to test, separated by commas, such as single,redlock@quorum=all or ./my-lock.js. The command "list strategies" shows all locks',
       commands: ['run', 'scorecard', 'calibrate', 'conform', 'worker'],
       byCommand: {
         scorecard: { defaultText: 'the most common locks' },
@@ -258,7 +258,7 @@ const table = {
       default: 0,
       min: 1,
       max: 1000,
-      help: 'run the workers on this number of other machines. First start bench worker --join ADDRESS on each of them',
+      help: 'run the workers on this number of other machines. First start the command worker with --join on each of them',
       defaultText: 'none',
     },
     join: {
@@ -385,7 +385,7 @@ const table = {
     workload: {
       kind: 'text',
       default: 'hold',
-      help: 'what a client does while it holds the lock. To see all workloads, run bench list workloads',
+      help: 'what a client does while it holds the lock. The command "list workloads" shows all workloads',
       severalValues: 'commas',
       plugin: 'workload',
     },
@@ -417,7 +417,7 @@ const table = {
       default: '',
       // A duration can also contain a space, as in `kill@2s+500 ms`.
       separator: /\s+(?!(?:us|ms)\b)(?=[a-z][a-z-])/,
-      help: 'fault to cause during the run. Example: cut:2@1s+500ms disconnects one client from 2 servers after 1s, for 500ms. Can be used several times. To see all faults, run bench list faults',
+      help: 'fault to cause during the run. Example: cut:2@1s+500ms disconnects one client from 2 servers after 1s, for 500ms. Can be used several times. The command "list faults" shows all faults',
       commands: ['run', 'simulate'],
       byCommand: {
         simulate: {
@@ -458,7 +458,7 @@ const table = {
     },
     scenario: {
       ...text,
-      help: 'use a predefined set of options. To see all sets, run bench list scenarios',
+      help: 'use a predefined set of options. The command "list scenarios" shows all sets',
       plugin: 'scenario',
     },
     plan: {
@@ -477,7 +477,7 @@ const table = {
     format: {
       kind: 'text',
       default: 'table',
-      help: 'format of the printed report, such as json or markdown. To see all formats, run bench list reporters',
+      help: 'format of the printed report, such as json or markdown. The command "list reporters" shows all formats',
       commands: [...testing, 'check', 'report'],
       isInConfigFile: false,
       worksWithPlan: true,

@@ -1,5 +1,6 @@
 /** Collects all wrong options, so that one error message can list them together. */
 import { LockbenchError } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { nearest } from '../base/plugins.js';
 
 /** Matches a number with a comma instead of a decimal point, such as `1,5s`, `kill@1,5s` or `jain>0,9`. */
@@ -72,7 +73,8 @@ export class Problems {
       this.#list.join('\n'),
       [
         ...hints.map((hint) => `${hint}.`),
-        'To see all options, run bench --help. To see the options of each strategy, run bench list strategies.',
+        `To see all options: ${commandLine('--help')}`,
+        `To see the options of each strategy: ${commandLine('list strategies')}`,
       ].join('\n'),
     );
   }

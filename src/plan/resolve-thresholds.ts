@@ -6,6 +6,7 @@ import {
   type MetricUnit,
   type ThresholdOperator,
 } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { nearest } from '../base/plugins.js';
 import { parseDurationMs } from '../base/units.js';
 import { metricNamed, metrics, type Metric } from '../checks/shared/metrics.js';
@@ -44,7 +45,7 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
     problems.refuse(
       option,
       text,
-      `there is no metric ${parsed.metric}.${suggestion} To see all metrics, run bench list metrics`,
+      `there is no metric ${parsed.metric}.${suggestion} To see all metrics: ${commandLine('list metrics')}`,
     );
     return null;
   }

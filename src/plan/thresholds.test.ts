@@ -36,7 +36,7 @@ describe('a threshold', () => {
 
   it.each([
     ['acquire.p101<5', 'there is no metric acquire.p101. Did you mean acquire.p50 or acquire.p90'],
-    ['acquire.p101<5', 'run bench list metrics'],
+    ['acquire.p101<5', 'npx lockbench list metrics'],
     ['acquire.p99=5ms', 'METRIC OPERATOR VALUE'],
     ['acquire.p99', 'METRIC OPERATOR VALUE'],
     ['acquire.p99<', 'METRIC OPERATOR VALUE'],

@@ -1,5 +1,6 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
 import { shellQuoted } from '../base/shell-text.js';
+import { commandLine } from '../base/command-line.js';
 import type { Block, Finding, Page, Reporter, Trend } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
@@ -77,7 +78,7 @@ export default {
               ? nothing
               : html`<footer>
                   <p>All records of this run are in <code>${folder}</code>.</p>
-                  ${csvTable.rows.length > mostColumns ? html`<p>To get all figures as CSV: <code>bench report ${shellQuoted(folder)} --format csv</code></p>` : nothing}
+                  ${csvTable.rows.length > mostColumns ? html`<p>To get all figures as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
                 </footer>`
           }
         </main>

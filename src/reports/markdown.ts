@@ -1,3 +1,4 @@
+import { splitAtCommand } from '../base/command-line.js';
 import { printable } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Block, Fact, Finding, Matrix, Reporter, Table } from './shared/page.js';
@@ -97,9 +98,9 @@ function codeBlock(lines: readonly string[]): readonly string[] {
 
 /** Escapes Markdown. Also changes mentions such as @name, so that GitHub does not notify these users. */
 function escaped(text: string): string {
-  return printable(text)
-    .replace(/[\\`*_[\]<>|#~$&]/g, '\\$&')
-    .replace(/(^|[^A-Za-z0-9])@/g, '$1@\u200b');
+  const [prose, command] = splitAtCommand(printable(text));
+  if (command !== null) return `${escaped(prose)} ${code(command)}`;
+  return prose.replace(/[\\`*_[\]<>|#~$&]/g, '\\$&').replace(/(^|[^A-Za-z0-9])@/g, '$1@\u200b');
 }
 
 /** Returns text as code. If it contains backticks, more backticks must enclose it. */

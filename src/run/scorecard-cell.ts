@@ -1,4 +1,6 @@
 /** Tests one lock with one fault, and decides what the lock did. */
+import { shellQuoted } from '../base/shell-text.js';
+import { commandLine } from '../base/command-line.js';
 import {
   LockbenchError,
   type FaultOutcome,
@@ -83,7 +85,7 @@ async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardC
   const { stories, ...cell } = played;
   const { env = [] } = test.plan.strategies[0]!;
   const words = env.length === 0 ? '' : ` --env ${env.join(',')}`;
-  const command = `bench simulate ${test.strategy}${words} --fault ${test.fault}`;
+  const command = commandLine(`simulate ${shellQuoted(test.strategy)}${words} --fault ${test.fault}`);
   return { ...emptyCell(test, ''), ...cell, command, trials: stories, simulated: true };
 }
 

@@ -1,4 +1,6 @@
 /** Chooses the tests of the scorecard: which fault each lock gets, with which options, and what should happen. */
+import { shellQuoted } from '../base/shell-text.js';
+import { commandLine } from '../base/command-line.js';
 import {
   LockbenchError,
   type BackendName,
@@ -144,5 +146,5 @@ function commandOf(strategy: string, { env = [] }: StrategyPlan, options: RunOpt
   const words = Object.entries(env.length === 0 ? options : { env: env.join(','), ...options }).flatMap(
     ([name, value]) => [value].flat().map((one) => `--${name} ${String(one)}`),
   );
-  return ['bench', `--strategy ${strategy}`, ...words].join(' ');
+  return commandLine([`--strategy ${shellQuoted(strategy)}`, ...words].join(' '));
 }

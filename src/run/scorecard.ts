@@ -1,4 +1,5 @@
 /** Tests locks with faults, one lock and one fault at a time, and compares the results with the predictions. */
+import { commandLine } from '../base/command-line.js';
 import { existsSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LockbenchError, type BackendName, type Fault, type LockTest, type TopologyKind } from '../contract/index.js';
@@ -87,7 +88,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
     const why = missing.get(test.strategy);
     const cell =
       why === undefined
-        ? (cellWithoutRun(test, measured.get(test.strategy)?.lockTest) ?? finished.find<ScorecardCell>(test.command))
+        ? (cellWithoutRun(test, measured.get(test.strategy)?.lockTest) ?? finished.find<ScorecardCell>(keyOf(test)))
         : emptyCell(test, why);
     // A newer version of lockbench can have another prediction than the version that ran the test.
     if (cell !== undefined) cells.set(test, { ...cell, prediction: test.prediction });
@@ -101,7 +102,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
     keep(cell) {
       cells.set(test, cell);
       // The next scorecard tries a test again if it could not run.
-      if (cell.outcome !== 'not tested') finished.keep(test.command, cell);
+      if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
     },
   });
   const open = tests.filter((test) => !cells.has(test));
@@ -193,4 +194,9 @@ function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCe
   return isElsewhere === true && test.hitsServers
     ? { ...emptyCell(test, 'the lock does not use the servers that this fault hits'), outcome: 'not decided' }
     : null;
+}
+
+/** Returns the name under which a finished test is kept. It does not depend on how lockbench was started. */
+function keyOf({ command }: { readonly command: string }): string {
+  return command.replace(commandLine(''), 'bench');
 }

@@ -43,7 +43,7 @@ export function troublesOf(faults: readonly string[]): readonly Trouble[] {
       'BAD_ARGUMENT',
       `the fault ${JSON.stringify(name)} cannot be played in virtual time`,
       `${near.length > 0 ? `Did you mean ${near.join(' or ')}? ` : ''}Possible are ${known.join(', ')}. ` +
-        'For all other faults, use bench --strategy LOCK --fault NAME.',
+        'For all other faults, test the lock in real time, with --strategy and --fault.',
     );
   });
 }

@@ -1,5 +1,6 @@
 import { relative } from 'node:path';
 import { envAdvice } from '../base/server-use.js';
+import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 
@@ -31,7 +32,7 @@ export function lockWords({ file, label, env = [], topology }: StrategyPlan): re
 }
 
 export function realTimeHint(strategy: StrategyPlan): string {
-  return `Test it in real time: bench --strategy ${lockWords(strategy).map(shellQuoted).join(' ')}`;
+  return `Test it in real time: ${commandLine(`--strategy ${lockWords(strategy).map(shellQuoted).join(' ')}`)}`;
 }
 
 /** Adds the command for real time to an error of `notSimulated`. Returns all other errors as they are. */

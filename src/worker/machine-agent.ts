@@ -11,6 +11,7 @@ import { env } from 'node:process';
 import { promisify } from 'node:util';
 import { deflateRaw } from 'node:zlib';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { Coordinator } from '../backends/redis/coordinator.js';
 import { withLogin } from '../backends/addresses.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
@@ -124,7 +125,7 @@ class RunOnMachine {
         const bytes = await coordinator.receive(machineList(run, joined.machine));
         if (bytes !== null) this.#handle(unpack<ToMachine>(bytes));
       }
-      if (this.#ending === null) await this.#send({ kind: 'left', reason: 'bench worker was stopped there' });
+      if (this.#ending === null) await this.#send({ kind: 'left', reason: 'lockbench worker was stopped there' });
     } catch (error) {
       this.#ending ??= `the run has ended: ${(error as Error).message}`;
     } finally {
@@ -209,7 +210,7 @@ class RunOnMachine {
     throw new LockbenchError(
       'BAD_PLUGIN',
       `the machine ${this.joined.name} refuses to run ${basename(file)}, because only its own command line can allow a file or command`,
-      `Start the worker there with: bench worker --join ... --strategy ${shellQuoted(basename(file))}`,
+      `Start the worker there with: ${commandLine(`worker --join ... --strategy ${shellQuoted(basename(file))}`)}`,
     );
   }
 

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { inflateRawSync } from 'node:zlib';
 import { LockbenchError, type Addresses } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { Coordinator, type ClockReading } from '../backends/redis/coordinator.js';
 import { withoutPassword } from '../backends/addresses.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
@@ -303,6 +304,6 @@ function tooFew(joined: readonly Joined[], count: number): LockbenchError {
   return new LockbenchError(
     'UNREACHABLE',
     `only ${joined.length} of ${count} machines joined within ${joinLimitMs / 1000} s${names}`,
-    'Run bench worker --join on each machine, with the same address as here.',
+    `Run this on each machine, with the same address as here: ${commandLine('worker --join ADDRESS')}`,
   );
 }

@@ -7,6 +7,7 @@ import {
   missingServerError,
   dockerAdvice,
 } from '../shared/program-binary.js';
+import { commandLine } from '../../base/command-line.js';
 import type { LockbenchError } from '../../contract/index.js';
 
 export type EtcdBinary = ProgramBinary;
@@ -51,6 +52,6 @@ export function noEtcd(details: string): LockbenchError {
     ['macOS', 'brew install etcd'],
     dockerAdvice,
     ['another folder', 'set BENCH_ETCD=/path/to/etcd'],
-    ['running servers', 'bench --etcd host:port,host:port,...'],
+    ['running servers', commandLine('--etcd host:port,host:port,...')],
   ]);
 }

@@ -5,6 +5,7 @@
 import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
 import { delimiter, join, relative } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
 import { missingServerError, dockerAdvice, unpackedFolderOf } from '../shared/program-binary.js';
@@ -140,6 +141,6 @@ export function noPostgres(details: string): LockbenchError {
     ['macOS', 'brew install postgresql@17'],
     dockerAdvice,
     ['another folder', 'set BENCH_POSTGRES_BIN=/folder/with/postgres/and/initdb'],
-    ['running server', 'bench --postgres postgres://user@host:port/database   (set the password in PGPASSWORD)'],
+    ['running server', commandLine('--postgres postgres://user@host:port/database   # set the password in PGPASSWORD')],
   ]);
 }

@@ -1,4 +1,5 @@
 import type { LockbenchError } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 
 import {
   findProgram,
@@ -33,7 +34,7 @@ export function noRedis(details: string): LockbenchError {
       ['Fedora', 'sudo dnf install valkey'],
       ['macOS', 'brew install redis'],
       dockerAdvice,
-      ['running servers', 'bench --redis host:port,host:port,...'],
+      ['running servers', commandLine('--redis host:port,host:port,...')],
     ],
     'NO_REDIS',
   );

@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache-folder.js';
+import { commandLine } from '../../base/command-line.js';
 import { ownVariable } from '../../base/own-variable.js';
 import { LockbenchError, type ErrorCode } from '../../contract/index.js';
 
@@ -101,7 +102,7 @@ export type Way = readonly [platform: string, line: string];
 
 const installAdvice: Way = [
   'Debian, Ubuntu',
-  'npx lockbench doctor --install   (installs it into your cache folder, without root)',
+  commandLine('doctor --install   # installs it into your cache folder, without root'),
 ];
 
 export const dockerAdvice: Way = ['Docker', 'start Docker, and lockbench runs the servers in containers'];

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { findJava, reachableJava, type JavaBinary } from './java-binary.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
@@ -93,6 +94,6 @@ export function noZookeeper(details: string): LockbenchError {
     ['macOS', 'brew install zookeeper   (then set BENCH_ZOOKEEPER=$(brew --prefix zookeeper)/libexec)'],
     dockerAdvice,
     ['another folder', 'set BENCH_ZOOKEEPER to the folder of an unpacked release, and JAVA_HOME to the folder of Java'],
-    ['running servers', 'bench --zookeeper host:port,host:port,...'],
+    ['running servers', commandLine('--zookeeper host:port,host:port,...')],
   ]);
 }

@@ -1,4 +1,5 @@
 import { LockbenchError, type Fault, type Plan, type BackendName, type Persistence } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { choosePlugins } from '../../base/plugins.js';
 import type { RunningServers, ServerHost, ShimNeeds } from '../../backends/servers.js';
 
@@ -26,7 +27,7 @@ export function refuseForeignServers(hosts: readonly ServerHost[], faults: reado
   throw new LockbenchError(
     'BAD_PLAN',
     `the fault ${fault.name} works only with servers that lockbench starts as local processes, but this run uses ${host.kind === 'container' ? 'containers' : 'external servers'}`,
-    'Install the server on this machine, for example redis-server. The command "bench doctor" shows which servers lockbench finds.',
+    `Install the server on this machine, for example redis-server. To see which servers lockbench finds: ${commandLine('doctor')}`,
   );
 }
 

@@ -1,4 +1,5 @@
 import { defaultRetry, type Comparison, type Result, type RunResult } from '../../contract/index.js';
+import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.js';
 import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
@@ -81,7 +82,9 @@ function failureOf(run: RunResult): string[] {
   const [verdict] = mostSerious.flatMap((name) => violated.find(({ check }) => check === name) ?? []);
   // `lockNotes` says what was not tested.
   if (verdict?.check === 'real-jobs')
-    return verdict.evidence.filter(({ kind }) => kind !== 'untested').map((one) => `${strategy}: ${sentence(one)}.`);
+    return verdict.evidence
+      .filter(({ kind }) => kind !== 'untested')
+      .map((one) => withFullStop(`${strategy}: ${sentence(one)}`));
   if (verdict !== undefined) {
     const failure = isExclusion(verdict)
       ? `two clients held the lock at the same time (${timesText(verdict.violations)})`

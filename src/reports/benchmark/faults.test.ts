@@ -118,7 +118,7 @@ describe('a fault', () => {
 describe('a run with faults', () => {
   it.each([60, 80, 100])('keeps the table within %i columns', (columns) => {
     // A command stays in one line, so that users can copy it.
-    const texts = lines(table, columns).filter((line) => !line.startsWith('  bench --plan '));
+    const texts = lines(table, columns).filter((line) => !line.startsWith('  npx lockbench --plan '));
     expect(longest(texts)).toBeLessThanOrEqual(columns);
   });
 
@@ -131,7 +131,7 @@ describe('a run with faults', () => {
     expect(places[0]).toBeGreaterThan(0);
     expect(output.slice(-4)).toEqual([
       'To repeat this run with the same seed (3735928559):',
-      '  bench --plan results/20260302T101530Z-redlock-3735928559/plan.json',
+      '  npx lockbench --plan results/20260302T101530Z-redlock-3735928559/plan.json',
       'Results: results/20260302T101530Z-redlock-3735928559',
       '',
     ]);
@@ -143,7 +143,7 @@ describe('a run with faults', () => {
     expect(text).toMatch(/### Timeline\n\n```text\n +0 .*\n  redlock\n/);
     expect(text).toContain('### Faults\n\n- `redlock`: cut (master 2, master 4) began');
     expect(text).toContain(
-      'same seed (3735928559): `bench --plan results/20260302T101530Z-redlock-3735928559/plan.json`',
+      'same seed (3735928559): `npx lockbench --plan results/20260302T101530Z-redlock-3735928559/plan.json`',
     );
   });
 

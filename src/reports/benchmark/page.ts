@@ -1,4 +1,5 @@
 import type { Result, RunResult, StoredHistograms, Verdict } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatCount, formatNumber, formatUs } from '../../base/units.js';
@@ -44,7 +45,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
       ? { text: 'To repeat this run, use the same options and add:', command: `--seed ${seed}` }
       : {
           text: `To repeat this run with the same seed (${seed}):`,
-          command: `bench --plan ${shellQuoted(`${folder}/plan.json`)}`,
+          command: commandLine(`--plan ${shellQuoted(`${folder}/plan.json`)}`),
         };
   const servers = [...new Set(environment.servers.map(({ version }) => version))].join(', ');
   return {

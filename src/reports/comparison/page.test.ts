@@ -176,7 +176,7 @@ describe('the text of a comparison', () => {
     [
       'from which size on changes count',
       calibration,
-      /compared with itself\. .* bench compare ignores changes on this machine if they are smaller than these limits: throughput [\d.]+ %/,
+      /compared with itself\. .* lockbench compare ignores changes on this machine if they are smaller than these limits: throughput [\d.]+ %/,
     ],
   ])('says %s', (_, document, ...texts) => {
     for (const text of texts) expect(textOf(document)).toMatch(text);

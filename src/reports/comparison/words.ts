@@ -231,5 +231,5 @@ function calibrationSentence(document: CompareDocument): string {
   const calibration = calibrationOf(document);
   if (calibration === null) return text;
   const { throughput, p50 } = floorsOf(calibration);
-  return `${text}. From now on, bench compare ignores changes on this machine if they are smaller than these limits: throughput ${formatPercent(throughput)}, p50 ${formatPercent(p50)}, p99 a factor of 1.5`;
+  return `${text}. From now on, lockbench compare ignores changes on this machine if they are smaller than these limits: throughput ${formatPercent(throughput)}, p50 ${formatPercent(p50)}, p99 a factor of 1.5`;
 }

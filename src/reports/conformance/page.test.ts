@@ -49,7 +49,7 @@ describe('the page of conformance', () => {
 
   it('is a table with footnotes in Markdown', () => {
     const text = printed(markdown, page);
-    expect(text).toContain('Repeat it with: `bench conform --x`');
+    expect(text).toContain('Repeat it with: `npx lockbench conform --x`');
     expect(text).toContain('Versions: node 20.1.2.');
     expect(text).toContain('| `broken`<br>It behaves. | **FAIL**[^1] |');
     expect(text).toContain('[^1]: two \\<were\\> "inside"');

@@ -31,7 +31,7 @@ export const document: ConformDocument = {
   schemaVersion: 1,
   partial: false,
   exitCode: 5,
-  command: 'bench conform --x',
+  command: 'npx lockbench conform --x',
   versions: { node: '20.1.2' },
   results: [
     contestant('ioredis', [

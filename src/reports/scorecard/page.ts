@@ -3,6 +3,7 @@
  * fault.
  */
 import { exitCodes, type FaultOutcome, type LockFindingName } from '../../contract/index.js';
+import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatMs, formatUs, noFigure } from '../../base/units.js';
 import { mistakesOf, type Scorecard, type ScorecardRow } from '../../run/scorecard.js';
 import type { ScorecardCell } from '../../run/scorecard-cell.js';
@@ -25,7 +26,7 @@ export function scorecardPage(card: Scorecard, exitCode: number, environment: st
     outcome: exitCode === exitCodes.ok ? 'passed' : 'failed',
     answer: [
       ...rows.flatMap(({ strategy, lockTest }) =>
-        mistakesOf(lockTest).map((one) => `${strategy}: ${lockFindingText(one)}.`),
+        mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${lockFindingText(one)}`)),
       ),
       ...recommendation(rows),
       ...rows.flatMap(({ strategy, lockTest, hasMistake }) =>
@@ -149,7 +150,7 @@ function remarks({ rows, trials }: Scorecard): readonly string[] {
     'BROKEN: two clients had the lock at once, or one got it after its lease. held: this did not happen. no lock: nobody could get it. -: the fault does not apply to this lock.',
     ...(example === undefined
       ? []
-      : [`To see what happened to a lock, run bench scorecard --explain LOCK:FAULT, such as --explain ${example}.`]),
+      : [`To see what happened to a lock, name it and the fault: ${commandLine(`scorecard --explain ${example}`)}`]),
     ...(trials < 10
       ? ['With so few trials, an unsafe lock can pass by chance. Use --trials 10 to run each test ten times.']
       : []),
@@ -314,7 +315,7 @@ function recommendation(rows: readonly ScorecardRow[]): readonly string[] {
     sound.length === 0
       ? 'If two clients must never change the same data, use none of these locks, because each one failed a test, has no fencing tokens, or was not tested completely.'
       : `If two clients must never change the same data, use ${namesOf(sound)}, and let the storage reject old fencing tokens. No lock is enough by itself.`,
-    'If work must never be done twice, such as a payment, let the storage refuse the second one with a unique key. Then even a broken lock does no harm: bench --strategy none --workload payments --fencing unique',
+    `If work must never be done twice, such as a payment, let the storage refuse the second one with a unique key. Then even a broken lock does no harm: ${commandLine('--strategy none --workload payments --fencing unique')}`,
     ...open.map(({ strategy, cells }) => {
       const faults = cells.filter(({ outcome }) => openOutcomes.has(outcome)).map(({ fault }) => fault);
       return `${strategy} passed all other tests, but ${inWords(faults)} ${plural(faults.length, 'has', 'have')} no result, so it cannot be recommended yet.`;

@@ -1,5 +1,6 @@
 /** Puts the findings about a user's own lock into words. */
 import type { LockFinding, LockTest, LockTestPart } from '../../contract/index.js';
+import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatMs } from '../../base/units.js';
 import { serverUseText } from '../../base/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -46,7 +47,7 @@ export function lockFindingText(finding: LockFinding): string {
     case 'fence-expires':
       return `the fencing tokens begin again after a pause of ${time}, because their counter expires. The storage then refuses the new client. A counter of fencing tokens must never expire`;
     case 'story':
-      return `${storyText(story!)} To see what happens, run: bench simulate ${lockWords.map(shellQuoted).join(' ')} --story ${story!.number}`;
+      return `${storyText(story!)} To see what happens: ${commandLine(`simulate ${lockWords.map(shellQuoted).join(' ')} --story ${story!.number}`)}`;
     case 'no-stories':
       return `lockbench did not look for mistakes that need a certain moment: ${reason}`;
     case 'no-renewal':
@@ -97,7 +98,7 @@ export function lockNotes(strategy: string, { findings, untested, ttlMs }: LockT
     ({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > 2 * ttlMs),
   );
   return [
-    ...notes.map((one) => `${strategy}: ${lockFindingText(one)}.`),
+    ...notes.map((one) => withFullStop(`${strategy}: ${lockFindingText(one)}`)),
     ...(untested.length === 0 ? [] : [`${strategy}: ${untestedText(untested)}.`]),
   ];
 }

@@ -1,8 +1,9 @@
 import { printable } from '../../base/terminal-text.js';
+import { splitAtCommand } from '../../base/command-line.js';
 
 /**
  * Splits text into lines of at most `width` characters. The first line begins with `first`. The other lines are
- * indented by `hang` spaces.
+ * indented by `hang` spaces. A command at the end of the text gets one line of its own, however long it is.
  */
 export function wrap(text: string, width: number, first = '', hang = first.length): string[] {
   const lines: string[] = [];
@@ -10,7 +11,8 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
   const wordLimit = Math.max(8, width - hang);
   let line = first;
   let empty = true;
-  const words = printable(text)
+  const [prose, command] = splitAtCommand(printable(text));
+  const words = prose
     .split(/ +/)
     .filter((word) => word !== '')
     .flatMap((word) => chunks(word, wordLimit));
@@ -23,7 +25,7 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
     line += empty ? word : ` ${word}`;
     empty = false;
   }
-  return [...lines, line];
+  return [...lines, line, ...(command === null ? [] : [`${indent}  ${command}`])];
 }
 
 function chunks(word: string, size: number): string[] {

@@ -8,6 +8,7 @@ import {
   type Story,
   type StoryEvent,
 } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { formatCount } from '../../base/units.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
 import { storyText } from '../shared/story-text.js';
@@ -89,7 +90,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
 
 /** Returns the result as text, for the message of a test. `words`: the lock and its options, as on the command line. */
 export function simulationText(simulation: Simulation, words: string): string {
-  const [first, ...rest] = answerOf(simulation, `npx lockbench simulate ${words}`);
+  const [first, ...rest] = answerOf(simulation, commandLine(`simulate ${words}`));
   const events = simulation.found === null ? [] : shortStory(simulation.found).map(eventText);
   return [first, ...events, ...rest].join('\n');
 }

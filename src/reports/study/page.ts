@@ -3,6 +3,7 @@
  * the x-axis.
  */
 import type { Result, RunResult, Settings } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { noFigure } from '../../base/units.js';
@@ -91,7 +92,9 @@ function repeatRemark({ runs, thresholds }: Study): readonly string[] {
   return best
     .slice(0, 1)
     .flatMap(({ rateHz, result: { folder } }) =>
-      folder === null ? [] : [`To repeat the run with --rate ${rateHz}:`, `bench --plan ${shellQuoted(folder)}`],
+      folder === null
+        ? []
+        : [`To repeat the run with --rate ${rateHz}: ${commandLine(`--plan ${shellQuoted(folder)}`)}`],
     );
 }
 

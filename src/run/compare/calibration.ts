@@ -89,7 +89,7 @@ export function floorOf(found: ReturnType<typeof readCalibration>, machine: Cali
   const none = (why: string): Floor => ({
     throughput: uncalibratedFloor,
     p50: uncalibratedFloor,
-    source: `${formatPercent(uncalibratedFloor)}. This is the default, because ${why}. Run bench calibrate to find the right limit`,
+    source: `${formatPercent(uncalibratedFloor)}. This is the default, because ${why}. The command calibrate finds the right limit`,
   });
   if (found === null) return none('this machine was not calibrated');
   const { file, calibration } = found;
@@ -101,7 +101,7 @@ export function floorOf(found: ReturnType<typeof readCalibration>, machine: Cali
     ...floors,
     source:
       `${formatPercent(floors.throughput)} for throughput and ${formatPercent(floors.p50)} for p50. ` +
-      `bench calibrate measured these limits ${ageInWords(now, calibration.createdAt)} ago (${file})`,
+      `lockbench calibrate measured these limits ${ageInWords(now, calibration.createdAt)} ago (${file})`,
   };
 }
 

@@ -132,7 +132,7 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
     ],
     [['compare', '--baseline', 'single', '--candidate', '../../../strategies/none.js'], 'cannot be loaded'],
     [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'strategies that are part of lockbench'],
-    [['--baseline', 'single'], '--baseline works only with a command such as bench compare'],
+    [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],
   ])('%o', async (args, words) => {
     const { code, err } = await bench([...args]).ended;
     expect([code, err]).toEqual([2, expect.stringContaining(words)]);

@@ -149,7 +149,7 @@ function refuseUngranted(firstResults: readonly WorkerSetResults[]): void {
       'BAD_PLAN',
       `the ${side} does not work: in a short first test, no client got a lock. Failed attempts: ` +
         `${[...(refused > 0 ? [`${refused} refused`] : []), ...codes].join(', ')}`,
-      'To see why, measure this lock alone with bench --strategy.',
+      'To see why, measure this lock alone, with --strategy.',
     );
   }
 }
