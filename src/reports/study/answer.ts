@@ -8,7 +8,7 @@ import { settingsText, type Study } from '../../run/study.js';
 import { failureAnswer, safetyAnswer } from '../benchmark/answer.js';
 import { runsWithoutLock } from '../benchmark/contestant.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
-import { measuredLocks, resultsOf, without, type Measured } from './measured.js';
+import { isValid, measuredLocks, resultsOf, without, type Measured } from './measured.js';
 import { loadAnswer, searchAnswer } from './rate-answer.js';
 
 /**
@@ -28,17 +28,18 @@ export function studyAnswer(study: Study): readonly string[] {
   const compared = options.length === 1 || measured.length === 0 ? locks : [measured];
   const rates = study.thresholds !== undefined ? searchAnswer(study) : isRateVaried ? loadAnswer(study) : [];
   return [
-    ...failures(study),
+    ...failures(study, rates.length > 0),
     ...rates,
     ...options
       .filter(({ name }) => name !== 'rate' || rates.length === 0)
       .flatMap(({ name }) => compared.map((of) => waitAnswer(name, of))),
-    ...limitAnswer(measured.map(({ run }) => run)),
+    ...limitAnswer(measured.map(({ run }) => run).filter(isValid)),
     ...cleanAnswer(study, measured),
   ];
 }
 
-function failures(study: Study): readonly string[] {
+/** `hasRateAnswer`: whether the report has sentences that say which rates are too high. */
+function failures(study: Study, hasRateAnswer: boolean): readonly string[] {
   const results = resultsOf(study);
   return (
     [
@@ -48,7 +49,8 @@ function failures(study: Study): readonly string[] {
     ] as const
   ).flatMap(([code, words]) => {
     const failed = results.filter(
-      ({ result }) => result.exitCode === code && (code === exitCodes.violation || !isRateTooHigh(study, result)),
+      ({ result }) =>
+        result.exitCode === code && (code === exitCodes.violation || !hasRateAnswer || !isRateTooHigh(study, result)),
     );
     if (failed.length === 0) return [];
     const [{ settings, result }] = failed;
@@ -73,7 +75,8 @@ type Comparable = readonly Measured[];
  * clients get the lock again and again, and all others wait.
  */
 function waitAnswer(option: string, measured: readonly Measured[]): string {
-  const known = measured.filter(({ run }) => run.waitUs.p90 !== null);
+  const valid = measured.filter(({ run }) => isValid(run));
+  const known = valid.filter(({ run }) => run.waitUs.p90 !== null);
   const groups: readonly Comparable[] = groupBy(
     known,
     ({ settings, run }) => `${run.strategy} ${settingsText(without(settings, option))}`,
@@ -81,11 +84,14 @@ function waitAnswer(option: string, measured: readonly Measured[]): string {
     .map(([, of]) => of.sort((a, b) => highWaitUs(a) - highWaitUs(b)))
     .filter((of) => of.length > 1);
   const locks = inWords([...new Set(measured.map(({ run }) => run.strategy))]);
+  const invalid = measured.length - valid.length;
+  if (groups.length === 0 && invalid > 0)
+    return `${locks}: not decided: how --${option} changes the waiting time, because ${invalid} of ${measured.length} results ${plural(invalid, 'is', 'are')} not valid.`;
   if (groups.length === 0)
     return `${locks}: the runs are too short to show how --${option} changes the waiting time. Use a longer --duration.`;
   const factors = groups.map((of) => highWaitUs(of.at(-1)!) / Math.max(1, highWaitUs(of[0])));
   if (median(factors) < clearFactor)
-    return `${locks}: --${option} makes no clear difference to how long clients wait for the lock.`;
+    return `${locks}: --${option} makes no clear difference to how long clients wait for the lock${invalid === 0 ? '' : `, in the ${valid.length} of ${measured.length} results that are valid`}.`;
   const differenceUs = (of: Comparable): number => highWaitUs(of.at(-1)!) - highWaitUs(of[0]);
   const example = groups.reduce((a, b) => (differenceUs(b) > differenceUs(a) ? b : a));
   const [shortest, longest] = [example[0], example.at(-1)!];

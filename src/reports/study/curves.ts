@@ -5,7 +5,7 @@ import { throughputOf } from '../benchmark/contestant.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
-import { measuredLocks, without } from './measured.js';
+import { isValid, measuredLocks, without } from './measured.js';
 
 /** Maximum number of curves in one chart. With more, some of them would have the same colour. */
 const curveLimit = 7;
@@ -58,7 +58,7 @@ export function trendsOf(study: Study): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
-              points: found.flatMap((run, x) => {
+              points: validOnly(found).flatMap((run, x) => {
                 const [value, median] = [run?.waitUs[percentile] ?? null, run?.waitUs.p50 ?? null];
                 if (value === null || median === null) return [];
                 return curves.length > medianLimit ? { x, value } : { x, value, median };
@@ -73,7 +73,7 @@ export function trendsOf(study: Study): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
-              points: found.flatMap((run, x) => {
+              points: validOnly(found).flatMap((run, x) => {
                 const value = run === null ? null : throughputOf(run);
                 return value === null ? [] : { x, value };
               }),
@@ -82,6 +82,10 @@ export function trendsOf(study: Study): readonly Trend[] {
         ])),
     ...(load === undefined ? [] : chartsOf(study, load, (curves) => loadTrend(curves, load, percentile, lines))),
   ];
+}
+
+function validOnly(found: StudyCurve['found']): StudyCurve['found'] {
+  return found.map((run) => (run !== null && isValid(run) ? run : null));
 }
 
 type LabelledCurve = StudyCurve & Pick<TrendCurve, 'label' | 'detail'>;

@@ -4,7 +4,7 @@
 import type { RunResult } from '../../contract/index.js';
 import { rateReached } from '../../checks/shared/run-validity.js';
 import type { Study } from '../../run/study.js';
-import { resultsOf } from './measured.js';
+import { isValid, resultsOf } from './measured.js';
 
 /** The curve bends where clients wait more than this many times as long as with the lowest load. */
 export const bendFactor = 3;
@@ -15,9 +15,14 @@ export function highPercentile(study: Study): 'p99' | 'p90' {
   return runs.every(({ waitUs }) => waitUs.p99 !== null) ? 'p99' : 'p90';
 }
 
-/** Leaves out runs whose load was not measured, or that have too few requests for the percentile. */
+/**
+ * Leaves out runs whose load was not measured, that have too few requests for the percentile, or that are not valid. A
+ * run that did not reach its rate stays, because it shows the limit of the lock.
+ */
 export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult | null)[]): readonly RunResult[] {
-  return found.flatMap((run) => (run === null || loadHz(run) === null || run.waitUs[percentile] === null ? [] : run));
+  return found
+    .flatMap((run) => run ?? [])
+    .filter((run) => loadHz(run) !== null && run.waitUs[percentile] !== null && (isValid(run) || !rateReached(run)));
 }
 
 /** Returns the number of requests per second that clients really made. Without `--rate`, returns the locks per second. */

@@ -1,4 +1,5 @@
 import type { Result, RunResult, Settings } from '../../contract/index.js';
+import { invalidity } from '../../checks/shared/run-validity.js';
 import type { Study } from '../../run/study.js';
 
 /** The result of one lock in one run of a study. */
@@ -19,6 +20,10 @@ export function measuredLocks(study: Pick<Study, 'runs'>): ReadonlyMap<string, r
   for (const { settings, result } of resultsOf(study))
     for (const run of result.runs) locks.set(run.strategy, [...(locks.get(run.strategy) ?? []), { settings, run }]);
   return locks;
+}
+
+export function isValid(run: RunResult): boolean {
+  return invalidity(run).length === 0;
 }
 
 /** Returns the settings without one of the options. */

@@ -108,6 +108,40 @@ describe('the report of a study', () => {
     expect(printed(html, studyPage(study)).length).toBeLessThan(3e6);
   });
 
+  describe('with runs that did not reach their rate', () => {
+    function pageWith(tooSlow: readonly string[]): ReturnType<typeof studyPage> {
+      const study = studyOf({ ttl: ['1s', '2s', '3s'] }, ({ ttl }) => {
+        const isSlow = tooSlow.includes(ttl);
+        const load = { shape: 'rate', targetHz: 600, achievedHz: isSlow ? 300 : 600 };
+        return [run('single', { load, ...(isSlow && { waitUs: latency(1e6, 2e6, 3e6) }) })];
+      });
+      const runs = study.runs.map((one) => ({
+        ...one,
+        result: { ...one.result!, exitCode: tooSlow.includes(one.settings['ttl']) ? 6 : 0 },
+      }));
+      return studyPage({ ...study, exitCode: 6, runs });
+    }
+
+    it('says first that they are not valid, and concludes nothing from them', () => {
+      const page = pageWith(['1s', '2s', '3s']);
+      expect(page.answer[0]).toMatch(/^In 3 of 3 runs, .* not valid.* 600 times per second, but reached only 300/);
+      expect(page.answer[1]).toBe(
+        'single: not decided: how --ttl changes the waiting time, because 3 of 3 results are not valid.',
+      );
+      expect(page.trends).toEqual([]);
+    });
+
+    it('compares only the other runs, and marks them in the table', () => {
+      const page = pageWith(['2s']);
+      expect(page.answer[1]).toMatch(/--ttl makes no clear difference .*, in the 2 of 3 results that are valid/);
+      expect(printed(table, page)).toMatch(/^1s .* yes\n2s .* NO\n3s .* yes$/m);
+      expect(page.trends!.map(({ curves }) => curves[0].points.map(({ x }) => x))).toEqual([
+        [0, 2],
+        [0, 2],
+      ]);
+    });
+  });
+
   it('says that runs are missing', () => {
     const study = studyOf({ ttl: ['1s', '2s'] }, ({ ttl }) => (ttl === '1s' ? [run('single')] : null));
     expect(studyPage(study).partial).toContain('1 of 2 runs are finished');

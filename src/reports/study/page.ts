@@ -18,7 +18,7 @@ import { outcomeOf, type Cell, type Page, type Table } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { studyAnswer } from './answer.js';
 import { trendsOf } from './curves.js';
-import { measuredLocks, resultsOf } from './measured.js';
+import { isValid, measuredLocks, resultsOf } from './measured.js';
 
 /** Number of locks in one table. More would not fit into a terminal. */
 const locksPerTable = 2;
@@ -111,6 +111,8 @@ function tablesOf(study: Study): readonly Table[] {
       strategy,
       found: runs.map(({ settings }) => measured.find((one) => one.settings === settings)?.run ?? null),
     }));
+    const byRow = runs.map((_run, row) => shown.flatMap(({ found }) => found[row] ?? []));
+    const areAllValid = byRow.flat().every(isValid);
     return {
       kind: 'table',
       label: options.map(({ name }) => name).join(', '),
@@ -127,10 +129,14 @@ function tablesOf(study: Study): readonly Table[] {
         {
           title: 'held twice',
           head: ['held', 'twice'],
-          cells: runs.map((_run, row) => heldTwiceCell(shown.flatMap(({ found }) => found[row] ?? []))),
+          cells: byRow.map(heldTwiceCell),
         },
+        ...(areAllValid ? [] : [{ title: 'valid', cells: byRow.map(validCell) }]),
       ],
       remarks: [
+        ...(areAllValid
+          ? []
+          : ['valid: the figures of a run that is not valid cannot be trusted. The report of the run says why.']),
         ...(options.some(({ name }) => name === 'contenders') ? [contendersRemark(study)] : []),
         ...repeatRemark(study),
       ],
@@ -142,6 +148,14 @@ function tablesOf(study: Study): readonly Table[] {
 function contendersRemark(study: Study): string {
   const workers = new Set(resultsOf(study).flatMap(({ result }) => result.runs.map((run) => run.workers)));
   return `contenders: number of clients in each worker. There ${workers.size === 1 && workers.has(1) ? 'is' : 'are'} ${[...workers].join(' or ')} ${workers.size === 1 && workers.has(1) ? 'worker' : 'workers'}.`;
+}
+
+/** Returns one cell for several locks. If only some of them are not valid, the cell contains their names. */
+function validCell(runs: readonly RunResult[]): Cell {
+  if (runs.length === 0) return { text: noFigure };
+  const invalid = runs.filter((run) => !isValid(run)).map(({ strategy }) => strategy);
+  if (invalid.length === 0) return { text: 'yes' };
+  return { text: invalid.length === runs.length ? 'NO' : `NO: ${invalid.join(', ')}`, level: 'warning' };
 }
 
 /** Returns one cell for several locks. If a lock is broken, the cell contains its name. */
