@@ -83,7 +83,9 @@ function figuresOf(document: CompareDocument): Table {
         verdict === 'invalid' && metric.change !== null ? 'no verdict' : verdictText(metric),
       ),
     ],
-    remarks: ['The values in brackets are the 95 % confidence interval of the change.'],
+    remarks: [
+      'The change compares measurements that directly followed each other. The values in brackets are its 95 % confidence interval.',
+    ],
   };
 }
 

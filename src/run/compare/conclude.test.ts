@@ -42,6 +42,29 @@ describe('conclude', () => {
     expect(conclude(evidence(generationsOf(still, 1))).verdict).toBe('equivalent');
   });
 
+  it('has figures that agree with the change, also if the speed of the machine varies', () => {
+    // The candidate is 10 % faster in two of three pairs, but its median is lower than that of the baseline.
+    const locks = [
+      [600, 660],
+      [800, 680],
+      [900, 990],
+    ];
+    const pairs = locks.map(([a, b]) => ({
+      first: 'baseline' as const,
+      baseline: windowWith(a),
+      candidate: windowWith(b),
+    }));
+    const { metrics } = conclude(evidence(generationsOf(still, 1).map((one) => ({ ...one, pairs }))));
+    expect(metrics[0].change!.estimate).toBeCloseTo(0.1);
+    for (const { name, baseline, candidate, change } of metrics)
+      expect(candidate! / baseline! - 1, name).toBeCloseTo(change!.estimate, 6);
+  });
+
+  it('has no throughput for a lock that most windows did not grant', () => {
+    const conclusion = conclude(evidence(changed(generationsOf(still, 1), 'candidate', { locks: 0 })));
+    expect(metric(conclusion, 'throughput')).toMatchObject({ candidate: null, verdict: 'regression' });
+  });
+
   it('has no number of commands for a lock whose commands were not counted', () => {
     const generations = changed(generationsOf(still, 1), 'candidate', { commands: null, roundTrips: 0 });
     const document = documentOf(generations);

@@ -4,6 +4,7 @@
  */
 import { seededRandom } from '../../base/random.js';
 import { clusteredBootstrap, type Interval, median } from '../../base/statistics.js';
+import { windowsOf } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
 import type { Side } from './plan.js';
 import type { WindowResult } from '../window.js';
@@ -20,7 +21,9 @@ export interface Metric {
    * would be a second chance for a false alarm.
    */
   readonly gated: boolean;
+  /** Median of all measurements of the baseline. Null if there is no value. */
   readonly baseline: number | null;
+  /** The value of the baseline with `change` applied. Without these two, the median of the candidate. */
   readonly candidate: number | null;
   /**
    * Difference between candidate and baseline, with its 95 % confidence interval. 0.1 means that the candidate's value
@@ -84,8 +87,13 @@ function judgeWindows(
   const clusters = generations.map(({ pairs }) =>
     pairs.flatMap(({ baseline, candidate }) => logRatio(figure(baseline), figure(candidate))),
   );
-  const typical = (side: Side): number | null =>
-    medianOf(generations.flatMap(({ pairs }) => pairs.flatMap((pair) => figure(pair[side]) ?? [])));
+  const typical = (side: Side): number | null => {
+    const windows = windowsOf(generations, side);
+    // `figure` counts half a lock for a window without locks. This is no measured rate.
+    const isMostlyEmpty =
+      name === 'throughput' && 2 * windows.filter(({ locks }) => locks === 0).length >= windows.length;
+    return isMostlyEmpty ? null : medianOf(windows.flatMap((window) => figure(window) ?? []));
+  };
   const unit = name === 'throughput' ? 'hz' : 'us';
   const figures = { baseline: typical('baseline'), candidate: typical('candidate') };
   return metric({ name, unit, gated, ...figures, floor }, clusteredBootstrap(clusters, random), better);
@@ -117,8 +125,12 @@ function metric(
   if (interval === null) return { ...given, change: null, verdict: 'inconclusive', smallest: null };
   const { estimate, low, high } = interval;
   const floor = logOf(given.floor);
+  const { baseline, candidate } = given;
   return {
     ...given,
+    // The change compares windows that followed each other. The median of the candidate can contradict it, because it
+    // may come from a time in which the machine was faster or slower than for the median of the baseline.
+    candidate: baseline === null || candidate === null ? candidate : baseline * Math.exp(estimate),
     change: { estimate: ratioOf(estimate), low: ratioOf(low), high: ratioOf(high) },
     verdict: changeVerdict(interval, floor, better),
     smallest: ratioOf(smallestEffect(interval, floor)),
