@@ -115,6 +115,9 @@ describe('contiguity', () => {
     expect(judge(contiguity, at(steps)).violations).toBe(1);
   });
 
+  it('does not apply to storage with a unique key, for which the order of the clients does not matter', () =>
+    expect(verdictOf(contiguity, at(pausedBeforeWrite, leases), { fencing: 'unique' })).toBeNull());
+
   it('ignores operations that the resource refused', () =>
     expect(judge(contiguity, at(refusedInstead)).verdict).toBe('pass'));
 

@@ -195,6 +195,8 @@ export interface Verdict {
   readonly check: string;
   readonly verdict: 'pass' | 'fail' | 'undecided';
   readonly claimed: boolean;
+  /** True if the check failed in a run without a lock, in which a unique key prevented all damage. Default: false */
+  readonly isHarmless?: true;
   readonly violations: number;
   readonly samples: number;
   /** Reasons for the verdict, the most important one first. */

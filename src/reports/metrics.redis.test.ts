@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import type { LockTest, Plan, Result } from '../contract/index.js';
-import { metrics } from '../checks/shared/metrics.js';
+import { metricNamed, metrics, valueOf } from '../checks/shared/metrics.js';
 import type { RawOptions } from '../plan/options.js';
 import { runBenchmark } from '../run/benchmark.js';
 import { planOf } from '../run/testing.js';
@@ -121,6 +121,16 @@ it('has no metrics if the run ends before clients compete', async () => {
     metrics.map(({ name }) => name),
   );
   expect(run).toMatchObject({ throughputHz: null, handoffHz: null, fairness: { starved: null } });
+});
+
+it('passes a run without a lock if a unique key prevents all damage, and still counts its violations', async () => {
+  const options = { strategy: 'none', workload: 'payments', keys: '1', think: '0' };
+  const result = await measure({ ...options, fencing: 'unique' });
+  const [run] = result.runs;
+  expect([result.exitCode, run.harm!.count]).toEqual([0, 0]);
+  expect(printed(table, runPage(result))).toMatch(/^none: 0 invoices charged twice[^]* no harm$/m);
+  expect(valueOf(metricNamed('violations')!, run)).toBeGreaterThan(0);
+  expect((await measure(options)).exitCode).toBe(5);
 });
 
 it('counts the mistakes from the test of a lock file as violations', async () => {

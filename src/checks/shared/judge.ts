@@ -14,6 +14,7 @@ import type {
   StrategyPlan,
   Verdict,
 } from '../../contract/index.js';
+import { countHarm } from './resource-operations.js';
 import { because, undecided } from './verdict.js';
 
 export function contextOf(
@@ -55,7 +56,22 @@ export function judgeHistory(
     onRows((judged += block.count));
   }
   const results = judgings.flatMap((judging) => judging.close() ?? []);
-  return requireEffectiveFaults(excuseViolations(results, history), history);
+  return requireEffectiveFaults(excuseViolations(markHarmless(results, history, context), history), history);
+}
+
+/**
+ * Storage with a unique key needs no lock. If there is none, and no work was done twice, clients that worked at the same
+ * time broke no promise and did no harm.
+ */
+function markHarmless(
+  results: readonly CheckResult[],
+  { resource }: History,
+  { claims, fencing }: CheckContext,
+): readonly CheckResult[] {
+  if (claims.exclusion || fencing !== 'unique' || countHarm(resource) > 0) return results;
+  return results.map((one) =>
+    one.verdict === 'fail' && (isExclusion(one) || one.check === 'overstay') ? { ...one, isHarmless: true } : one,
+  );
 }
 
 /**
@@ -109,7 +125,8 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
     );
     const sum = (of: 'violations' | 'samples'): number => verdicts.reduce((total, one) => total + one[of], 0);
     // Passed checks can have evidence, too, such as a write that the storage refused.
-    const shown = worst[0] ?? verdicts.find(({ evidence }) => evidence.length > 0) ?? verdicts[0];
+    const shown =
+      worst.find(isViolation) ?? worst[0] ?? verdicts.find(({ evidence }) => evidence.length > 0) ?? verdicts[0];
     return { ...shown, violations: sum('violations'), samples: sum('samples') };
   });
 }
@@ -169,8 +186,16 @@ export function withoutEffect({ name, whyNoEffect }: FaultRecord): ReasonEvidenc
 
 export function isViolation(verdict: Verdict): boolean {
   return (
-    verdict.verdict === 'fail' && !validity.has(verdict.check) && (verdict.claimed || alwaysJudged.has(verdict.check))
+    verdict.verdict === 'fail' &&
+    verdict.isHarmless !== true &&
+    !validity.has(verdict.check) &&
+    (verdict.claimed || alwaysJudged.has(verdict.check))
   );
+}
+
+/** Returns whether clients worked at the same time, but a unique key prevented all damage. */
+export function hasHarmlessOverlaps({ verdicts }: Pick<RunResult, 'verdicts'>): boolean {
+  return verdicts.some(({ isHarmless }) => isHarmless === true) && !verdicts.some(isViolation);
 }
 
 export function isInvalid(verdict: Verdict): boolean {
@@ -190,8 +215,9 @@ export function violationsOf({ verdicts }: Pick<RunResult, 'verdicts'>): number 
  * 'undecided'. Returns null if mutual exclusion was not checked.
  */
 export function violationsOrUndecided(run: Pick<RunResult, 'verdicts' | 'faults'>): number | 'undecided' | null {
-  const violations = violationsOf(run);
   const exclusion = run.verdicts.filter(isExclusion);
+  // Two clients at the same time count even if they did no harm.
+  const violations = Math.max(violationsOf(run), ...exclusion.map((verdict) => verdict.violations));
   if (violations > 0) return violations;
   if (exclusion.length === 0) return null;
   const isUndecided =

@@ -1,6 +1,6 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { formatCount, formatFigure, formatNumber, noFigure } from '../../base/units.js';
-import { violationsOrUndecided } from '../../checks/shared/judge.js';
+import { hasHarmlessOverlaps, violationsOrUndecided } from '../../checks/shared/judge.js';
 import { metrics, valueOf, type Metric } from '../../checks/shared/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { runsWithoutLock, trialsText } from './contestant.js';
@@ -72,5 +72,5 @@ function violationsCell(run: RunResult): Cell {
   if (violations === null) return { text: noFigure };
   if (violations === 'undecided') return { text: violations, level: 'warning' };
   const cell = numberCell(violations, formatCount);
-  return violations === 0 ? cell : { ...cell, level: 'violation' };
+  return violations === 0 || hasHarmlessOverlaps(run) ? cell : { ...cell, level: 'violation' };
 }

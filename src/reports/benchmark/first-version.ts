@@ -17,7 +17,7 @@ function runOf(run: RunResult): unknown {
     claims: omit(run.claims, 'honoursWaitTime'),
     fairness: omit(run.fairness, 'grantsOf', 'waitUsOf'),
     verdicts: run.verdicts.map((verdict) => ({
-      ...omit(verdict, 'samples'),
+      ...omit(verdict, 'samples', 'isHarmless'),
       check: earlierCheck(verdict.check),
       evidence: linesOf(evidenceItemsOf(verdict)),
     })),

@@ -1,5 +1,5 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
-import { heldTwice } from '../../checks/shared/judge.js';
+import { hasHarmlessOverlaps, heldTwice } from '../../checks/shared/judge.js';
 import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
@@ -102,6 +102,7 @@ function contentionText(runs: readonly RunResult[]): string {
 
 function heldTwiceCell(run: RunResult): Cell {
   const text = heldTwice(run);
+  if (hasHarmlessOverlaps(run)) return { text: 'no harm' };
   if (text === 'BROKEN') return { text, level: 'violation' };
   if (text === 'not decided') return { text, level: 'warning' };
   return text === null ? { text: noFigure } : { text, isGood: hasPassed(run) };

@@ -1,7 +1,7 @@
 /** Reports a late read or write that the storage refused. It shows how fencing tokens protect the data. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
-import { isViolation } from '../../checks/shared/judge.js';
+import { hasHarmlessOverlaps, isViolation } from '../../checks/shared/judge.js';
 import { evidenceItemsOf, isRefusal, type Refusal } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { plural } from '../shared/text.js';
@@ -21,10 +21,15 @@ export function refusalAnswer(run: RunResult): readonly string[] {
 }
 
 /** Returns the answer for each run in which a unique key has prevented all damage. */
-export function uniqueKeyAnswer({ strategy, fencing, harm, refusedOperations: count }: RunResult): readonly string[] {
-  if (fencing !== 'unique' || harm?.count !== 0 || count === 0) return [];
+export function uniqueKeyAnswer(run: RunResult): readonly string[] {
+  const { strategy, fencing, harm, refusedOperations: count } = run;
+  const overlaps = hasHarmlessOverlaps(run)
+    ? [`Without a lock (${strategy}), several clients worked at the same time, as expected. This did no harm.`]
+    : [];
+  if (fencing !== 'unique' || harm?.count !== 0 || count === 0) return overlaps;
   return [
     `${strategy}: 0 ${harm.words}, because the unique key of the storage refused ${formatCount(count)} ${plural(count, 'write', 'writes')} for work that was already done.`,
+    ...overlaps,
   ];
 }
 
