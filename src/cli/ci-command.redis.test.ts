@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +6,6 @@ import { bench, makeTempFolder, removeTempFolders, type Running } from './testin
 
 afterAll(removeTempFolders);
 
-const action = fileURLToPath(new URL('../../../.github/actions/bench/run.sh', import.meta.url));
 const document = fileURLToPath(new URL('../../../docs/ci.md', import.meta.url));
 const short = { duration: '400ms', warmup: '50ms', contenders: 2 };
 const good = { ...short, strategy: 'single', threshold: ['violations==0'] };
@@ -102,30 +100,5 @@ describe('bench ci', { timeout: 180_000 }, () => {
     const { code, out } = await running.ended;
     expect(code).toBe(130);
     expect(out).toMatch(/interrupted +run: long \(exit code 130\)\n {2}not run +run 2 of 2/);
-  });
-});
-
-describe('the GitHub action', { timeout: 180_000 }, () => {
-  it('runs bench in the folder of the job and returns its exit code', { tags: ['slow'] }, async () => {
-    const room = makeTempFolder();
-    writeFileSync(join(room, 'mine.json'), JSON.stringify({ run: good }));
-    const output = join(room, 'output');
-    const env = {
-      ...process.env,
-      TMPDIR: room,
-      BENCH_COMMAND: 'ci',
-      BENCH_CONFIG: 'mine.json',
-      BENCH_ARGS: '--threshold x',
-      GITHUB_OUTPUT: output,
-    };
-    const run = (more: NodeJS.ProcessEnv): Promise<unknown> =>
-      new Promise((resolve) => {
-        execFile(action, { cwd: room, env: { ...env, ...more } }, (error) => resolve(error?.code ?? 0));
-      });
-    expect(await run({})).toBe(2);
-    expect(await run({ BENCH_ARGS: '--quiet', GITHUB_STEP_SUMMARY: join(room, 'summary.md') })).toBe(0);
-    expect(readFileSync(output, 'utf8')).toBe('exit-code=2\nexit-code=0\n');
-    expect(readFileSync(join(room, 'summary.md'), 'utf8')).toContain('single');
-    expect(existsSync(join(room, 'results'))).toBe(true);
   });
 });

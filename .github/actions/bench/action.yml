@@ -8,7 +8,7 @@ inputs:
     description: the configuration file of `bench ci`
     default: bench.config.json
   args:
-    description: options beside those of the file, such as --redis localhost:6379
+    description: options beside those of the file, such as --redis localhost:6379, in one or several lines
     default: ''
   artifact:
     description: the artifact that keeps results and reports; empty for none
@@ -25,9 +25,15 @@ outputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
+    # lockbench uses the Node of the job, and gets its own only if there is none or if it is too old.
+    - id: node
+      shell: bash
+      run: '"$GITHUB_ACTION_PATH/check-node.sh"'
+    - if: steps.node.outputs.usable != 'true'
+      uses: actions/setup-node@v7
       with:
-        node-version: 20
+        node-version: 24
+        package-manager-cache: false
     - id: bench
       shell: bash
       run: '"$GITHUB_ACTION_PATH/run.sh"'
@@ -35,8 +41,14 @@ runs:
         BENCH_COMMAND: ${{ inputs.command }}
         BENCH_CONFIG: ${{ inputs.config }}
         BENCH_ARGS: ${{ inputs.args }}
+    # setup-node changes PATH for the rest of the job, but later steps must find the same Node as before.
+    - if: always() && steps.node.outputs.job-node != ''
+      shell: bash
+      run: echo "$JOB_NODE" >>"$GITHUB_PATH"
+      env:
+        JOB_NODE: ${{ steps.node.outputs.job-node }}
     - if: always() && inputs.artifact != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: ${{ inputs.artifact-path }}

@@ -1,12 +1,32 @@
 #!/usr/bin/env bash
 # Runs the program out of this action's own checkout, in the folder of the job: nothing has to be installed there.
-# BENCH_COMMAND, BENCH_CONFIG and BENCH_ARGS are the action's inputs; words in them are separated by blanks.
+# BENCH_COMMAND, BENCH_CONFIG and BENCH_ARGS are the action's inputs.
 set -uo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)"
-read -r -a command <<<"${BENCH_COMMAND:-ci}"
-read -r -a args <<<"${BENCH_ARGS:-}"
-if [ "${command[0]}" = ci ]; then command+=(--config "${BENCH_CONFIG:-bench.config.json}"); fi
-node "$root/src/setup.mjs" start "${command[@]}" "${args[@]}"
-code=$?
-if [ -n "${GITHUB_OUTPUT:-}" ]; then echo "exit-code=$code" >>"$GITHUB_OUTPUT"; fi
-exit "$code"
+words=()
+
+end() {
+  if [ -n "${GITHUB_OUTPUT:-}" ]; then echo "exit-code=$1" >>"$GITHUB_OUTPUT"; fi
+  exit "$1"
+}
+
+# Adds the words of all lines of an input to "words". Quotes, lines with a comment and a backslash at the end of a line
+# work as in a shell, but nothing is expanded or executed.
+add_words() {
+  local text lines word
+  text=$(printf '%s\n' "$2" | tr -d '\r' | sed -e '/^[[:space:]]*#/d' -e 's/\\[[:space:]]*$//')
+  if [[ $text != *[![:space:]]* ]]; then return; fi
+  if ! lines=$(printf '%s\n' "$text" | xargs printf '%s\n' 2>/dev/null && echo end); then
+    echo "lockbench: the input \"$1\" has a quote that is not closed in the same line. Close it, or write \\ before it." >&2
+    end 2
+  fi
+  # The last line keeps the shell from removing an empty word at the end.
+  while IFS= read -r word; do words+=("$word"); done < <(printf '%s' "${lines%end}")
+}
+
+add_words command "${BENCH_COMMAND:-}"
+if [ "${#words[@]}" = 0 ]; then words=(ci); fi
+if [ "${words[0]}" = ci ]; then words+=(--config "${BENCH_CONFIG:-bench.config.json}"); fi
+add_words args "${BENCH_ARGS:-}"
+node "$root/src/setup.mjs" start "${words[@]}"
+end $?
