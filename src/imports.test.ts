@@ -72,6 +72,7 @@ const restricted: readonly { readonly use: RegExp; readonly allowed: readonly st
     allowed: ['src/base', 'src/simulation/virtual-globals.ts'],
   },
   { use: /\bset(Timeout|Interval|Immediate)\(/, allowed: ['src/base', 'src/simulation'] },
+  { use: /\btmpdir\(/, allowed: ['src/base/temp-folder.ts'] },
   { use: /\bconsole\./, allowed: ['src/cli', 'src/worker/client-warnings.ts'] },
   {
     use: /\bprocess\.exit\(/,

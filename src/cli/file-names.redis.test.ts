@@ -1,10 +1,10 @@
 /** Names of files may contain any characters. Lock files with such names must work, and reports must show the names. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync, renameSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.js';
+import { bench, makeTempFolder, oddFolderName, removeTempFolders, runFolders } from './testing.js';
 
 afterAll(removeTempFolders);
 
@@ -45,4 +45,44 @@ it('a run whose folder is renamed says so', { timeout: 180_000 }, async () => {
   running.kill('SIGINT');
   const { out } = await running.ended;
   expect(out.replace(/\s+/g, ' ')).toContain('was renamed, moved or deleted during the run');
+});
+
+it('TMPDIR can be a relative link to a folder with any name', async () => {
+  const room = makeTempFolder();
+  mkdirSync(join(room, oddFolderName));
+  symlinkSync(oddFolderName, join(room, 'link'));
+  const { code, out, err } = await bench(['simulate', 'single', '--stories', '1'], { room, env: { TMPDIR: 'link' } })
+    .ended;
+  expect(code, out + err).toBe(0);
+});
+
+it.each([
+  ['missing', 'does not exist'],
+  ['file', 'is not a folder'],
+])('TMPDIR=%s gets a message that names the cause', async (name, cause) => {
+  const room = makeTempFolder();
+  writeFileSync(join(room, 'file'), '');
+  const { code, err } = await bench(['--strategy', 'single', ...short], { room, env: { TMPDIR: name } }).ended;
+  expect([code, err]).toEqual([3, expect.stringMatching(`because ${name} ${cause}\\n.*TMPDIR`)]);
+});
+
+it('debate and init write into folders, and create missing ones', async () => {
+  const room = makeTempFolder();
+  mkdirSync(join(room, 'docs'));
+  writeFileSync(join(room, 'mine.html'), 'mine');
+  const cases = [
+    ['debate', 'docs', 0, 'docs/redlock-debate.html', '<html'],
+    ['debate', 'new/', 0, 'new/redlock-debate.html', '<html'],
+    ['debate', 'a/b/play.html', 0, 'a/b/play.html', '<html'],
+    ['init', 'locks/ours.mjs', 0, 'locks/ours.mjs', 'export default'],
+    ['debate', 'mine.html', 2, 'mine.html', 'mine'],
+    ['debate', 'x'.repeat(300), 3, 'mine.html', 'mine'],
+  ] as const;
+  await Promise.all(
+    cases.map(async ([command, path, exitCode, file, text]) => {
+      const { code, err } = await bench([command, path], { room }).ended;
+      expect(code, err).toBe(exitCode);
+      expect(readFileSync(join(room, file), 'utf8')).toContain(text);
+    }),
+  );
 });

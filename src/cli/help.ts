@@ -133,7 +133,10 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   debate: {
     words: 'debate [FILE]',
     help: 'write a web page on which you can play the debate about Redlock',
-    examples: [['debate', 'write redlock-debate.html, and open it in a browser']],
+    examples: [
+      ['debate', 'write redlock-debate.html, and open it in a browser'],
+      ['debate docs/', 'write this file into the folder docs'],
+    ],
   },
   doctor: {
     words: 'doctor',

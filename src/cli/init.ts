@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { writeWholeFile } from '../base/whole-file.js';
 import { commandLine } from '../base/command-line.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { printable } from '../base/terminal-text.js';
 import type { Args } from './args.js';
+import { writeNewFile } from './new-file.js';
 import { print } from './terminal.js';
 
 const example = new URL('../../../docs/our-lock.mjs', import.meta.url);
@@ -18,7 +18,7 @@ export async function initCommand({ _: [, file] }: Args): Promise<number> {
     );
   if (existsSync(file))
     throw new LockbenchError('BAD_ARGUMENT', `${file} already exists`, 'Choose another name, or delete the file.');
-  writeWholeFile(
+  writeNewFile(
     file,
     readFileSync(example, 'utf8').replace('our-lock.mjs', () => printable(file)),
   );

@@ -57,6 +57,9 @@ export function bench(
   };
 }
 
+/** A name with characters that have a meaning for shells and configuration files, and with others than ASCII. */
+export const oddFolderName = 'café 锁 "$x" \\u #1';
+
 const rooms: string[] = [];
 
 export function removeTempFolders(): void {

@@ -1,8 +1,8 @@
 /** The folder with the results of a run. If this folder cannot be written, all files move to a temporary folder. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { LockbenchError, type Plan } from '../contract/index.js';
+import { newTempFolder } from '../base/temp-folder.js';
 import { writeWholeFile } from '../base/whole-file.js';
 
 export class RunStore {
@@ -104,7 +104,7 @@ export class RunStore {
     const from = this.#where;
     let to: string | null = null;
     try {
-      to = mkdtempSync(join(tmpdir(), `${basename(from)}-`));
+      to = newTempFolder(`${basename(from)}-`);
       if (existsSync(from)) cpSync(from, to, { recursive: true });
     } catch {
       if (to !== null) rmSync(to, { recursive: true, force: true });

@@ -83,7 +83,7 @@ export class ServerLink {
     first.close();
     // Messages to a Unix socket arrive in the order in which they were sent, also on different connections. With TCP, they
     // sometimes do not. The path of a socket has a limit of 107 characters, so it begins with the number of the folder.
-    const fd = openSync(folder, 'r');
+    const fd = openSync(Buffer.from(folder, 'latin1'), 'r');
     const openOne = (): Promise<ServerConnection> =>
       ServerConnection.open({ path: `/proc/self/fd/${fd}/${socketName}` });
     const link = new ServerLink(

@@ -3,13 +3,14 @@
  * for this run, and passes on their messages.
  */
 import { randomBytes } from 'node:crypto';
-import { createReadStream, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createReadStream, existsSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { hostname, tmpdir } from 'node:os';
+import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { env } from 'node:process';
 import { promisify } from 'node:util';
 import { deflateRaw } from 'node:zlib';
+import { newTempFolder } from '../base/temp-folder.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { Coordinator } from '../backends/redis/coordinator.js';
@@ -103,7 +104,7 @@ interface OwnProcess {
 }
 
 class RunOnMachine {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'lockbench-worker-'));
+  readonly #folder = newTempFolder('lockbench-worker-');
   readonly #processes = new Map<number, OwnProcess>();
   readonly #measured = new Set<string>();
   #ending: string | null = null;

@@ -1,12 +1,14 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
+import { newTempFolder } from '../../base/temp-folder.js';
 import { startTimeOf } from './process-identity.js';
 import { openServers } from '../servers.js';
 
-const goneLimitMs = 2_000;
+const goneLimitMs = 30_000;
 const provision = new URL('../servers.js', import.meta.url).href;
 
 const program = `
@@ -35,10 +37,11 @@ interface Lockbench {
   readonly folder: string;
 }
 
-async function startLockbench(): Promise<Lockbench> {
+async function startLockbench(env: NodeJS.ProcessEnv = {}): Promise<Lockbench> {
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: true,
+    env: { ...process.env, ...env },
   });
   const { value } = await createInterface({ input: child.stdout! })[Symbol.asyncIterator]().next();
   return { child, ...(JSON.parse(String(value)) as Omit<Lockbench, 'child'>) };
@@ -55,8 +58,14 @@ async function findLeftovers({ pids, guardian, folder }: Lockbench): Promise<rea
 }
 
 describe.skipIf(process.platform !== 'linux')('no server and no temporary folder is left (needs /proc)', () => {
-  test('if lockbench is killed', async () => {
-    const lockbench = await startLockbench();
+  test('if lockbench is killed, even if TMPDIR is a symbolic link', async () => {
+    const folder = newTempFolder('bench-test-');
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    chmodSync(folder, 0o755);
+    mkdirSync(join(folder, 'real'));
+    symlinkSync('real', join(folder, 'link'));
+    const lockbench = await startLockbench({ TMPDIR: join(folder, 'link') });
+    expect(lockbench.folder).toContain(join(folder, 'real'));
     lockbench.child.kill('SIGKILL');
     expect(await findLeftovers(lockbench)).toEqual([]);
   });

@@ -7,10 +7,10 @@ import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { after } from '../../base/clock.js';
 import { checkPipes } from '../../base/system-errors.js';
+import { systemTempFolder } from '../../base/temp-folder.js';
 import { startTimeOf } from './process-identity.js';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 import { canReach, giveToServerUser, serverUser } from './server-user.js';
 
 export interface Guardian {
@@ -89,7 +89,10 @@ const publicTempFolder = '/tmp';
 
 export function makeRunFolder(): string {
   const user = serverUser();
-  const base = user === null || canReach(tmpdir(), user) ? tmpdir() : publicTempFolder;
+  const wanted = systemTempFolder();
+  // Programs may be copied to the folder for the other user. Their search paths cannot contain the delimiter.
+  const isUsable = user === null || (canReach(wanted, user) && !wanted.includes(delimiter));
+  const base = isUsable ? wanted : realpathSync.native(publicTempFolder);
   const folder = mkdtempSync(join(base, runFolderPrefix));
   giveToServerUser(folder);
   return folder;

@@ -72,7 +72,7 @@ export function zookeeperProgram(
       return Promise.resolve();
     },
     ...(member === null ? {} : { port: member.clientPort }),
-    args: ({ folder }) => [
+    args: () => [
       '-Xmx128m',
       '-XX:+UseSerialGC',
       '-XX:TieredStopAtLevel=1',
@@ -80,9 +80,10 @@ export function zookeeperProgram(
       '-cp',
       classPath,
       'org.apache.zookeeper.server.quorum.QuorumPeerMain',
-      configurationIn(folder),
+      configurationFile,
     ],
-    env: () => ({}),
+    // Without a locale, Java on Linux cannot open a path with other characters than ASCII.
+    env: () => ({ LC_ALL: 'C.UTF-8' }),
     requestPid: ({ folder, port }, limitMs, pid) =>
       question(async () => {
         const where = { host, port, tls: false };
@@ -98,21 +99,21 @@ export function zookeeperProgram(
   };
 }
 
-function configurationIn(folder: string): string {
-  return join(folder, 'zoo.cfg');
-}
+/** These paths are relative to the folder of the server, because its configuration file cannot contain every character. */
+const configurationFile = './zoo.cfg';
+const dataFolder = './data';
 
 function writeConfiguration({ folder, port }: ServerPlace, persistence: Persistence, member: Membership | null): void {
-  const data = join(folder, 'data');
+  const data = join(folder, dataFolder);
   mkdirSync(data, { recursive: true });
   const lines = {
     ...zookeeperSettings(persistence),
-    dataDir: data,
+    dataDir: dataFolder,
     clientPort: port,
     clientPortAddress: host,
   };
   const text = [...Object.entries(lines).map(([name, value]) => `${name}=${value}`), ...(member?.lines ?? [])];
-  writeFileSync(configurationIn(folder), `${text.join('\n')}\n`);
+  writeFileSync(join(folder, configurationFile), `${text.join('\n')}\n`);
   if (member !== null) writeFileSync(join(data, 'myid'), `${member.number}\n`);
   giveToServerUser(data);
 }

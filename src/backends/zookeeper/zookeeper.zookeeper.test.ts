@@ -1,6 +1,8 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
+import { makeTempFolder, oddFolderName, removeTempFolders } from '../../cli/testing.js';
 import { ZkSession } from './zookeeper-session.js';
 import type { ServerControl } from '../shared/host.js';
 import { noZookeeper, findZookeeper } from './zookeeper-jars.js';
@@ -31,8 +33,17 @@ async function eventually(check: () => Promise<boolean>): Promise<void> {
 
 describe.skipIf(!runsZookeeper)(`one ZooKeeper${skipped}`, () => {
   let own: Awaited<ReturnType<typeof zookeeper>>;
-  beforeAll(async () => void (own = await zookeeper(1)));
-  afterAll(() => own.close());
+  beforeAll(async () => {
+    const room = makeTempFolder();
+    // Java is particular about the characters in a path.
+    mkdirSync(join(room, oddFolderName));
+    vi.stubEnv('TMPDIR', join(room, oddFolderName));
+    own = await zookeeper(1).finally(() => vi.unstubAllEnvs());
+  });
+  afterAll(async () => {
+    await own.close();
+    removeTempFolders();
+  });
 
   it('reports its version, its session limits, and that nothing is synced', () => {
     const [facts] = own.servers.servers;

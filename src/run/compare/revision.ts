@@ -3,11 +3,11 @@
  * revision. The benchmark itself is always the current version.
  */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { newTempFolder } from '../../base/temp-folder.js';
 import { LockbenchError } from '../../contract/index.js';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -73,7 +73,7 @@ export class Revisions {
   }
 
   async #build(revision: string, commit: string): Promise<BuiltRevision> {
-    const folder = mkdtempSync(join(tmpdir(), 'lockbench-revision-'));
+    const folder = newTempFolder('lockbench-revision-');
     const built = { commit, folder };
     this.#built.set(commit, built);
     try {
