@@ -31,7 +31,7 @@ it('a lock file can have any name', { timeout: 180_000, tags: ['slow'] }, async 
   expect(texts['csv']).toContain('"\'=1+1 it');
   expect(texts['html']).not.toContain('<b>|a');
   const [, command] = /`(npx lockbench --plan .*)`/.exec(texts['markdown'])!;
-  const shell = `bench() { printf %s "$2"; }; ${command}`;
+  const shell = `npx() { printf %s "$3"; }; ${command}`;
   const plan = execFileSync('bash', ['-c', shell], { cwd: room, encoding: 'utf8' });
   expect(readFileSync(join(room, plan), 'utf8')).toContain('Schlüssel');
   expect(basename(dirname(plan))).toMatch(/^[\w.+-]+$/);
