@@ -117,7 +117,7 @@ export async function openFailover(
   options: FailoverOptions,
 ): Promise<LockSession> {
   const needed = replicasNeeded(options, { replicas: replicas.length });
-  const owner = await ownerCommands([primary, ...replicas], options, options.timeout);
+  const owner = await ownerCommands([primary, ...replicas], options, options.timeout, env);
   const plain = standardCommands(primary, options.timeout, owner);
   const waiting: LockCommands = {
     ...plain,

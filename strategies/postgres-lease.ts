@@ -27,20 +27,26 @@ interface LeaseOptions {
   readonly maxExtensions: number;
 }
 
-const createTable = `CREATE TABLE IF NOT EXISTS lockbench_lease
-  (name text PRIMARY KEY, owner text, ends_at timestamptz NOT NULL, token bigint NOT NULL)`;
 /** Two clients that create the table at the same time get one of these errors, although the table then exists. */
 const alreadyThere = /^(23505|42710|42P07)$/;
 // `clock_timestamp()` is the time at which the row is free. `now()` would be the time before a wait for another client.
 const end = `clock_timestamp() + $3::float8 * interval '1 millisecond'`;
-const take = `INSERT INTO lockbench_lease AS lease VALUES ($1, $2, ${end}, 1)
-  ON CONFLICT (name) DO UPDATE SET owner = $2, ends_at = ${end}, token = lease.token + 1
-  WHERE lease.owner IS NULL OR lease.ends_at <= clock_timestamp()
-  RETURNING token`;
-const prolong = `UPDATE lockbench_lease SET ends_at = ${end}
-  WHERE name = $1 AND owner = $2 AND ends_at > clock_timestamp() RETURNING token`;
-const free = `UPDATE lockbench_lease SET owner = NULL
-  WHERE name = $1 AND owner = $2 AND ends_at > clock_timestamp() RETURNING token`;
+
+function statementsFor(table: string) {
+  return {
+    create: `CREATE TABLE IF NOT EXISTS ${table}
+      (name text PRIMARY KEY, owner text, ends_at timestamptz NOT NULL, token bigint NOT NULL)`,
+    take: `INSERT INTO ${table} AS lease VALUES ($1, $2, ${end}, 1)
+      ON CONFLICT (name) DO UPDATE SET owner = $2, ends_at = ${end}, token = lease.token + 1
+      WHERE lease.owner IS NULL OR lease.ends_at <= clock_timestamp()
+      RETURNING token`,
+    prolong: `UPDATE ${table} SET ends_at = ${end}
+      WHERE name = $1 AND owner = $2 AND ends_at > clock_timestamp() RETURNING token`,
+    free: `UPDATE ${table} SET owner = NULL
+      WHERE name = $1 AND owner = $2 AND ends_at > clock_timestamp() RETURNING token`,
+  } as const;
+}
+
 const noConnection: Failure = {
   code: 'DOWN',
   fate: 'not-executed',
@@ -49,6 +55,7 @@ const noConnection: Failure = {
 
 class LeaseSession implements LockSession {
   readonly #pendingReleases = new Set<Promise<unknown>>();
+  readonly #sql: ReturnType<typeof statementsFor>;
   #peak = 0;
   #isClosed = false;
 
@@ -56,7 +63,9 @@ class LeaseSession implements LockSession {
     private readonly server: SqlServer,
     private readonly env: StrategyEnv,
     private readonly options: LeaseOptions,
-  ) {}
+  ) {
+    this.#sql = statementsFor(server.leaseTable);
+  }
 
   acquire(key: string, request: AcquireRequest): Promise<AcquireOutcome> {
     return acquireWithRetry(this.env, request, () => this.#tryOnce(key, request.ttlMs));
@@ -65,7 +74,7 @@ class LeaseSession implements LockSession {
   async #tryOnce(key: string, ttlMs: number): Promise<Try> {
     const token = this.env.token();
     const startMs = this.env.nowMs();
-    const { failure, rows } = await this.#query(take, [key, token, ttlMs]);
+    const { failure, rows } = await this.#query(this.#sql.take, [key, token, ttlMs]);
     if (failure?.fate === 'not-executed') return { kind: 'refused', why: 'unreachable' };
     const validUntilMs = startMs + ttlMs;
     if (failure !== null) {
@@ -81,7 +90,7 @@ class LeaseSession implements LockSession {
 
   async release(grant: Grant): Promise<ReleaseOutcome> {
     letGo(grant);
-    const { failure, rows } = await this.#query(free, [grant.key, grant.token]);
+    const { failure, rows } = await this.#query(this.#sql.free, [grant.key, grant.token]);
     if (failure === null) return { kind: rows.length === 0 ? 'lost' : 'released' };
     this.#releaseLater(grant);
     return { kind: 'unknown', failure };
@@ -93,7 +102,7 @@ class LeaseSession implements LockSession {
     if (lease.extensions >= this.options.maxExtensions) return { kind: 'refused' };
     lease.extensions += 1;
     const startMs = this.env.nowMs();
-    const { failure, rows } = await this.#query(prolong, [lease.key, lease.token, ttlMs]);
+    const { failure, rows } = await this.#query(this.#sql.prolong, [lease.key, lease.token, ttlMs]);
     const nowMs = this.env.nowMs();
     if (failure === null && rows.length > 0 && nowMs < Math.min(lease.validUntilMs, startMs + ttlMs)) {
       lease.validUntilMs = startMs + ttlMs;
@@ -111,7 +120,7 @@ class LeaseSession implements LockSession {
   #releaseLater({ key, token, validUntilMs }: Pick<Grant, 'key' | 'token' | 'validUntilMs'>): void {
     const release = async (): Promise<void> => {
       for (let retry = 1; !this.#isClosed && this.env.nowMs() < validUntilMs; retry += 1) {
-        const { failure } = await this.#query(free, [key, token]);
+        const { failure } = await this.#query(this.#sql.free, [key, token]);
         if (failure === null) return;
         await new Promise<void>((resolve) => void this.env.after(this.options.timeout / 10, resolve));
       }
@@ -134,7 +143,10 @@ class LeaseSession implements LockSession {
   }
 
   async createTable(): Promise<void> {
-    const { failure } = await this.#query(createTable, []);
+    // CREATE TABLE IF NOT EXISTS needs the privilege to create tables, even if the table exists.
+    const { rows } = await this.#query('SELECT 1 WHERE to_regclass($1) IS NOT NULL', [this.server.leaseTable]);
+    if (rows.length > 0) return;
+    const { failure } = await this.#query(this.#sql.create, []);
     if (failure !== null && !alreadyThere.test(failure.sqlState ?? '')) throw new Error(failure.message);
   }
 

@@ -8,6 +8,7 @@ import { fenceSuffix, raiseFence, raiseFenceCommand, takeWithFence, takeWithFenc
 import { ownerCommands, type ReleaseOptions } from './shared/owner-commands.js';
 import { compareAndDelete, compareAndExpire } from './shared/scripts.js';
 import redlock, { RedlockSession, type RedlockOptions, type Taken } from './redlock.js';
+import { checkSeveralKeys } from './shared/hash-slots.js';
 
 class FencedSession extends RedlockSession {
   protected override async take(key: string, token: string, ttlMs: number): Promise<Taken> {
@@ -38,8 +39,9 @@ export default {
   topology: 'quorum',
   options: redlock.options,
   scripts: [takeWithFence, raiseFence, compareAndDelete, compareAndExpire],
+  check: checkSeveralKeys,
   redisKeys: { standingSuffixes: [fenceSuffix] },
   judge,
   open: async (nodes, env, options): Promise<LockSession> =>
-    new FencedSession(nodes, env, options, await ownerCommands(nodes, options, options.nodeTimeout)),
+    new FencedSession(nodes, env, options, await ownerCommands(nodes, options, options.nodeTimeout, env)),
 } satisfies LockStrategy<'redis', RedlockOptions & ReleaseOptions>;

@@ -233,5 +233,5 @@ export default {
   scripts: [compareAndDelete, compareAndExpire],
   judge,
   open: async (nodes, env, options) =>
-    new RedlockSession(nodes, env, options, await ownerCommands(nodes, options, options.nodeTimeout)),
+    new RedlockSession(nodes, env, options, await ownerCommands(nodes, options, options.nodeTimeout, env)),
 } satisfies LockStrategy<'redis', RedlockOptions & ReleaseOptions>;

@@ -18,6 +18,7 @@ import type { Lease } from './shared/lease.js';
 import type { OnAnswer } from './shared/releases.js';
 import { compareAndExpire } from './shared/scripts.js';
 import single, { singleOptions, SingleSession, type SingleOptions } from './single.js';
+import { checkSeveralKeys } from './shared/hash-slots.js';
 
 class FairSession extends SingleSession {
   readonly #queue: FairQueue;
@@ -61,6 +62,7 @@ export default {
   topology: 'single',
   options: singleOptions,
   scripts: [...fairScripts, compareAndExpire],
+  check: checkSeveralKeys,
   judge: () => {
     const { claims, ttl } = single.judge();
     return { claims: { ...claims, fifo: true }, ttl };

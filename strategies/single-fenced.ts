@@ -8,6 +8,7 @@ import { fenceSuffix, takeWithFence, takeWithFenceCommand } from './shared/fence
 import { compareAndDelete, compareAndExpire } from './shared/scripts.js';
 import { call } from './shared/send.js';
 import { standardCommands, singleOptions, SingleSession, type SingleOptions } from './single.js';
+import { checkSeveralKeys } from './shared/hash-slots.js';
 
 export default {
   name: 'single-fenced',
@@ -16,6 +17,7 @@ export default {
   topology: 'single',
   options: singleOptions,
   scripts: [takeWithFence, compareAndDelete, compareAndExpire],
+  check: checkSeveralKeys,
   redisKeys: { standingSuffixes: [fenceSuffix] },
   judge: () => ({
     claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0, fences: true },

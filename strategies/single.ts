@@ -177,7 +177,7 @@ export default {
   }),
   async open(nodes, env, options) {
     const { timeout } = options;
-    const owner = await ownerCommands(nodes, options, timeout);
+    const owner = await ownerCommands(nodes, options, timeout, env);
     return new SingleSession(nodes[0], env, options, standardCommands(nodes[0], timeout, owner));
   },
 } satisfies LockStrategy<'redis', SingleOptions & ReleaseOptions>;

@@ -312,7 +312,7 @@ function judge(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrateg
       fences: true,
       lease: 'session',
     },
-    // Limits of the ZooKeeper servers that lockbench starts. Other servers usually have a minimum of 4 s.
+    // Limits of the ZooKeeper servers that lockbench starts. Other servers may grant a longer or shorter session.
     ttl: { minMs: 400, maxMs: 60_000 },
   };
 }

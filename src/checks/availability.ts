@@ -26,7 +26,7 @@ export default {
     const { toleratesDown } = context.claims;
     const outages = outagesOf(history);
     if (toleratesDown === 0 || outages.length === 0) return null;
-    const limitMs = stallLimitMs(context, history.faults);
+    const limitMs = stallLimitMs(context, history);
     const tolerated = mergeAdjacent(outages.filter(({ servers }) => servers.length <= toleratesDown));
     const checked = tolerated.filter(({ fromNs, toNs }) => toNs - fromNs > limitMs * 1e6);
     if (checked.length === 0)

@@ -166,6 +166,9 @@ describe('the other checks', () => {
     const one = { contender: 1, enter: 100, leave: 200, validUntil: 1100 };
     expect(kindOf(historyOf([one], { waits: wait(150, 2800) }))).toBe('fail');
     expect(kindOf(historyOf([one], { waits: wait(150, 2600) }))).toBe('pass');
+    // The servers may keep a lock for longer than the TTL.
+    expect(kindOf(historyOf([one], { waits: wait(150, 7600), longestLeaseMs: 6000 }))).toBe('pass');
+    expect(kindOf(historyOf([one], { waits: wait(150, 7800), longestLeaseMs: 6000 }))).toBe('fail');
     expect(kindOf(historyOf([one], { waits: wait(57_000, 62_000) }))).toBe('fail');
     expect(kindOf(historyOf([one], { waits: wait(58_000, 63_000) }))).toBe('pass');
     const other = { contender: 2, enter: 2000, leave: 2100, validUntil: 3000 };

@@ -12,7 +12,7 @@ export default {
   open(history, context) {
     const { claims } = context;
     const { windowNs, rows } = history;
-    const limitMs = stallLimitMs(context, history.faults);
+    const limitMs = stallLimitMs(context, history);
     // Searches only within the measured time (`windowNs`), because lockbench stops the contenders afterwards.
     const watch = new GapFinder(history, { leastNs: limitMs * 1e6, windowNs });
     return {
@@ -46,8 +46,13 @@ export default {
  * Returns how long a lock may stay free while contenders wait for it: the sum of the lease, the longest retry delay,
  * the time for a failover (in runs with faults), and 1 s for a busy machine.
  */
-export function stallLimitMs({ ttlMs, retryMaxMs, claims }: CheckContext, faults: readonly unknown[]): number {
-  return ttlMs + retryMaxMs + (faults.length > 0 ? (claims.recoversMs ?? 0) : 0) + busyMachineMs;
+export function stallLimitMs({ ttlMs, retryMaxMs, claims }: CheckContext, history: History): number {
+  const failoverMs = history.faults.length > 0 ? (claims.recoversMs ?? 0) : 0;
+  return leaseMs(history, ttlMs) + retryMaxMs + failoverMs + busyMachineMs;
+}
+
+function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {
+  return Math.max(ttlMs, longestLeaseMs);
 }
 
 /**
@@ -73,6 +78,6 @@ export function stallEvidence(
     untilMs: sinceOpeningMs(history, toNs),
     serversDown,
     toleratesDown: claims.toleratesDown,
-    leaseMs: claims.expires ? ttlMs : null,
+    leaseMs: claims.expires ? leaseMs(history, ttlMs) : null,
   };
 }

@@ -106,12 +106,10 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    1,
+    0,
     [
-      ['-@dangerous', 'is not allowed to run the command ROLE', '+role +info'],
       ['-@scripting', 'is not allowed to run the command SCRIPT LOAD', '+@scripting'],
-      // lockbench does not check these two permissions before the run, so the run fails with the error message of the
-      // server.
+      // lockbench does not check this permission before the run, so the run fails with the error message of the server.
       ['-set', "'set' command", 'NOPERM'],
     ],
     'name the permission that a user with %s lacks',

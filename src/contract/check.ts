@@ -172,6 +172,11 @@ export interface History {
    */
   readonly doubts: readonly string[];
   readonly standstillMs: number;
+  /**
+   * Maximum time for which the servers keep the lock of a crashed holder. On etcd and ZooKeeper, it is longer than the
+   * TTL. Default: the TTL
+   */
+  readonly longestLeaseMs?: number;
 }
 
 export interface CheckContext {

@@ -40,6 +40,13 @@ export interface Topology {
  */
 export const sentinelCount = 3;
 
+/** The lease that servers grant if a client asks for a TTL. */
+export interface ServerLease {
+  readonly grantedMs: number;
+  /** Maximum time until the lock of a crashed holder is free. Servers may notice the end of a lease late. */
+  readonly longestMs: number;
+}
+
 export interface Claims {
   /**
    * Two contenders never hold the same lock at the same time, unless more servers fail than the lock design tolerates.

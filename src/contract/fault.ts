@@ -4,7 +4,7 @@
  */
 import type { Options, OptionSpec } from './options.js';
 import type { Reply } from './redis.js';
-import type { Claims, BackendName, Persistence, Topology, TopologyKind } from './design.js';
+import type { Claims, ServerLease, BackendName, Persistence, Topology, TopologyKind } from './design.js';
 
 /**
  * Events that can trigger a fault.
@@ -207,6 +207,8 @@ export interface FaultLab {
   readonly topology: Topology;
   readonly claims: Claims;
   readonly ttlMs: number;
+  /** The lease that the servers grant for `ttlMs`. */
+  readonly lease: ServerLease;
   readonly persistence: Persistence;
   readonly keyPrefix: string;
   /** Maximum time in ms for which the fault may wait for an event. */

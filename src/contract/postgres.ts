@@ -51,4 +51,6 @@ export interface SqlServer {
   borrow(cancel: Cancel): Promise<BorrowedSession>;
   /** Maximum number of open sessions. If all are in use, `borrow` waits. */
   readonly maxSessions: number;
+  /** Name of the table for locks that are rows. The table may not exist yet. lockbench cleans it up after the run. */
+  readonly leaseTable: string;
 }

@@ -47,6 +47,8 @@ export interface StrategyEnv {
   readonly retry: RetryPolicy;
   /** Number of clients that will use the session at the same time. Default: 1 */
   readonly clients?: number;
+  /** The names of all locks of this session begin with this text. Missing in simulations and conformance tests. */
+  readonly keyPrefix?: string;
   /**
    * The text before and after the name of a lock in the Redis key of a user's own lock. The expiry of this key says when
    * the lease ends. Null if there is no such key. Missing if the lock does not extend its lease by itself.

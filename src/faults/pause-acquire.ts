@@ -60,7 +60,7 @@ export default {
   },
   needs: {},
   async strike(lab) {
-    const ms = await pauseMs(lab);
+    const ms = pauseMs(lab);
     const action = { kind: 'stand-still', ms } as const;
     let over = false;
     void lab.sleep(longerThanRunMs).then(() => (over = true));

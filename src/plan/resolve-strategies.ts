@@ -188,7 +188,7 @@ export function settingsOf(
   const topology = topologyOf(strategy, options);
   if (topology.kind === 'cluster' && !clusterSizes.includes(topology.nodes))
     problems.add(where('nodes'), String(topology.nodes), `1, 3 or 5 nodes for ${strategy.name}`);
-  if (topology.kind === 'redis-cluster' && topology.nodes < minRedisClusterSize)
+  if (topology.kind === 'redis-cluster' && topology.nodes < minRedisClusterSize && given.redis === undefined)
     problems.add(
       where('nodes'),
       String(topology.nodes),
@@ -276,8 +276,11 @@ function topologyOf(strategy: StrategyDescription, options: GivenOptions): Topol
   const kind = kindOf(strategy, options);
   const { nodes, replicas } = options;
   if (kind === 'redis-cluster') {
-    const primaries = nodes ?? defaultClusterSize;
-    return { kind, nodes: primaries, replicas: primaries * (replicas ?? defaultReplicasInRedisCluster) };
+    // If --redis lists only primaries, the run uses no replicas. A single address is a cluster with one shard.
+    const listed = options.redis?.split(',').length ?? Infinity;
+    const primaries = nodes ?? (listed < defaultClusterSize ? 1 : defaultClusterSize);
+    const each = replicas ?? (listed === primaries ? 0 : defaultReplicasInRedisCluster);
+    return { kind, nodes: primaries, replicas: primaries * each };
   }
   const defaultNodes = kind === 'cluster' ? defaultClusterSize : defaultValues.nodes;
   return {

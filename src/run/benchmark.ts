@@ -21,6 +21,7 @@ import { seededRandom, shuffled } from '../base/random.js';
 import { keysOfRun, leftoverKeys } from '../base/run-keys.js';
 import { explainSystemError } from '../base/system-errors.js';
 import { ServerHosts } from '../backends/servers.js';
+import { unlessForbidden } from '../backends/shared/admin-commands.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { faultsOf, refuseForeignServers } from '../faults/shared/fault-needs.js';
 import type { RoundData } from '../record/round.js';
@@ -260,8 +261,8 @@ class Benchmark {
           faults: withoutUnusedServers(round.measured.faults, strategy, servers, test),
         },
       }));
-      const keysLeft =
-        strategy.topology.kind === 'none' ? null : leftoverKeys(await servers.keysLeft(keyPrefix), strategy.redisKeys);
+      const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
+      const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);
       const unreachable = await servers.unreachable();
       this.serversOf.set(strategy.label, servers.servers);
       for (const round of measured) {

@@ -1,4 +1,4 @@
-import type { GrantRows, History } from '../contract/index.js';
+import type { GrantRows, History, NodeFailure } from '../contract/index.js';
 import { isUnanswered } from '../checks/shared/run-validity.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -37,7 +37,9 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
       silentServers: new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
       ...left,
       disturbances: [...measured.disturbances, ...left.disturbances],
+      doubts: [...left.doubts, ...missingCommands(spec, nodeFailures)],
       standstillMs: measured.standstillMs,
+      longestLeaseMs: spec.servers.leaseFor(spec.plan.ttlMs).longestMs,
       faults: [],
     },
     memory: resourceOf(spec, shared, reports),
@@ -104,6 +106,17 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
     histograms: mergeHistograms(columns.map((worker) => worker.histograms)),
     machines: machineRounds(spec.plan, columns),
   };
+}
+
+/** If a user's server lacks or forbids a command that the lock sends, the lock is not to blame for what follows. */
+function missingCommands({ plan, strategy, servers }: RoundSpec, failures: readonly NodeFailure[]): readonly string[] {
+  if (plan.external[strategy.backend] === undefined) return [];
+  return failures
+    .filter(({ code, message = '' }) => code === 'NOPERM' || /unknown (sub)?command/i.test(message))
+    .map(({ node, code, message = code }) => {
+      const answer = message.replace(/, with args beginning with.*/, '');
+      return `${servers.servers[node]?.name ?? 'a server'} refused a command of the lock: ${answer}`;
+    });
 }
 
 /** The workers keep their records in memory if they cannot write them. Otherwise, the records must be in the folder. */

@@ -140,7 +140,7 @@ export function describeServers({ backend, topology }: Pick<StrategyPlan, 'backe
     case 'cluster':
       return `${topology.nodes} ${product} servers in a cluster`;
     case 'redis-cluster':
-      return `a Redis Cluster with ${topology.nodes} primaries and ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
+      return `a Redis Cluster with ${topology.nodes} ${topology.nodes === 1 ? 'primary' : 'primaries'} and ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
     case 'replicated':
       return `a ${product} primary with ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
     case 'sentinel':
@@ -156,6 +156,7 @@ export const noServers: RunningServers = {
   pids: [],
   families: [],
   cpuMs: () => Promise.resolve([]),
+  leaseFor: (ttlMs) => ({ grantedMs: ttlMs, longestMs: ttlMs }),
   onIncident: () => () => {},
   keysLeft: () => Promise.resolve([]),
   disturbances: () => Promise.resolve({ changes: [], doubts: [] }),

@@ -116,6 +116,7 @@ export function realEnv(task: WorkerTask): StrategyEnv {
     token: tokenSource(),
     retry: retryPolicy(task.strategy.retry),
     clients: task.plan.contenders,
+    keyPrefix: task.plan.keyPrefix,
     ...(task.strategy.leaseKey === undefined ? {} : { leaseKey: task.strategy.leaseKey }),
   };
 }

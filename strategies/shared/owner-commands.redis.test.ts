@@ -47,3 +47,21 @@ it('uses native commands only if the server has them', async () => {
   if (isNew) expect((await native).release('k', 't').script).toBeUndefined();
   else await expect(native).rejects.toThrow('release=native needs a server with the command DELEX');
 });
+
+it('uses native commands only if the user may run them', async () => {
+  const env = { keyPrefix: 'lockbench:' };
+  const asUser = async (rules: readonly string[], check: (nodes: NodeSet['nodes']) => Promise<void>): Promise<void> => {
+    const user = ['app', 'reset', 'on', '>secret', '~lockbench:*', '+@all', ...rules];
+    await ask({ name: 'ACL', args: ['SETUSER', ...user] });
+    const own = await openNodes('pipelined', [{ ...server.endpoint, username: 'app', password: 'secret' }], settings);
+    await check(own.nodes).finally(() => own.close());
+  };
+  await asUser(['-command'], async (nodes) => {
+    expect((await ownerCommands(nodes, { release: 'auto' }, 1_000, env)) === scripted).toBe(!isNew);
+  });
+  await asUser(['-@write', '+set', '+del'], async (nodes) => {
+    expect(await ownerCommands(nodes, { release: 'auto' }, 1_000, env)).toBe(scripted);
+    const native = ownerCommands(nodes, { release: 'native' }, 1_000, env);
+    await expect(native).rejects.toMatchObject({ code: isNew ? 'NO_PERMISSION' : 'BAD_PLAN' });
+  });
+});

@@ -2,9 +2,15 @@
  * Commands that release or extend a Redis lock only if the caller owns it. Redis 8.4 and Valkey 9.0 have commands for this
  * (`DELEX`, `DELIFEQ`, `SET ... IFEQ`). Older servers need Lua scripts.
  */
-import { LockbenchError, type Command, type RedisNode, type Reply } from '../../src/contract/index.js';
+import {
+  LockbenchError,
+  type Command,
+  type RedisNode,
+  type Reply,
+  type StrategyEnv,
+} from '../../src/contract/index.js';
 import { compareAndDelete, compareAndExpire, evalSha } from './scripts.js';
-import { call } from './send.js';
+import { call, type Answer } from './send.js';
 
 export interface OwnerCommands {
   release(key: string, token: string): Command;
@@ -36,23 +42,46 @@ const deletions = {
 } as const;
 const names = ['DELEX', 'DELIFEQ'] as const;
 
-/** Asks the servers which commands they have. A server that does not answer counts as equal to the others. */
+function nativeCommands(name: (typeof names)[number]): OwnerCommands {
+  return {
+    release: deletions[name],
+    extend: (key, token, ttlMs) => ({ name: 'SET', args: [key, token, 'IFEQ', token, 'PX', ttlMs] }),
+  };
+}
+
+/**
+ * Asks the servers which commands they have. With `keyPrefix`, also tries the commands on an unused key, because the user
+ * may lack a permission. A server that does not answer counts as equal to the others.
+ */
 export async function ownerCommands(
   nodes: readonly RedisNode[],
   { release: choice = 'script' }: ReleaseOptions,
   timeoutMs: number,
+  { keyPrefix }: Pick<StrategyEnv, 'keyPrefix'> = {},
 ): Promise<OwnerCommands> {
   if (choice === 'script') return scripted;
-  const question: Command = { name: 'COMMAND', args: ['INFO', ...names] };
-  const answers = await Promise.all(nodes.map(({ shared }) => call(shared, question, timeoutMs)));
+  const askAll = (command: Command): Promise<Answer[]> =>
+    Promise.all(nodes.map(({ shared }) => call(shared, command, timeoutMs)));
+  const answers = await askAll({ name: 'COMMAND', args: ['INFO', ...names] });
   const known = answers.flatMap(({ reply }) => (Array.isArray(reply) ? [reply as readonly Reply[]] : []));
-  const native = names.find((_, at) => known.length > 0 && known.every((reply) => Array.isArray(reply[at])));
-  if (native !== undefined)
-    return {
-      release: deletions[native],
-      extend: (key, token, ttlMs) => ({ name: 'SET', args: [key, token, 'IFEQ', token, 'PX', ttlMs] }),
-    };
+  let forbidden: { readonly name: string; readonly message: string } | null = null;
+  for (const [at, name] of names.entries()) {
+    if (!known.every((reply) => Array.isArray(reply[at]))) continue;
+    const native = nativeCommands(name);
+    const tried = keyPrefix === undefined ? [] : await askAll(native.release(`${keyPrefix}unused`, 'nobody'));
+    const refusal = tried.map(({ failure }) => failure?.message ?? '').find((text) => /^(NOPERM|ERR) /.test(text));
+    if (refusal?.startsWith('NOPERM') === true) forbidden ??= { name, message: refusal };
+    // Without an answer to the test, `auto` takes the script, which works on every server.
+    const trustsList = known.length > 0 && (keyPrefix === undefined || choice === 'native');
+    if (refusal === undefined && (trustsList || tried.some(({ failure }) => failure === null))) return native;
+  }
   if (choice === 'auto') return scripted;
+  if (forbidden !== null)
+    throw new LockbenchError(
+      'NO_PERMISSION',
+      `release=native needs the command ${forbidden.name}, but the server refuses it: ${forbidden.message}`,
+      `Use release=auto, which then takes a Lua script. Or add +${forbidden.name.toLowerCase()} to the ACL of the Redis user.`,
+    );
   throw new LockbenchError(
     'BAD_PLAN',
     'release=native needs a server with the command DELEX (Redis 8.4) or DELIFEQ (Valkey 9.0)',

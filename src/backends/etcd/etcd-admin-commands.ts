@@ -9,11 +9,11 @@ import type { AdminCommands } from '../shared/admin-commands.js';
 export const synced = 'quorum fsync';
 export const unsynced = 'quorum, not synced';
 
-/**
- * Lifetime of a test key in seconds. If the key disappears while lockbench runs, another program has deleted it. So the
- * lifetime must be longer than any run.
- */
-const witnessSeconds = 24 * 3600;
+/** Lifetime of a test key in seconds, in case this run is killed before it deletes the key. Each check renews it. */
+const witnessSeconds = 60;
+const secondMs = 1000;
+/** etcd looks for expired leases twice per second. */
+const expiryDelayMs = 500;
 
 /**
  * `durability` describes when writes are safe on disk, for example "quorum fsync". The caller must pass this text,
@@ -38,24 +38,43 @@ export function etcdAdminCommands(durability: string): AdminCommands {
       const { leader, memberId } = await asEtcd(admin).status();
       return leader === memberId;
     },
+    async leaseRules(admin) {
+      // The shortest lease depends on the election timeout of the server.
+      const { lease, ttlSeconds } = await asEtcd(admin).grant(1);
+      // The lease may have expired already.
+      await asEtcd(admin)
+        .revoke(lease)
+        .catch(() => {});
+      return { minMs: ttlSeconds * secondMs, maxMs: Infinity, stepMs: secondMs, delayMs: expiryDelayMs };
+    },
     async openChangeDetector(key, admin) {
-      let created = await asEtcd(await admin()).createKey(key, witnessSeconds);
+      let witness = await createTestKey(key, await admin());
       return {
         async look() {
           const etcd = asEtcd(await admin());
-          if ((await etcd.revisionOf(key)) === created) return null;
-          created = await etcd.createKey(key, witnessSeconds);
+          await etcd.renew(witness.lease);
+          if ((await etcd.revisionOf(key)) === witness.revision) return null;
+          witness = await createTestKey(key, etcd);
           return {
             describe: (server) => `another program deleted keys or leases of this run on ${server}`,
             kind: 'changes',
           };
         },
-        remove: async () => asEtcd(await admin()).removeKeysWith(key),
+        remove: async () => asEtcd(await admin()).revoke(witness.lease),
       };
     },
     keysWith: async (prefix, admin) => (await asEtcd(admin).keysWith(prefix)).map(displayName),
     removeKeysWith: (prefix, admin) => asEtcd(admin).removeKeysWith(prefix),
   };
+}
+
+/** Creates a key with a lease of its own. Revoke the lease to delete the key. */
+export async function createTestKey(
+  key: string,
+  admin: Admin,
+): Promise<{ readonly lease: bigint; readonly revision: bigint }> {
+  const { lease } = await asEtcd(admin).grant(witnessSeconds);
+  return { lease, revision: await asEtcd(admin).createKey(key, lease) };
 }
 
 export function asEtcd(admin: Admin): EtcdAdmin {

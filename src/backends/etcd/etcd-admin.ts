@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { after } from '../../base/clock.js';
 import { Deadlines } from '../../base/deadlines.js';
-import { LockbenchError } from '../../contract/index.js';
+import { LockbenchError, type Failure } from '../../contract/index.js';
 import type { Admin } from '../shared/admin-commands.js';
 import type { NodeEndpoint } from '../shared/endpoint.js';
 import {
@@ -30,16 +30,23 @@ export interface EtcdAdmin extends Admin {
   /** Like `keysWith`, but the node answers from its own data. This works without a leader. */
   localKeysWith(prefix: string): Promise<readonly string[]>;
   removeKeysWith(prefix: string): Promise<void>;
-  /**
-   * Creates a key that expires after `ttlSeconds`. Returns the number that etcd has given to the write that created the
-   * key.
-   */
-  createKey(key: string, ttlSeconds: number): Promise<bigint>;
+  /** Creates a lease. etcd may grant a longer TTL than requested. */
+  grant(ttlSeconds: number): Promise<{ readonly lease: bigint; readonly ttlSeconds: number }>;
+  renew(lease: bigint): Promise<void>;
+  /** Ends a lease, and deletes its keys. */
+  revoke(lease: bigint): Promise<void>;
+  /** Creates a key if it does not exist. Returns the number that etcd has given to the write that created the key. */
+  createKey(key: string, lease: bigint): Promise<bigint>;
   /**
    * Returns the number that etcd has given to the write that created the key. Returns null if the key does not exist.
    */
   revisionOf(key: string): Promise<bigint | null>;
 }
+
+const refusalHints = {
+  NOPERM: 'lockbench cannot log in to etcd. Use a cluster without authentication.',
+  OOM: 'Free space with "etcdctl compact" and "etcdctl defrag", and then run "etcdctl alarm disarm".',
+} as const;
 
 /** Returns a random lease ID, which is a number of 63 bits. */
 function newLease(): bigint {
@@ -63,6 +70,10 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
       text,
       'Check that etcd is running at this address. Use its port for clients, which is usually 2379.',
     );
+  const requestError = ({ code, message }: Failure): LockbenchError =>
+    code === 'NOPERM' || code === 'OOM'
+      ? new LockbenchError('NO_PERMISSION', `${place} refuses requests: ${message}`, refusalHints[code])
+      : unreachable(`a request to ${place} failed: ${message}`);
   const connectionLost = (): void => {
     if (closing) return;
     close();
@@ -87,7 +98,7 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
   const ask = (path: string, message: Buffer): Promise<Message> =>
     new Promise((resolve, reject) =>
       channel.call(path, message, timeoutMs, (answer) => {
-        if (answer.failure !== null) reject(unreachable(`a request to ${place} failed: ${answer.failure.message}`));
+        if (answer.failure !== null) reject(requestError(answer.failure));
         else resolve(new Message(answer.message));
       }),
     );
@@ -101,15 +112,7 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
     throw error;
   }
   return {
-    async call(name, seconds) {
-      if (name !== 'LEASE')
-        throw new LockbenchError('BAD_PLAN', `lockbench cannot send the command ${name} to etcd, only LEASE`);
-      // Returns the TTL in seconds that etcd grants. etcd has a minimum, which depends on its election timeout.
-      const lease = newLease();
-      const granted = await ask(paths.grant, leaseMessage.grant(lease, Number(seconds)));
-      await ask(paths.revoke, leaseMessage.named(lease));
-      return leaseMessage.ttlSecondsIn(granted);
-    },
+    call: (name) => Promise.reject(new LockbenchError('BAD_PLAN', `lockbench cannot send the command ${name} to etcd`)),
     status,
     members: async () => membersIn(await ask(paths.members, encode())),
     async addMember(peerUrl) {
@@ -122,9 +125,20 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
     },
     keysWith: (prefix) => keys(prefix, false),
     localKeysWith: (prefix) => keys(prefix, true),
-    async createKey(key, ttlSeconds) {
+    async grant(ttlSeconds) {
       const lease = newLease();
-      await ask(paths.grant, leaseMessage.grant(lease, ttlSeconds));
+      return {
+        lease,
+        ttlSeconds: leaseMessage.ttlSecondsIn(await ask(paths.grant, leaseMessage.grant(lease, ttlSeconds))),
+      };
+    },
+    async renew(lease) {
+      await ask(paths.keepAlive, leaseMessage.named(lease));
+    },
+    async revoke(lease) {
+      await ask(paths.revoke, leaseMessage.named(lease));
+    },
+    async createKey(key, lease) {
       const { youngest } = createdIn(await ask(paths.txn, createRequest(key, lease, key)));
       return youngest[0]!.createRevision;
     },

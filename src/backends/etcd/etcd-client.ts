@@ -127,8 +127,10 @@ export class EtcdClient implements EtcdCluster {
    * Counts the failure, and uses the next node for later requests. If several requests to the same node fail, only the
    * first failure changes the node.
    */
-  #switchNode(at: number, { code }: Failure): void {
+  #switchNode(at: number, failure: Failure): void {
     const node = this.#nodes[at]!;
+    const { code } = failure;
+    if (code === 'NOPERM' || code === 'OOM') node.failures.add(failure);
     if (code !== 'DOWN' && code !== 'RESET' && code !== 'TIMEOUT') return;
     node.failures.unanswered[code] += 1;
     if (this.#current !== at) return;

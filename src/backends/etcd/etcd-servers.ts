@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { ownVariable } from '../../base/own-variable.js';
-import { hostNameOf, type BackendServers } from '../shared/backend.js';
+import { hasBuiltInLock, hostNameOf, type BackendServers } from '../shared/backend.js';
 import type { Role } from '../shared/roles.js';
 import { giveToServerUser, reachableBinary } from '../shared/server-user.js';
 import { canSkipFsync, etcdVersion, findEtcd, noEtcd } from './etcd-binary.js';
-import { etcdAdminCommands, synced, unsynced, asEtcd } from './etcd-admin-commands.js';
+import { createTestKey, etcdAdminCommands, synced, unsynced, asEtcd } from './etcd-admin-commands.js';
 import { etcdPrograms } from './etcd-process.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { Fleet, Member } from '../shared/fleet.js';
@@ -56,7 +56,10 @@ export const etcdServers: BackendServers = {
     };
   },
   settle: awaitLeader,
-  verify: verifyEtcd,
+  async verify(fleet, _, settings) {
+    await verifyEtcd(fleet);
+    if (hasBuiltInLock(settings, 'etcd')) await verifyWrites(fleet, settings.keyPrefix);
+  },
   unavailable: noEtcd,
 };
 
@@ -87,6 +90,13 @@ async function verifyEtcd(fleet: Fleet): Promise<void> {
   if (members.length !== seen.size)
     throw wrongNodes(`the etcd cluster has ${members.length} servers, but --etcd lists only ${seen.size} of them`);
   await awaitLeader(fleet);
+}
+
+/** Rejects if the cluster refuses writes, for example because it needs a login. */
+async function verifyWrites(fleet: Fleet, keyPrefix: string): Promise<void> {
+  const admin = asEtcd(await fleet.admin(fleet.members[0]!));
+  const { lease } = await createTestKey(`${keyPrefix}test`, admin);
+  await admin.revoke(lease);
 }
 
 function nameOf({ name, endpoint }: Member): string {

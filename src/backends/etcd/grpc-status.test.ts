@@ -6,7 +6,8 @@ import { framed, Frames, GrpcChannel, statusFailure } from './grpc.js';
 describe('the status of a call', () => {
   it.each([
     [5, 'etcdserver: requested lease not found', 'ERR', 'not-executed'],
-    [8, 'etcdserver: mvcc: database space exceeded', 'ERR', 'not-executed'],
+    [8, 'etcdserver: mvcc: database space exceeded', 'OOM', 'not-executed'],
+    [7, 'etcdserver: permission denied', 'NOPERM', 'not-executed'],
     [9, 'etcdserver: lease already exists', 'ERR', 'not-executed'],
     [14, 'etcdserver: no leader', 'DOWN', 'not-executed'],
     [2, 'raft proposal dropped', 'DOWN', 'not-executed'],

@@ -219,6 +219,11 @@ export type Status = Readonly<Record<string, unknown>>;
 const rejectionCodes: ReadonlySet<number> = new Set([3, 5, 6, 7, 8, 9, 11, 12, 16]);
 /** Matches error messages which prove that the request was not executed. */
 const notForwarded = /no leader|proposal dropped|server stopped before|not capable|too many requests/;
+/** Errors of a cluster that refuses all writes, because it needs a login or its database is full. */
+const refusals = [
+  [/permission denied|user name is empty|invalid auth token/, 'NOPERM'],
+  [/database space exceeded/, 'OOM'],
+] as const;
 const unavailable = 14;
 const unknown = 2;
 const deadlineExceeded = 4;
@@ -239,7 +244,7 @@ export function statusFailure(headers: Status): Failure | null {
   if (wasNotForwarded) return { code: 'DOWN', fate: 'not-executed', message };
   if (code === deadlineExceeded || timedOut.test(message)) return { code: 'TIMEOUT', fate: 'maybe-executed', message };
   return {
-    code: 'ERR',
+    code: refusals.find(([pattern]) => pattern.test(message))?.[1] ?? 'ERR',
     fate: rejectionCodes.has(code) ? 'not-executed' : 'maybe-executed',
     message: `${message} (${code})`,
   };

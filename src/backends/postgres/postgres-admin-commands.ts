@@ -1,9 +1,10 @@
 /** Inspects PostgreSQL servers with SQL. */
 import { delay, nowMs } from '../../base/clock.js';
-import type { Admin, AdminCommands } from '../shared/admin-commands.js';
-import type { Reply } from '../../contract/index.js';
+import { unlessForbidden, type Admin, type AdminCommands } from '../shared/admin-commands.js';
+import { LockbenchError, type Reply } from '../../contract/index.js';
 import type { NodeEndpoint } from '../shared/endpoint.js';
-import { callOnLeases, heldBy, heldLeases, removeLeases, storesLock } from './postgres-locks.js';
+import { heldLeases, leaseTableOf, removeLeases } from './postgres-lease-table.js';
+import { heldBy, sessionsOfLock } from './postgres-locks.js';
 import { openSession } from './postgres-session.js';
 
 const settingNames = ['fsync', 'synchronous_commit', 'full_page_writes', 'wal_writer_delay', 'max_connections'];
@@ -29,18 +30,20 @@ async function readCounters(admin: Admin): Promise<{ readonly startedAt: string;
 export const postgresAdminCommands: AdminCommands = {
   openAdmin: openPostgresAdmin,
   ping: (admin) => admin.call('SELECT 1'),
-  storesLock,
+  async storesLock(name, _, admin) {
+    const sessions = (await admin.call(sessionsOfLock, name)) as readonly Reply[];
+    return sessions.length > 0 || (await heldLeases(tableOf(admin), name, admin)).includes(name);
+  },
   async facts(admin) {
-    const [[version, standby]] = (await admin.call(
-      `SELECT current_setting('server_version'), pg_is_in_recovery()`,
-    )) as unknown as readonly [readonly [string, number]];
-    const rows = (await admin.call(
-      `SELECT name, current_setting(name) FROM pg_settings WHERE name = ANY (string_to_array($1, ','))`,
-      settingNames.join(','),
-    )) as unknown as readonly (readonly [string, string])[];
-    const settings = Object.fromEntries(rows);
+    const setting = async (name: string): Promise<string> => {
+      const rows = await unlessForbidden(admin.call('SELECT current_setting($1)', name));
+      return (rows as unknown as readonly [readonly [string]] | null)?.[0][0] ?? 'unknown';
+    };
+    const [[standby]] = (await admin.call('SELECT pg_is_in_recovery()')) as unknown as readonly [readonly [number]];
+    const [version, ...values] = await Promise.all(['server_version', ...settingNames].map(setting));
+    const settings = Object.fromEntries(settingNames.map((name, i) => [name, values[i]!]));
     return {
-      version: `PostgreSQL ${version.split(' ')[0]}`,
+      version: `PostgreSQL ${version!.split(' ')[0]}`,
       mode: standby === 1 ? 'standby' : 'primary',
       settings: { ...settings, durability: durabilityIn(settings) },
     };
@@ -69,7 +72,7 @@ export const postgresAdminCommands: AdminCommands = {
     const untilMs = nowMs() + releaseWaitMs;
     for (;;) {
       const found = await heldBy(keyPrefix, admin);
-      const leases = await callOnLeases(admin, heldLeases, keyPrefix);
+      const leases = await heldLeases(tableOf(admin), keyPrefix, admin);
       if (found.length + leases.length === 0 || nowMs() > untilMs)
         return [
           ...found.map(([pid, lock]) => `advisory lock ${lock} (still held by the PostgreSQL process ${pid})`),
@@ -79,18 +82,24 @@ export const postgresAdminCommands: AdminCommands = {
     }
   },
   async removeKeysWith(keyPrefix, admin) {
+    await removeLeases(tableOf(admin), keyPrefix, admin);
     for (const [pid] of await heldBy(keyPrefix, admin)) await admin.call('SELECT pg_terminate_backend($1::int)', pid);
-    await callOnLeases(admin, removeLeases, keyPrefix);
   },
 };
 
 function durabilityIn({ fsync, synchronous_commit: commit }: Readonly<Record<string, string>>): string {
+  if (fsync === 'unknown') return 'unknown';
   if (fsync !== 'on') return 'none';
   return commit === 'off' ? 'fsync every second' : 'fsync';
 }
 
 interface PostgresAdmin extends Admin {
   readonly endedSessions: number;
+  readonly leaseTable: string;
+}
+
+function tableOf(admin: Admin): string {
+  return (admin as PostgresAdmin).leaseTable;
 }
 
 /**
@@ -105,11 +114,14 @@ async function openPostgresAdmin(endpoint: NodeEndpoint, timeoutMs: number): Pro
   let closing = false;
   let endedSessions = 0;
   return {
+    leaseTable: leaseTableOf(endpoint),
     get endedSessions() {
       return endedSessions;
     },
     async call(name, ...values) {
       const { failure, rows } = await session.query(name, values, timeoutMs);
+      if (failure?.code === 'NOPERM' || failure?.code === 'READONLY')
+        throw new LockbenchError('NO_PERMISSION', `PostgreSQL refuses a statement of lockbench: ${failure.message}`);
       if (failure !== null) throw new Error(failure.message);
       const replies = rows.map((row) => row.map((value) => (typeof value === 'string' ? value : toReply(value))));
       if (name.includes('pg_terminate_backend')) endedSessions += replies.filter(([ended]) => ended === 1).length;

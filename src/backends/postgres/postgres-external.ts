@@ -8,7 +8,9 @@ import type { Client } from 'pg';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import type { ServerSettings } from '../shared/backend.js';
 import type { NodeEndpoint } from '../shared/endpoint.js';
+import { postgresAdminCommands } from './postgres-admin-commands.js';
 import { closeConnection, openConnection, query, unreachable } from './postgres-connection.js';
+import { chooseLeaseTable } from './postgres-lease-table.js';
 import { maxSessions } from './postgres-pool.js';
 
 /** Longer than for other checks, because the server may have to start a process for each of many connections. */
@@ -23,11 +25,19 @@ const nameBytes = 8;
  */
 const exchange = `SELECT current_setting('lockbench.client', true), set_config('lockbench.client', $1, false)`;
 
+/** Returns the endpoint with all information that the clients of this run need. */
+export async function inspectPostgres(given: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint> {
+  const endpoint = await withPooling(given, settings);
+  if (settings.clients?.strategies.some(({ name }) => name === 'postgres-lease') !== true) return endpoint;
+  const admin = await postgresAdminCommands.openAdmin(endpoint, limitMs);
+  return { ...endpoint, leaseTable: await chooseLeaseTable(admin, settings).finally(() => admin.close()) };
+}
+
 /**
  * Finds out whether clients share sessions, and returns the endpoint with this information. Rejects if a lock of this
  * run needs a session of its own and would not get it, or if the server accepts fewer connections than the run needs.
  */
-export async function inspectPostgres(endpoint: NodeEndpoint, { clients }: ServerSettings): Promise<NodeEndpoint> {
+async function withPooling(endpoint: NodeEndpoint, { clients }: ServerSettings): Promise<NodeEndpoint> {
   const { strategies = [], workers = 0, contenders = 0 } = clients ?? {};
   const locks = strategies.filter(({ backend }) => backend === 'postgres');
   const connections = locks.length * workers * Math.min(contenders, maxSessions) + 1;

@@ -14,6 +14,7 @@ import { BorrowQueue } from '../shared/borrow-queue.js';
 import type { NodeEndpoint } from '../shared/endpoint.js';
 import type { Meter, ClientRequest, BackendClient } from '../shared/client.js';
 import { FailureCounts } from '../shared/failure-counts.js';
+import { leaseTableOf } from './postgres-lease-table.js';
 import { openSession, type PgSession, type SqlCounters } from './postgres-session.js';
 import { postgresOptions } from './postgres-options.js';
 
@@ -46,7 +47,15 @@ class PgPool implements SqlServer {
   }
 
   get #tally(): SqlCounters {
-    return { meter: this.meter, failed: (code) => (this.#failures.unanswered[code] += 1) };
+    return {
+      meter: this.meter,
+      failed: (code) => (this.#failures.unanswered[code] += 1),
+      prohibited: (failure) => this.#failures.add(failure),
+    };
+  }
+
+  get leaseTable(): string {
+    return leaseTableOf(this.endpoint);
   }
 
   failures(): readonly NodeFailure[] {

@@ -14,8 +14,11 @@ import { serverSettings, valueParsers } from './postgres-options.js';
 export interface SqlCounters {
   readonly meter: Meter;
   failed(code: 'DOWN' | 'RESET' | 'TIMEOUT'): void;
+  /** Called if the server refuses a statement because of a missing privilege, or because it is read-only. */
+  prohibited?(failure: SqlFailure): void;
 }
 
+const prohibitions: Readonly<Record<string, SqlFailure['code']>> = { 42501: 'NOPERM', 25006: 'READONLY' };
 const preparedLimit = 64;
 const cancelTimeoutMs = 2_000;
 /** Number that marks a request to cancel the running statement. Source: PostgreSQL documentation, "Message Formats". */
@@ -157,7 +160,9 @@ export class PgSession implements SqlSession {
     const sqlState = typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : null;
     // After an error of severity ERROR, the session can still be used. After FATAL, the server closes the connection.
     if (severity === 'ERROR' && sqlState !== null) {
-      settle(failed('ERR', 'not-executed', `${sqlState} ${message}`, sqlState));
+      const answer = failed(prohibitions[sqlState] ?? 'ERR', 'not-executed', `${sqlState} ${message}`, sqlState);
+      if (sqlState in prohibitions) this.tally.prohibited?.(answer.failure!);
+      settle(answer);
       return;
     }
     this.tally.failed('RESET');

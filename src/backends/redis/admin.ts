@@ -4,7 +4,7 @@
  */
 import { after } from '../../base/clock.js';
 import { LockbenchError, type Endpoint, type Reply } from '../../contract/index.js';
-import type { Admin } from '../shared/admin-commands.js';
+import { isForbidden, unlessForbidden, type Admin } from '../shared/admin-commands.js';
 import type { NodeEndpoint } from '../shared/endpoint.js';
 import { connectPipelined } from './client/pipelined-connection.js';
 import { passwordHint, accessError } from './server-errors.js';
@@ -18,6 +18,36 @@ export interface RedisAdmin extends Admin {
   subscribe(channel: string, listener: (payload: string) => void): Promise<void>;
 }
 
+/** An error with which the server has answered a command. */
+class ErrorReply extends Error {}
+
+/** Returns whether the server has answered with an error. False if there was no answer. */
+export function isRefusal(error: unknown): error is Error {
+  return error instanceof ErrorReply || isForbidden(error);
+}
+
+/**
+ * Sends a command that lockbench can do without. Returns undefined if the server answers with an error, because hosted
+ * servers lack many commands for administrators, and each provider has its own error message for them.
+ */
+export async function callIfAllowed(
+  admin: Pick<Admin, 'call'>,
+  name: string,
+  ...args: readonly (string | number)[]
+): Promise<Reply | undefined> {
+  try {
+    return await admin.call(name, ...args);
+  } catch (error) {
+    if (isRefusal(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Rejects if the server cannot serve this user. A user who may not send PING is connected and logged in. */
+export async function ping(admin: Admin): Promise<void> {
+  await unlessForbidden(admin.call('PING'));
+}
+
 /** `timeoutMs` applies separately to opening the connection, to the login, and to each later command. */
 export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Promise<RedisAdmin> {
   const admin = new AdminConnection(endpoint, timeoutMs);
@@ -25,7 +55,7 @@ export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Prom
     await admin.opened;
     if (endpoint.password !== undefined)
       await admin.call('AUTH', ...(endpoint.username === undefined ? [] : [endpoint.username]), endpoint.password);
-    await admin.call('PING');
+    await ping(admin);
   } catch (error) {
     admin.close();
     if (error instanceof LockbenchError) throw error;
@@ -34,7 +64,7 @@ export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Prom
   return admin;
 }
 
-type Settle<T> = (resolve: (value: T) => void, reject: (reason: string) => void) => void;
+type Settle<T> = (resolve: (value: T) => void, refuse: (message: string) => void) => void;
 
 class AdminConnection implements RedisAdmin {
   readonly opened: Promise<void>;
@@ -62,16 +92,16 @@ class AdminConnection implements RedisAdmin {
   }
 
   call(name: string, ...args: readonly (string | number)[]): Promise<Reply> {
-    return this.#withTimeout((resolve, reject) => {
-      this.#connection.push({ name, args }, { reply: resolve, refuse: reject });
+    return this.#withTimeout((resolve, refuse) => {
+      this.#connection.push({ name, args }, { reply: resolve, refuse });
       this.#connection.flush();
     });
   }
 
   subscribe(channel: string, listener: (payload: string) => void): Promise<void> {
     this.#onMessage = listener;
-    return this.#withTimeout((resolve, reject) => {
-      this.#connection.subscribe(channel).then(resolve, (error: Error) => reject(error.message));
+    return this.#withTimeout((resolve, refuse) => {
+      this.#connection.subscribe(channel).then(resolve, (error: Error) => refuse(error.message));
     });
   }
 
@@ -86,19 +116,27 @@ class AdminConnection implements RedisAdmin {
 
   #withTimeout<T>(settle: Settle<T>): Promise<T> {
     return new Promise((resolve, rejectWith) => {
-      const reject = (reason: string): void => {
+      const end = (): void => {
         stopTimer();
         this.#waiting.delete(reject);
-        rejectWith(reason.startsWith('NOPERM') ? accessError(this.endpoint, reason) : new Error(reason));
+      };
+      const reject = (reason: string): void => {
+        end();
+        rejectWith(new Error(reason));
       };
       const stopTimer = after(this.timeoutMs, () => reject('timed out'));
       if (this.#endReason !== null) return reject(this.#endReason);
       this.#waiting.add(reject);
-      settle((value) => {
-        stopTimer();
-        this.#waiting.delete(reject);
-        resolve(value);
-      }, reject);
+      settle(
+        (value) => {
+          end();
+          resolve(value);
+        },
+        (message) => {
+          end();
+          rejectWith(message.startsWith('NOPERM') ? accessError(this.endpoint, message) : new ErrorReply(message));
+        },
+      );
     });
   }
 

@@ -73,7 +73,8 @@ export class Coordinator {
     connections[0].on('error', (error: Error) => (reason ??= error));
     try {
       await Promise.all(connections.map((redis) => redis.connect()));
-      await connections[0].ping();
+      // Tries the two commands that hosted servers may lack, so that the run does not fail later.
+      await Promise.all([connections[0].time(), connections[0].pubsub('NUMSUB')]);
     } catch (error) {
       for (const redis of connections) redis.disconnect();
       throw new LockbenchError(
@@ -138,7 +139,7 @@ export class Coordinator {
 
   /** Throws if this server is one of the servers under test, because its own load would change the results. */
   async refuseIfTested(tested: readonly NodeEndpoint[]): Promise<void> {
-    const ownId = runIdIn(await this.sender.info('server'));
+    const ownId = await this.sender.info('server').then(runIdIn, () => null);
     for (const endpoint of tested) {
       const isSameAddress = addressText(endpoint) === addressText(this.endpoint);
       if (!isSameAddress && (ownId === null || (await runIdOf(endpoint)) !== ownId)) continue;

@@ -5,6 +5,7 @@
 import { nowMs } from '../../base/clock.js';
 import type { Admin } from '../shared/admin-commands.js';
 import { LockbenchError } from '../../contract/index.js';
+import { callIfAllowed, isRefusal } from './admin.js';
 
 const batchSize = 1_000;
 const scanLimitMs = 60_000;
@@ -19,7 +20,7 @@ export function patternFor(prefix: string): string {
 
 export async function keysWith(prefix: string, admin: Admin, maxKeys = Infinity): Promise<readonly string[]> {
   const found = new Set<string>();
-  for await (const batch of batches(prefix, admin)) {
+  for await (const batch of batches(patternFor(prefix), admin)) {
     for (const key of batch) found.add(key);
     if (found.size >= maxKeys) break;
   }
@@ -28,7 +29,12 @@ export async function keysWith(prefix: string, admin: Admin, maxKeys = Infinity)
 
 /** Returns all keys that contain the name of a lock, because each lock design names its keys differently. */
 export async function keysOfLock(name: string, server: Pick<Admin, 'call'>): Promise<readonly string[]> {
-  return (await server.call('KEYS', `*${patternFor(name)}`)) as readonly string[];
+  const pattern = `*${patternFor(name)}`;
+  const keys = await callIfAllowed(server, 'KEYS', pattern);
+  if (keys !== undefined) return keys as readonly string[];
+  const found: string[] = [];
+  for await (const batch of batches(pattern, server)) found.push(...batch);
+  return found;
 }
 
 export async function storesLock(name: string, token: string | null, admin: Admin): Promise<boolean> {
@@ -40,13 +46,18 @@ export async function storesLock(name: string, token: string | null, admin: Admi
 }
 
 export async function removeKeysWith(prefix: string, admin: Admin): Promise<void> {
-  for await (const batch of batches(prefix, admin)) {
+  for await (const batch of batches(patternFor(prefix), admin)) {
     // Sends one command for each key, because a Redis Cluster refuses commands with keys of different hash slots.
-    await Promise.all(batch.map((key) => admin.call('DEL', key)));
+    await Promise.all(batch.map((key) => admin.call('DEL', key))).catch(forbidden);
   }
 }
 
-async function* batches(prefix: string, admin: Admin): AsyncGenerator<readonly string[]> {
+function forbidden(error: unknown): never {
+  if (!isRefusal(error)) throw error;
+  throw new LockbenchError('NO_PERMISSION', error.message.replace(/, with args beginning with.*/, ''));
+}
+
+async function* batches(pattern: string, admin: Pick<Admin, 'call'>): AsyncGenerator<readonly string[]> {
   const limit = nowMs() + scanLimitMs;
   let cursor = '0';
   do {
@@ -57,7 +68,7 @@ async function* batches(prefix: string, admin: Admin): AsyncGenerator<readonly s
         'Use a test server with fewer keys. A benchmark would also slow down the other users of this server.',
       );
     }
-    const reply = await admin.call('SCAN', cursor, 'MATCH', patternFor(prefix), 'COUNT', batchSize);
+    const reply = await admin.call('SCAN', cursor, 'MATCH', pattern, 'COUNT', batchSize).catch(forbidden);
     const [next, keys] = reply as readonly [string, readonly string[]];
     yield keys;
     cursor = next;

@@ -3,7 +3,7 @@
  * `PUBSUB CHANNELS` lists all active runs. If the Redis user has no permission for pub/sub, lockbench does not report
  * other runs.
  */
-import { addressText, openAdmin } from './admin.js';
+import { addressText, isRefusal, openAdmin } from './admin.js';
 import type { Admin } from '../shared/admin-commands.js';
 import { prefixOfRun } from '../../base/run-keys.js';
 import { adminLimitMs, type Fleet, type Member } from '../shared/fleet.js';
@@ -61,7 +61,9 @@ export class OtherRuns {
     } catch {
       return;
     }
-    await this.#reportLeftovers(admin, member, running);
+    await this.#reportLeftovers(admin, member, running).catch((error: unknown) => {
+      if (!isRefusal(error)) throw error;
+    });
   }
 
   #report(run: string, { endpoint }: Member): void {

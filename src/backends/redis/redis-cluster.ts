@@ -5,7 +5,8 @@
 import { delay, nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { Fleet, Member } from '../shared/fleet.js';
-import { linkedIn, parseInfo } from './redis-facts.js';
+import { callIfAllowed } from './admin.js';
+import { parseInfo, reportedRoleOf } from './redis-facts.js';
 
 export const clusterFile = 'nodes.conf';
 /**
@@ -21,6 +22,10 @@ export const clusterSettings =
 const slotCount = 16_384;
 const readyLimitMs = 20_000;
 const pollMs = 20;
+
+export function isCluster({ members }: Fleet): boolean {
+  return members.some(({ inRedisCluster }) => inRedisCluster === true);
+}
 
 /** Creates the cluster, and waits until it is ready. Returns immediately if the cluster is already ready. */
 export async function formCluster(fleet: Fleet): Promise<void> {
@@ -61,7 +66,10 @@ export async function formCluster(fleet: Fleet): Promise<void> {
   }
 }
 
-/** Returns why the cluster cannot be used yet. Returns null if each server is ready and knows all others. */
+/**
+ * Returns why the cluster cannot be used yet. Returns null if each server is ready and knows all others. The cluster may
+ * have more replicas than `fleet`. Skips the checks whose commands a server does not allow.
+ */
 export async function findClusterProblem(fleet: Fleet): Promise<string | null> {
   const problems = await Promise.all(fleet.members.map((member) => findServerProblem(fleet, member)));
   return problems.find((problem) => problem !== null) ?? null;
@@ -69,20 +77,18 @@ export async function findClusterProblem(fleet: Fleet): Promise<string | null> {
 
 async function findServerProblem(fleet: Fleet, member: Member): Promise<string | null> {
   const { members } = fleet;
-  const info = parseInfo(await fleet.call(member, 'CLUSTER', 'INFO'));
-  const state = info.get('cluster_state');
-  if (state !== 'ok') return `${member.name} reports the cluster state "${state}" instead of "ok"`;
-  const nodes = String(await fleet.call(member, 'CLUSTER', 'NODES'))
-    .trim()
-    .split('\n');
-  const expected = { master: members.filter(({ kind }) => kind === 'master').length, slave: 0 };
-  expected.slave = members.length - expected.master;
-  for (const [flag, count] of Object.entries(expected)) {
-    const known = nodes.filter((node) => new RegExp(`^\\S+ \\S+ (myself,)?${flag} `).test(node)).length;
-    if (known !== count)
-      return `${member.name} knows ${known} ${flag === 'master' ? 'primaries' : 'replicas'} in the cluster, but ${count} are expected`;
+  const admin = await fleet.admin(member);
+  const state = parseInfo((await callIfAllowed(admin, 'CLUSTER', 'INFO')) ?? '').get('cluster_state');
+  if (state !== undefined && state !== 'ok')
+    return `${member.name} reports the cluster state "${state}" instead of "ok"`;
+  const nodes = await callIfAllowed(admin, 'CLUSTER', 'NODES');
+  for (const [kind, flag] of nodes === undefined ? [] : Object.entries({ master: 'master', replica: 'slave' })) {
+    const listed = members.filter((one) => one.kind === kind).length;
+    const known = String(nodes).match(new RegExp(`^\\S+ \\S+ (myself,)?${flag} `, 'gm'))?.length ?? 0;
+    if (kind === 'master' ? known !== listed : known < listed)
+      return `${member.name} knows ${known} ${kind === 'master' ? 'primaries' : 'replicas'} in the cluster, but ${listed} are expected`;
   }
-  if (member.kind === 'replica' && !linkedIn(await fleet.call(member, 'ROLE')))
+  if (member.kind === 'replica' && (await reportedRoleOf(admin)).isLinked === false)
     return `${member.name} is not connected to its primary`;
   return null;
 }

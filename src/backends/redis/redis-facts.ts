@@ -1,5 +1,6 @@
 import type { Reply } from '../../contract/index.js';
-import type { Fleet, Member } from '../shared/fleet.js';
+import type { Admin } from '../shared/admin-commands.js';
+import { callIfAllowed } from './admin.js';
 
 /** Redis settings that the report shows, because they affect performance or durability. */
 export const settingNames = ['save', 'appendonly', 'appendfsync', 'maxmemory-policy', 'io-threads'] as const;
@@ -13,8 +14,50 @@ export function parseInfo(reply: Reply): ReadonlyMap<string, string> {
   return fields;
 }
 
-export async function infoOf(fleet: Fleet, member: Member, section: string): Promise<ReadonlyMap<string, string>> {
-  return parseInfo(await fleet.call(member, 'INFO', section));
+/** Returns the fields of a section of the command INFO. Empty if the server refuses the command. */
+export async function infoOf(admin: Admin, section: string): Promise<ReadonlyMap<string, string>> {
+  return parseInfo((await callIfAllowed(admin, 'INFO', section)) ?? '');
+}
+
+/** Reads a reply in which names and values alternate. */
+export function fieldsOf(reply: Reply | undefined): ReadonlyMap<string, string> {
+  const words = Array.isArray(reply) ? (reply as readonly Reply[]).map(String) : [];
+  return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1] ?? ''] as const] : [])));
+}
+
+/** Unlike INFO and ROLE, the command HELLO needs no permission. Its argument keeps the protocol of the connection. */
+async function helloOf(admin: Admin): Promise<ReadonlyMap<string, string>> {
+  return fieldsOf(await callIfAllowed(admin, 'HELLO', 2));
+}
+
+/** Returns the section "server" of INFO. Takes the version and the mode from HELLO if they are missing there. */
+export async function serverInfoOf(admin: Admin): Promise<ReadonlyMap<string, string>> {
+  const info = new Map(await infoOf(admin, 'server'));
+  if (info.has('redis_version') && modeIn(info) !== 'unknown') return info;
+  const hello = await helloOf(admin);
+  const [version, mode] = [hello.get('version'), hello.get('mode')];
+  if (version !== undefined && !info.has('redis_version'))
+    info.set(hello.get('server') === 'valkey' ? 'valkey_version' : 'redis_version', version);
+  if (mode !== undefined) info.set('redis_mode', mode);
+  return info;
+}
+
+export interface ReportedRole {
+  /** "master", "slave" or "sentinel". Null if the server does not report it. */
+  readonly role: string | null;
+  /** Whether a replica is connected to its primary. Null if the server does not report it. */
+  readonly isLinked: boolean | null;
+}
+
+/** Asks for the role with ROLE, INFO and HELLO, until the server allows one of these commands. */
+export async function reportedRoleOf(admin: Admin): Promise<ReportedRole> {
+  const reply = await callIfAllowed(admin, 'ROLE');
+  if (reply !== undefined) return { role: roleIn(reply), isLinked: linkedIn(reply) };
+  const info = await infoOf(admin, 'replication');
+  const link = info.get('master_link_status');
+  const hello = info.has('role') ? null : await helloOf(admin);
+  const role = hello?.get('mode') === 'sentinel' ? 'sentinel' : ((hello ?? info).get('role') ?? null);
+  return { role: role === 'replica' ? 'slave' : role, isLinked: link === undefined ? null : link === 'up' };
 }
 
 /** Returns "Redis 7.0.15" or "Valkey 8.1.0", for example. Valkey also reports a Redis version, which is ignored. */

@@ -5,7 +5,7 @@
 import { witnessSuffix } from '../../base/run-keys.js';
 import type { Admin } from '../shared/admin-commands.js';
 import type { DetectedChange, ChangeDetector } from '../shared/admin-commands.js';
-import { parseInfo } from './redis-facts.js';
+import { infoOf } from './redis-facts.js';
 
 /** Expiry of the test key in ms, in case this run is killed before it deletes the key. */
 const expiryMs = 60_000;
@@ -14,8 +14,10 @@ const maxNames = 1_000;
 const writeRefusal = /^(READONLY|OOM|MISCONF|NOREPLICAS|LOADING|MASTERDOWN)\b/;
 
 interface State {
-  readonly runId: string;
+  /** Missing if the server does not report it. */
+  readonly runId: string | undefined;
   readonly flushes: number;
+  /** NaN if the server does not report it. */
   readonly evicted: number;
 }
 
@@ -55,19 +57,21 @@ export async function openRedisWitness(name: string, admin: () => Promise<Admin>
 }
 
 async function stateOf(admin: Admin): Promise<State> {
-  const info = async (section: string): Promise<ReadonlyMap<string, string>> =>
-    parseInfo(await admin.call('INFO', section));
-  const [server, stats, commands] = [await info('server'), await info('stats'), await info('commandstats')];
+  const [server, stats, commands] = await Promise.all(
+    ['server', 'stats', 'commandstats'].map((one) => infoOf(admin, one)),
+  );
   const calls = (name: string): number => Number(/calls=(\d+)/.exec(commands.get(`cmdstat_${name}`) ?? '')?.[1] ?? 0);
   return {
-    runId: server.get('run_id') ?? '',
+    runId: server.get('run_id'),
     flushes: calls('flushall') + calls('flushdb'),
-    evicted: Number(stats.get('evicted_keys') ?? 0),
+    evicted: Number(stats.get('evicted_keys') ?? NaN),
   };
 }
 
 function changeBetween(before: State, now: State, isIntact: boolean): DetectedChange | null {
-  if (now.runId !== before.runId) return { describe: (server) => `${server} was restarted`, kind: 'changes' };
+  const isComparable = now.runId !== undefined && before.runId !== undefined;
+  if (isComparable && now.runId !== before.runId)
+    return { describe: (server) => `${server} was restarted`, kind: 'changes' };
   if (isIntact) {
     // When its memory is full, Redis removes ("evicts") keys. The removed keys may have been locks.
     return now.evicted > before.evicted ? { describe: describeEviction, kind: 'doubts' } : null;
@@ -75,6 +79,8 @@ function changeBetween(before: State, now: State, isIntact: boolean): DetectedCh
   if (now.flushes > before.flushes)
     return { describe: (server) => `somebody deleted all keys on ${server} with FLUSHALL or FLUSHDB`, kind: 'changes' };
   if (now.evicted > before.evicted) return { describe: describeEviction, kind: 'changes' };
+  if (!isComparable || Number.isNaN(now.evicted))
+    return { describe: (server) => `keys of this run disappeared from ${server}`, kind: 'changes' };
   return { describe: (server) => `another user deleted keys of this run on ${server}`, kind: 'changes' };
 }
 

@@ -6,7 +6,7 @@ import { delay, nowMs } from '../../base/clock.js';
 import type { NodeEndpoint, ServerAddress, SentinelRole } from '../shared/endpoint.js';
 import { LockbenchError, type Endpoint, type FaultServer, type Reply } from '../../contract/index.js';
 import type { Fleet } from '../shared/fleet.js';
-import { infoOf } from './redis-facts.js';
+import { fieldsOf, infoOf } from './redis-facts.js';
 
 const masterName = 'lockbench';
 const quorum = 2;
@@ -93,20 +93,28 @@ async function findProblem(sentinel: Caller, name: string, replicas: number, oth
 
 /**
  * Returns the name of the primary in Redis Sentinel, and the addresses that the sentinels use for the servers. Compares
- * run IDs, because lockbench may use other addresses for the same servers.
+ * run IDs, because lockbench may use other addresses for the same servers. Compares addresses only if a server hides
+ * its run ID.
  */
 export async function roleOf(sentinels: Fleet, servers: Fleet): Promise<SentinelRole> {
   const runIds = await Promise.all(
-    servers.members.map(async (member) => (await infoOf(servers, member, 'server')).get('run_id')),
+    servers.members.map(async (member) => (await infoOf(await servers.admin(member), 'server')).get('run_id')),
   );
+  const indexOf = (known: Fields): number =>
+    servers.members.findIndex(({ endpoint: { host, port } }, i) =>
+      runIds[i] === undefined
+        ? known.get('ip') === host && Number(known.get('port')) === port
+        : known.get('runid') === runIds[i],
+    );
   const sentinel: Caller = callerOf(sentinels, 0);
   const masters = (await sentinel.call('SENTINEL', 'MASTERS')) as readonly Reply[];
-  const master = masters.map(fieldsOf).find((one) => one.get('runid') === runIds[0]);
+  const master = masters.map(fieldsOf).find((one) => indexOf(one) === 0);
   if (master === undefined)
     throw new LockbenchError(
       'WRONG_ROLE',
       `${sentinel.name} does not monitor the primary that is listed in --redis`,
-      'List the servers in --redis in this order: the primary, its replicas, then the three sentinels.',
+      'List the servers in --redis in this order: the primary, its replicas, then the three sentinels.' +
+        (runIds[0] === undefined ? ' Write their addresses as the command SENTINEL MASTERS shows them.' : ''),
     );
   const name = master.get('name')!;
   await awaitSentinels(
@@ -116,7 +124,7 @@ export async function roleOf(sentinels: Fleet, servers: Fleet): Promise<Sentinel
   );
   const known = [master, ...(await replicasOf(sentinel, name))];
   const places = known.flatMap((one): ServerAddress[] => {
-    const node = runIds.indexOf(one.get('runid'));
+    const node = indexOf(one);
     return node < 0 ? [] : [{ host: one.get('ip')!, port: Number(one.get('port')), node }];
   });
   return {
@@ -133,9 +141,4 @@ function callerOf(sentinels: Fleet, index: number): Caller {
 
 async function replicasOf(sentinel: Caller, name: string): Promise<readonly Fields[]> {
   return ((await sentinel.call('SENTINEL', 'REPLICAS', name)) as readonly Reply[]).map(fieldsOf);
-}
-
-function fieldsOf(reply: Reply): Fields {
-  const words = Array.isArray(reply) ? (reply as readonly Reply[]).map(String) : [];
-  return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1] ?? ''] as const] : [])));
 }

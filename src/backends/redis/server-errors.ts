@@ -9,10 +9,7 @@ export const passwordHint =
  * If a Redis user may not run a command, the error message suggests one of these permissions (ACL rules). For commands
  * that are not in this list, it suggests a permission for only that command.
  */
-const rules: readonly (readonly [command: RegExp, rule: string])[] = [
-  [/^(role|info)$/, '+role +info'],
-  [/^(script|evalsha|eval)\b/, '+@scripting'],
-];
+const rules: readonly (readonly [command: RegExp, rule: string])[] = [[/^(script|evalsha|eval)\b/, '+@scripting']];
 
 export function accessError(
   endpoint: Pick<NodeEndpoint, 'host' | 'port' | 'username' | 'password'>,

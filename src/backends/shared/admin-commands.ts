@@ -1,5 +1,6 @@
-import type { Environment, Reply } from '../../contract/index.js';
+import { LockbenchError, type Environment, type Reply } from '../../contract/index.js';
 import type { NodeEndpoint } from './endpoint.js';
+import type { LeaseRules } from './lease-rules.js';
 
 /** A connection for administration, such as reading statistics. The measured locks use other connections. */
 export interface Admin {
@@ -7,6 +8,21 @@ export interface Admin {
   call(name: string, ...args: readonly (string | number)[]): Promise<Reply>;
   onLost(listener: () => void): void;
   close(): void;
+}
+
+/** Returns whether a server has refused a request, because it lacks the command or the user lacks a permission. */
+export function isForbidden(error: unknown): error is LockbenchError {
+  return error instanceof LockbenchError && error.code === 'NO_PERMISSION';
+}
+
+/** Returns the result of a request, or null if the server forbids the request. */
+export async function unlessForbidden<T>(request: Promise<T>): Promise<T | null> {
+  try {
+    return await request;
+  } catch (error) {
+    if (isForbidden(error)) return null;
+    throw error;
+  }
 }
 
 export type ServerFacts = Environment['servers'][number];
@@ -25,6 +41,8 @@ export interface AdminCommands {
   facts(admin: Admin): Promise<Omit<ServerFacts, 'name'>>;
   /** Returns the CPU time in ms that the server has used since its start. NaN if the server does not report it. */
   cpuMs(admin: Admin): Promise<number>;
+  /** Returns how the server changes the lease that a client asks for. Missing if it grants every lease as requested. */
+  leaseRules?(admin: Admin): Promise<LeaseRules>;
   /** Returns whether this server is the leader of its cluster. Only etcd and ZooKeeper have a leader. */
   leads?(admin: Admin): Promise<boolean>;
   /**
@@ -34,9 +52,10 @@ export interface AdminCommands {
   openChangeDetector(key: string, admin: () => Promise<Admin>): Promise<ChangeDetector>;
   /**
    * Returns the keys on the server that start with `prefix`. PostgreSQL locks have no keys, so their descriptions are
-   * returned instead.
+   * returned instead. Rejects with NO_PERMISSION if the server does not allow the search.
    */
   keysWith(prefix: string, admin: Admin): Promise<readonly string[]>;
+  /** Rejects with NO_PERMISSION if the server does not allow the search or the deletion. */
   removeKeysWith(prefix: string, admin: Admin): Promise<void>;
 }
 

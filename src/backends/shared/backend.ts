@@ -1,5 +1,6 @@
 import type {
   Addresses,
+  BackendName,
   Endpoint,
   LockbenchError,
   Persistence,
@@ -25,8 +26,8 @@ export interface BackendServers {
   /** Waits until the servers can work together, for example until all replicas are connected to the primary. */
   settle?(fleet: Fleet): Promise<void>;
   /**
-   * Checks that external servers have the expected roles, such as "primary" and "replica". Must not write to the
-   * servers.
+   * Checks that external servers have the expected roles, such as "primary" and "replica". May write only test keys
+   * under the key prefix of the run.
    */
   verify?(fleet: Fleet, sentinels: Fleet, settings: ServerSettings): Promise<void>;
   /**
@@ -109,7 +110,9 @@ export interface ServerSettings {
   readonly sharedKeyPrefixes?: readonly string[];
   /** The clients of this run. PostgreSQL needs a connection for each of them. Default: no clients */
   readonly clients?: Pick<Plan, 'workers' | 'contenders'> & {
-    readonly strategies: readonly Pick<StrategyPlan, 'backend' | 'label' | 'claims'>[];
+    readonly ttlMs?: number;
+    readonly strategies: readonly (Pick<StrategyPlan, 'backend' | 'label' | 'claims'> &
+      Partial<Pick<StrategyPlan, 'name' | 'file'>>)[];
   };
   /** Shows a message to the user, for example that another lockbench run uses the same servers. */
   readonly note?: (text: string) => void;
@@ -120,4 +123,12 @@ export function prefixesOf({
   otherKeyPrefixes = [],
 }: Pick<ServerSettings, 'keyPrefix' | 'otherKeyPrefixes'>): readonly string[] {
   return [keyPrefix, ...otherKeyPrefixes];
+}
+
+/**
+ * Returns whether the run measures a lock of lockbench on this backend. Such a lock has the same permissions as
+ * lockbench, but a user's own lock may log in by itself.
+ */
+export function hasBuiltInLock({ clients }: ServerSettings, name: BackendName): boolean {
+  return clients?.strategies.some(({ backend, file = null }) => backend === name && file === null) ?? false;
 }

@@ -3,8 +3,9 @@
  * design is not to blame. During a run, lockbench checks a test key on each server four times per second.
  */
 import { delay, nowMs } from '../../base/clock.js';
+import { once } from '../../base/once.js';
 import { witnessSuffix } from '../../base/run-keys.js';
-import type { Admin, Disturbances, ChangeDetector } from './admin-commands.js';
+import { isForbidden, type Admin, type Disturbances, type ChangeDetector } from './admin-commands.js';
 import type { Fleet, Member } from './fleet.js';
 
 const intervalMs = 250;
@@ -30,10 +31,12 @@ export async function watchDisturbances(fleet: Fleet, keyPrefix: string): Promis
       return witness === null ? [] : [new ServerObserver(member, witness)];
     }),
   );
-  return async () => {
+  return once(async () => {
     const found = await Promise.all(observers.flat().map((observer) => observer.end()));
+    // Deletes the test keys only now, because all servers of a cluster look at the same key.
+    await Promise.allSettled(observers.flat().map(({ witness }) => witness.remove()));
     return { changes: found.flatMap(({ changes }) => changes), doubts: found.flatMap(({ doubts }) => doubts) };
-  };
+  });
 }
 
 class ServerObserver {
@@ -45,7 +48,7 @@ class ServerObserver {
 
   constructor(
     private readonly member: Member,
-    private readonly witness: ChangeDetector,
+    readonly witness: ChangeDetector,
   ) {
     this.#looking = this.#lookRepeatedly();
   }
@@ -54,7 +57,6 @@ class ServerObserver {
     this.#ending = true;
     await this.#looking;
     await this.#look(true);
-    await this.witness.remove().catch(() => {});
     const silence =
       this.#silentMs < minSilenceMs
         ? []
@@ -76,7 +78,9 @@ class ServerObserver {
       if (found !== null) this.#found[found.kind].add(found.describe(this.member.name));
       this.#silentMs = Math.max(this.#silentMs, nowMs() - askedMs);
       this.#answeredMs = nowMs();
-    } catch {
+    } catch (error) {
+      // A server that refuses a command is not silent.
+      if (isForbidden(error)) this.#answeredMs = nowMs();
       this.#silentMs = Math.max(this.#silentMs, nowMs() - this.#answeredMs);
     }
   }

@@ -17,6 +17,8 @@ export interface NodeEndpoint extends Endpoint {
    * transaction pooling. Clients must not change such a session. Used only by PostgreSQL. Default: false
    */
   readonly sharesSessions?: boolean;
+  /** Table of the strategy `postgres-lease`. Used only by PostgreSQL. Default: lockbench_lease */
+  readonly leaseTable?: string;
   /**
    * The Redis sentinels that monitor this primary. Clients ask them for the current address, because a failover makes
    * another server the primary.

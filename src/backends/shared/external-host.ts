@@ -3,6 +3,8 @@
  * this run.
  */
 import { LockbenchError, type Topology } from '../../contract/index.js';
+import { formatSettingMs } from '../../base/units.js';
+import { unlessForbidden } from './admin-commands.js';
 import { type BackendServers, prefixesOf, type ServerSettings } from './backend.js';
 import { remoteControl, runningServersOf, type RunningServers, type ServerHost } from './host.js';
 import { watchDisturbances } from './disturbances.js';
@@ -14,6 +16,7 @@ export class ExternalHost implements ServerHost {
   readonly kind = 'external';
   readonly #provisioned = new Set<RunningServers>();
   readonly #otherRuns;
+  readonly #notes = new Set<string>();
 
   constructor(
     private readonly backend: BackendServers,
@@ -24,7 +27,8 @@ export class ExternalHost implements ServerHost {
   }
 
   async provision(topology: Topology): Promise<RunningServers> {
-    const { backend, endpoints, settings } = this;
+    const { backend, endpoints } = this;
+    const settings = { ...this.settings, note: (text: string) => this.#note(text) };
     const data = rolesOf(topology);
     const roles = [...data, ...sentinelRolesOf(topology)];
     if (endpoints.length < roles.length)
@@ -58,8 +62,19 @@ export class ExternalHost implements ServerHost {
             }
           : null;
       const disturbances = await watchDisturbances(fleet, settings.keyPrefix);
-      const provisioned = await runningServersOf(fleet, () => fleet.removeKeys(), undefined, watch, disturbances);
+      const stop = async (): Promise<void> => {
+        // Ends the search for disturbances first, because it would write its test key again.
+        await disturbances();
+        await this.#removeKeys(fleet);
+      };
+      const provisioned = await runningServersOf(fleet, stop, undefined, watch, disturbances).catch(
+        async (error: unknown) => {
+          await stop();
+          throw error;
+        },
+      );
       this.#provisioned.add(provisioned);
+      this.#noteLease(provisioned);
       return provisioned;
     } catch (error) {
       fleet.close();
@@ -73,6 +88,35 @@ export class ExternalHost implements ServerHost {
     this.#otherRuns?.close();
   }
 
+  /** Shows each message only once, because a run can connect to the same servers several times. */
+  #note(text: string): void {
+    if (!this.#notes.has(text)) this.settings.note?.(text);
+    this.#notes.add(text);
+  }
+
+  #noteLease(servers: RunningServers): void {
+    const ttlMs = this.settings.clients?.ttlMs;
+    if (ttlMs === undefined) return;
+    const { grantedMs, longestMs } = servers.leaseFor(ttlMs);
+    if (grantedMs === ttlMs) return;
+    this.#note(
+      `the servers in ${this.backend.option} grant a lease of ${formatSettingMs(grantedMs)} instead of --ttl ` +
+        `${formatSettingMs(ttlMs)}, so a crashed holder blocks its lock for up to ${formatSettingMs(longestMs)}. ` +
+        'The checks allow for this',
+    );
+  }
+
+  async #removeKeys(fleet: Fleet): Promise<void> {
+    const refusal = await fleet.removeKeys();
+    if (refusal === null) return;
+    const isUnchecked = (await unlessForbidden(fleet.keysLeft())) === null;
+    this.#note(
+      `lockbench could not finish its clean-up on the servers in ${this.backend.option}` +
+        `${isUnchecked ? ', and did not check whether the locks left keys behind' : ''}: ${refusal.message}. ` +
+        `Data whose names begin with ${this.settings.keyPrefix} may remain there`,
+    );
+  }
+
   /**
    * Shows a message if another lockbench run holds locks on the servers. If that run was killed a short time ago, its
    * locks still exist, so the message also appears.
@@ -82,10 +126,10 @@ export class ExternalHost implements ServerHost {
     const [first] = members;
     if (note === undefined || first === undefined) return;
     const admin = await adminCommands.openAdmin(first.endpoint, adminLimitMs);
-    const held = await Promise.all(sharedKeyPrefixes.map((prefix) => adminCommands.keysWith(prefix, admin)));
-    admin.close();
-    if (held.flat().length > 0)
-      note(
+    const searches = sharedKeyPrefixes.map((prefix) => adminCommands.keysWith(prefix, admin));
+    const held = await unlessForbidden(Promise.all(searches)).finally(() => admin.close());
+    if (held !== null && held.flat().length > 0)
+      this.#note(
         `another run of lockbench uses the servers in ${this.backend.option}, or has just stopped using them. It ` +
           'may slow down this run',
       );

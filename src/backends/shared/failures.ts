@@ -15,6 +15,8 @@ const rejections: ReadonlySet<string> = new Set<FailureCode>([
   'NOREPLICAS',
 ]);
 
+const forbiddenInScript = /^ERR .*(ACL failure in script|The user executing the script can't)/;
+
 const scriptCommands: ReadonlySet<string> = new Set(['EVAL', 'EVALSHA', 'FCALL']);
 
 export function runsScript(command: Command): boolean {
@@ -29,7 +31,8 @@ export function serverFailure(message: string, isScript: boolean): Failure {
   const end = message.indexOf(' ');
   const prefix = end < 0 ? message : message.slice(0, end);
   if (rejections.has(prefix)) return { code: prefix as FailureCode, fate: 'not-executed', message };
-  return { code: prefix === 'NOPERM' ? prefix : 'ERR', fate: isScript ? 'maybe-executed' : 'not-executed', message };
+  const isForbidden = prefix === 'NOPERM' || forbiddenInScript.test(message);
+  return { code: isForbidden ? 'NOPERM' : 'ERR', fate: isScript ? 'maybe-executed' : 'not-executed', message };
 }
 
 /** Returns the failure for a command that was not sent, because there was no connection. */

@@ -1,6 +1,7 @@
 import type { NodeEndpoint } from './endpoint.js';
 import type { Reply } from '../../contract/index.js';
-import type { Admin, AdminCommands, ServerFacts } from './admin-commands.js';
+import { isForbidden, unlessForbidden, type Admin, type AdminCommands, type ServerFacts } from './admin-commands.js';
+import type { LeaseRules } from './lease-rules.js';
 import type { Role } from './roles.js';
 
 export const adminLimitMs = 2_000;
@@ -79,12 +80,23 @@ export class Fleet {
     return Promise.all(this.members.map((member) => this.#factsOf(member)));
   }
 
+  /** Returns the rules of each server that changes leases. Leaves out servers that do not allow the question. */
+  async leaseRules(): Promise<readonly LeaseRules[]> {
+    const { leaseRules } = this.adminCommands;
+    if (leaseRules === undefined) return [];
+    const each = await Promise.all(this.members.map((member) => unlessForbidden(this.admin(member).then(leaseRules))));
+    return each.filter((rules) => rules !== null);
+  }
+
   cpuMs(): Promise<readonly number[]> {
     const cpuMsOf = async (member: Member): Promise<number> => this.adminCommands.cpuMs(await this.admin(member));
     return Promise.all(this.members.map((member) => cpuMsOf(member).catch(() => NaN)));
   }
 
-  /** Returns the keys that this run has left on the servers. Ignores servers that do not answer. */
+  /**
+   * Returns the keys that this run has left on the servers. Ignores servers that do not answer. Rejects with
+   * NO_PERMISSION if a server does not allow the search.
+   */
   async keysLeft(under = ''): Promise<readonly string[]> {
     const found = await Promise.allSettled(
       (await this.#currentMasters()).flatMap((member) =>
@@ -93,6 +105,8 @@ export class Fleet {
           .map(async (prefix) => this.adminCommands.keysWith(prefix + under, await this.admin(member))),
       ),
     );
+    const refusal = refusalIn(found);
+    if (refusal !== null) throw refusal;
     return [...new Set(found.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])))];
   }
 
@@ -114,14 +128,16 @@ export class Fleet {
     return Promise.any(answers).catch(() => null);
   }
 
-  async removeKeys(): Promise<void> {
-    await Promise.allSettled(
+  /** Deletes the keys of this run. Returns the error of a server that does not allow this, or null. */
+  async removeKeys(): Promise<Error | null> {
+    const results = await Promise.allSettled(
       (await this.#currentMasters()).flatMap((member) =>
         [this.keyPrefix]
           .flat()
           .map(async (prefix) => this.adminCommands.removeKeysWith(prefix, await this.admin(member))),
       ),
     );
+    return refusalIn(results);
   }
 
   onIncident(listener: (text: string) => void): () => void {
@@ -168,4 +184,8 @@ export class Fleet {
   async #factsOf(member: Member): Promise<ServerFacts> {
     return { name: member.name, ...(await this.adminCommands.facts(await this.admin(member))) };
   }
+}
+
+function refusalIn(results: readonly PromiseSettledResult<unknown>[]): Error | null {
+  return results.map((one): unknown => (one.status === 'rejected' ? one.reason : null)).find(isForbidden) ?? null;
 }

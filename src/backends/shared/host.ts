@@ -1,10 +1,18 @@
 import type { ClockFile } from './preload/clock.js';
 import type { NodeEndpoint, SentinelRole } from './endpoint.js';
-import { type Environment, type Topology, LockbenchError, type FaultServer, type Reply } from '../../contract/index.js';
+import {
+  type Environment,
+  type Topology,
+  LockbenchError,
+  type FaultServer,
+  type Reply,
+  type ServerLease,
+} from '../../contract/index.js';
 import type { RelayPeers } from './backend.js';
 import type { Disturbances } from './admin-commands.js';
 import { noDisturbances } from './disturbances.js';
 import type { Fleet, Member } from './fleet.js';
+import { leaseFor } from './lease-rules.js';
 import type { ShimNeeds } from './preload/preload.js';
 import { nowMs, wallClock } from '../../base/clock.js';
 
@@ -46,11 +54,12 @@ export interface RunningServers {
   readonly families: readonly (readonly number[])[];
   /** Returns the CPU time in ms that each server has used since its start. NaN if a server does not report it. */
   cpuMs(): Promise<readonly number[]>;
+  leaseFor(ttlMs: number): ServerLease;
   /** Calls `listener` when a server stops unexpectedly. Returns a function that removes the listener. */
   onIncident(listener: (text: string) => void): () => void;
   /**
    * Returns the keys that this run has left on the servers. With `under`, returns only keys that have this text after
-   * the prefix of the run.
+   * the prefix of the run. Rejects with NO_PERMISSION if an external server does not allow the search.
    */
   keysLeft(under?: string): Promise<readonly string[]>;
   /**
@@ -86,7 +95,7 @@ export async function runningServersOf(
   watch: Watch | null = null,
   disturbances: RunningServers['disturbances'] = () => Promise.resolve(noDisturbances),
 ): Promise<RunningServers> {
-  const servers = await fleet.facts();
+  const [servers, leaseRules] = await Promise.all([fleet.facts(), fleet.leaseRules()]);
   let stopping: Promise<void> | null = null;
   return {
     endpoints: fleet.members.map(({ endpoint }, i) =>
@@ -102,6 +111,7 @@ export async function runningServersOf(
       return controls.map((control) => control.family());
     },
     cpuMs: () => fleet.cpuMs(),
+    leaseFor: (ttlMs) => leaseFor(ttlMs, leaseRules),
     onIncident(listener) {
       const removeListeners = [fleet.onIncident(listener), watch?.fleet.onIncident(listener)];
       return () => removeListeners.forEach((stop) => stop?.());
@@ -110,7 +120,9 @@ export async function runningServersOf(
     disturbances,
     unreachable: () => fleet.unreachable(),
     leader: () => fleet.leader(),
-    removeKeys: () => fleet.removeKeys(),
+    async removeKeys() {
+      await fleet.removeKeys();
+    },
     stop() {
       fleet.stopReporting();
       watch?.fleet.stopReporting();

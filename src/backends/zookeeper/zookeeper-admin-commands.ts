@@ -7,6 +7,7 @@ import { openZookeeperAdmin } from './zookeeper-admin.js';
 import { modeIn } from './zookeeper-four-letter-words.js';
 import { childrenOf, lockName, queueOf } from './zookeeper-locks.js';
 import type { AdminCommands } from '../shared/admin-commands.js';
+import type { LeaseRules } from '../shared/lease-rules.js';
 
 const settingNames = ['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout'] as const;
 
@@ -36,6 +37,7 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
     },
     cpuMs: () => Promise.resolve(NaN),
     leads: async (admin) => ['leader', 'standalone'].includes(String(await admin.call('ROLE'))),
+    leaseRules,
     async openChangeDetector(key, admin) {
       const path = `/${encodeURIComponent(key)}-`;
       let node = String(await (await admin()).call('CREATE', path));
@@ -70,6 +72,25 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
       }
     },
   };
+}
+
+/** The tick in the sample configuration of ZooKeeper. */
+const usualTickMs = 2_000;
+/** Session timeouts in ms that are shorter and longer than the limits of every usual server. */
+const [shortSessionMs, longSessionMs] = [100, 86_400_000];
+/** A session ends at the next tick after its timeout. A follower reports its sessions to the leader every half tick. */
+const ticksOfDelay = { standalone: 1, cluster: 1.5 };
+
+/** By default, ZooKeeper does not allow the command `conf`. lockbench then opens sessions to find the limits. */
+async function leaseRules(admin: Admin): Promise<LeaseRules> {
+  const configuration = String(await admin.call('WORD', 'conf'));
+  const setting = (name: string): number => Number(fieldIn(configuration, name));
+  const minMs = setting('minSessionTimeout') || Number(await admin.call('TIMEOUT', shortSessionMs));
+  const maxMs = setting('maxSessionTimeout') || Number(await admin.call('TIMEOUT', longSessionMs));
+  // The shortest session is two ticks, unless an administrator has set it.
+  const tickMs = setting('tickTime') || Math.max(minMs / 2, usualTickMs);
+  const kind = (await admin.call('ROLE')) === 'standalone' ? 'standalone' : 'cluster';
+  return { minMs, maxMs, stepMs: 1, delayMs: tickMs * ticksOfDelay[kind] };
 }
 
 async function locksWith(prefix: string, admin: Admin): Promise<readonly string[]> {

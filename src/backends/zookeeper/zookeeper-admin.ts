@@ -1,8 +1,8 @@
 import { LockbenchError, type Reply, type ZookeeperAnswer } from '../../contract/index.js';
 import type { Admin } from '../shared/admin-commands.js';
 import type { NodeEndpoint } from '../shared/endpoint.js';
-import { ZkSession } from './zookeeper-session.js';
-import type { SessionCredentials } from './zookeeper-wire.js';
+import { ZkSession, type SessionSettings } from './zookeeper-session.js';
+import { isProhibited } from './zookeeper-wire.js';
 import { sendAdminCommand, modeIn, unreachable } from './zookeeper-four-letter-words.js';
 
 /** Session timeout in ms. */
@@ -57,6 +57,13 @@ export async function openZookeeperAdmin(endpoint: NodeEndpoint, limitMs: number
       if (answer.failure !== null && !alreadyDeleted.has(String(answer.failure.refusal))) valueOf(answer);
       return answer.failure === null ? 1 : 0;
     },
+    /** Returns the session timeout in ms that the server grants if a client asks for `requestedMs`. */
+    TIMEOUT: async (requestedMs) => {
+      const one = await connectSession(endpoint, limitMs, { timeoutMs: Number(requestedMs) });
+      const { timeoutMs } = one;
+      await one.close();
+      return timeoutMs;
+    },
     /**
      * Ends the session of another client, as if the session had expired. Returns 1, or 0 if the session does not exist.
      */
@@ -81,13 +88,17 @@ export async function openZookeeperAdmin(endpoint: NodeEndpoint, limitMs: number
 
 async function expire(endpoint: NodeEndpoint, id: string, limitMs: number): Promise<number> {
   const identity = { id: Buffer.from(id, 'hex'), password: passwordOf(BigInt(`0x${id}`)) };
-  const session = await connectSession(endpoint, limitMs, identity).catch(() => null);
+  const session = await connectSession(endpoint, limitMs, { identity }).catch(() => null);
   if (session === null || session.id !== id) return 0;
   await session.close();
   return 1;
 }
 
-function connectSession(endpoint: NodeEndpoint, limitMs: number, identity?: SessionCredentials): Promise<ZkSession> {
+function connectSession(
+  endpoint: NodeEndpoint,
+  limitMs: number,
+  changes: Partial<Pick<SessionSettings, 'identity' | 'timeoutMs'>> = {},
+): Promise<ZkSession> {
   const session = new ZkSession({
     endpoints: [endpoint],
     first: 0,
@@ -95,13 +106,14 @@ function connectSession(endpoint: NodeEndpoint, limitMs: number, identity?: Sess
     connectTimeoutMs: limitMs,
     meter: { commands: 0, roundTrips: 0 },
     failed: () => {},
-    ...(identity === undefined ? {} : { identity }),
+    ...changes,
   });
   return session.ready(limitMs).then(() => session);
 }
 
 function valueOf<T>({ failure, value }: ZookeeperAnswer<T>): T {
-  if (failure !== null) throw new LockbenchError('UNREACHABLE', failure.message);
+  if (failure !== null)
+    throw new LockbenchError(isProhibited(failure) ? 'NO_PERMISSION' : 'UNREACHABLE', failure.message);
   return value;
 }
 

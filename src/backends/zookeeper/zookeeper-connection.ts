@@ -17,7 +17,7 @@ import {
   readHandshake,
   readHead,
   readWatchedPath,
-  refusalOf,
+  failureOf,
   requestFrame,
   requests,
   watchXid,
@@ -193,19 +193,12 @@ export class ZookeeperConnection {
     const request = this.#unanswered.shift();
     if (request?.xid !== xid)
       throw new Error(`ZooKeeper answered in the wrong order: request ${xid} before request ${request?.xid ?? 'none'}`);
-    const { refusal, mayBeExecuted } = refusalOf(error);
-    if (error === 0 || (refusal !== 'expired' && refusal !== 'other')) {
+    const failure = error === 0 ? null : failureOf(error);
+    if (failure?.refusal !== 'expired' && failure?.refusal !== 'other') {
       this.events.heard(Buffer.from(zxid));
       if (writes.has(request.op)) this.events.confirmed(request.sentMs);
     }
-    if (error === 0) request.settle(null, frame);
-    else {
-      const fate = mayBeExecuted ? 'maybe-executed' : 'not-executed';
-      request.settle(
-        { code: 'ERR', fate, message: `ZooKeeper answered with the error code ${error} (${refusal})`, refusal },
-        null,
-      );
-    }
+    request.settle(failure, failure === null ? frame : null);
     if (this.#unanswered.length === 0) this.#notifySettled();
   }
 

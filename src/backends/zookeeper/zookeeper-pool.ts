@@ -45,6 +45,7 @@ export async function openZookeeperClient(request: ClientRequest): Promise<Backe
       connectTimeoutMs,
       meter,
       failed: (node, code) => (counts[node]!.unanswered[code] += 1),
+      prohibited: (node, failure) => counts[node]!.add(failure),
     });
     sessions.add(session);
     session.onEvent((event) => {

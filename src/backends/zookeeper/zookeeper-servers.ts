@@ -1,5 +1,6 @@
 import { ownVariable } from '../../base/own-variable.js';
-import { hostNameOf, type BackendServers } from '../shared/backend.js';
+import { isForbidden } from '../shared/admin-commands.js';
+import { hasBuiltInLock, hostNameOf, type BackendServers } from '../shared/backend.js';
 import { giveToServerUser } from '../shared/server-user.js';
 import { zookeeperAdminCommands } from './zookeeper-admin-commands.js';
 import { findZookeeper, noZookeeper, reachableJars } from './zookeeper-jars.js';
@@ -55,7 +56,10 @@ export const zookeeperServers: BackendServers = {
     };
   },
   settle: awaitAllServing,
-  verify: verifyZookeeper,
+  async verify(fleet, _, settings) {
+    await verifyZookeeper(fleet);
+    if (hasBuiltInLock(settings, 'zookeeper')) await verifyWrites(fleet, settings.keyPrefix);
+  },
   unavailable: noZookeeper,
 };
 
@@ -78,6 +82,24 @@ async function verifyZookeeper(fleet: Fleet): Promise<void> {
       'In --zookeeper, list every server of one ZooKeeper cluster exactly once. Set --nodes to the number of servers.',
     );
   }
+}
+
+/** Rejects if lockbench may not create, list and delete nodes. The test node ends with the session in any case. */
+async function verifyWrites(fleet: Fleet, keyPrefix: string): Promise<void> {
+  const member = fleet.members[0]!;
+  const attempt = (action: string, command: string, path: string): Promise<unknown> =>
+    fleet.call(member, command, path).catch((error: unknown) => {
+      if (!isForbidden(error)) throw error;
+      throw new LockbenchError(
+        'NO_PERMISSION',
+        `ZooKeeper at ${member.endpoint.host}:${member.endpoint.port} does not let lockbench ${action} nodes under /: ${error.message}`,
+        'lockbench keeps its locks directly under /, and cannot log in to ZooKeeper. Use a cluster on which ' +
+          'world:anyone may create, read and delete there. In zkCli.sh, "getAcl /" shows the permissions.',
+      );
+    });
+  const node = await attempt('create', 'CREATE', `/${encodeURIComponent(`${keyPrefix}test`)}-`);
+  await attempt('delete', 'DELETE', String(node));
+  await attempt('list', 'CHILDREN', '/');
 }
 
 const settleLimitMs = 30_000;

@@ -18,6 +18,7 @@ import type { Meter } from '../shared/client.js';
 import { ZookeeperConnection } from './zookeeper-connection.js';
 import { SessionHeartbeat } from './zookeeper-heartbeat.js';
 import {
+  isProhibited,
   noIdentity,
   ops,
   readChildren,
@@ -38,6 +39,8 @@ export interface SessionSettings {
   readonly identity?: SessionCredentials;
   readonly meter: Meter;
   failed(node: number, code: 'DOWN' | 'RESET' | 'TIMEOUT'): void;
+  /** Called if a server refuses a request because of its rules, such as an ACL. */
+  prohibited?(node: number, failure: ZookeeperFailure): void;
 }
 
 /**
@@ -172,6 +175,7 @@ export class ZkSession implements ZookeeperSession {
     this.settings.meter.roundTrips += 1;
     return new Promise((resolve) =>
       connection.send(op, fields, timeoutMs, (failure: ZookeeperFailure | null, frame) => {
+        if (failure !== null && isProhibited(failure)) this.settings.prohibited?.(this.#current, failure);
         if (failure?.refusal === 'expired') connection.end('the ZooKeeper session has ended');
         resolve(failure === null ? { failure, value: read(frame!) } : { failure, value: null });
       }),

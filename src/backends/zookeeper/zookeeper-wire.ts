@@ -2,7 +2,7 @@
  * Encodes and decodes ZooKeeper messages. Source: the file `zookeeper.jute` of ZooKeeper, which lists the fields of each
  * message. A text or a list begins with its length.
  */
-import type { Znode, ZookeeperRefusal } from '../../contract/index.js';
+import type { Znode, ZookeeperFailure, ZookeeperRefusal } from '../../contract/index.js';
 
 export const ops = { create: 15, delete: 2, get: 4, sync: 9, children: 12, close: -11 } as const;
 export type Op = (typeof ops)[keyof typeof ops];
@@ -16,6 +16,14 @@ const refusals: Readonly<Record<number, ZookeeperRefusal>> = {
   [-110]: 'node-exists',
   [-111]: 'not-empty',
   [-112]: 'expired',
+};
+
+/** Errors of a server that refuses the writes of a lock again and again. */
+const prohibitions: Readonly<Record<number, Pick<ZookeeperFailure, 'code' | 'message'>>> = {
+  [-102]: { code: 'NOPERM', message: 'the ACL of the node does not allow this (NoAuth)' },
+  [-119]: { code: 'READONLY', message: 'the server is in read-only mode (NotReadOnly)' },
+  [-124]: { code: 'NOPERM', message: 'the server accepts only clients that log in (SessionClosedRequireAuth)' },
+  [-125]: { code: 'OOM', message: 'the quota of the node is used up (QuotaExceeded)' },
 };
 
 /** Error codes that do not tell whether ZooKeeper has executed the request. */
@@ -98,8 +106,21 @@ export function readHead(frame: Buffer): ReplyHead {
   return { xid: frame.readInt32BE(0), zxid: frame.subarray(4, 12), error: frame.readInt32BE(12) };
 }
 
-export function refusalOf(error: number): { readonly refusal: ZookeeperRefusal; readonly mayBeExecuted: boolean } {
-  return { refusal: refusals[error] ?? 'other', mayBeExecuted: ambiguousCodes.has(error) };
+export function failureOf(error: number): ZookeeperFailure {
+  const refusal = refusals[error] ?? 'other';
+  return {
+    ...(prohibitions[error] ?? {
+      code: 'ERR',
+      message: `ZooKeeper answered with the error code ${error} (${refusal})`,
+    }),
+    fate: ambiguousCodes.has(error) ? 'maybe-executed' : 'not-executed',
+    refusal,
+  };
+}
+
+/** Returns whether the server has refused a request because of its rules, such as an ACL. */
+export function isProhibited({ code }: ZookeeperFailure): boolean {
+  return Object.values(prohibitions).some((one) => one.code === code);
 }
 
 export function readWatchedPath(frame: Buffer): string {

@@ -174,6 +174,7 @@ function newFaultRun(
     topology: strategy.topology,
     claims: strategy.claims,
     ttlMs: plan.ttlMs,
+    lease: servers.leaseFor(plan.ttlMs),
     persistence: persistenceOf(strategy.backend, plan.persistence),
     keyPrefix: plan.keyPrefix,
     eventTimeoutMs,

@@ -13,13 +13,9 @@ describe.skipIf(!runsEtcd)(`the pause of a client of etcd${skipped}`, () => {
         program.args(place).map((arg) => arg.replace(/^--election-timeout=.*/, '--election-timeout=2000')),
     }));
     try {
-      const lab = {
-        fault: { durationMs: null },
-        backend: 'etcd',
-        ttlMs: 1_000,
-        servers: own.servers.controls,
-      } as const;
-      expect(await pauseMs(lab)).toBeGreaterThan(3_000);
+      const lease = own.servers.leaseFor(1_000);
+      expect(lease).toEqual({ grantedMs: 3_000, longestMs: 3_500 });
+      expect(pauseMs({ fault: { durationMs: null }, lease })).toBeGreaterThan(3_500);
     } finally {
       await own.close();
     }

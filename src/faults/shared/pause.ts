@@ -8,26 +8,13 @@ import { eventTimeout } from './aim.js';
  */
 const leasesPerPause = 1.5;
 const leastExtraMs = 500;
-const secondMs = 1000;
 
-interface PausedClient extends Pick<FaultLab, 'backend' | 'ttlMs' | 'servers'> {
+interface PausedClient extends Pick<FaultLab, 'lease'> {
   readonly fault: Pick<FaultLab['fault'], 'durationMs'>;
 }
 
-export async function pauseMs(lab: PausedClient): Promise<number> {
-  if (lab.fault.durationMs !== null) return lab.fault.durationMs;
-  const leaseMs = lab.backend === 'etcd' ? await longestEtcdLeaseMs(lab) : lab.ttlMs;
-  return Math.max(leaseMs * leasesPerPause, leaseMs + leastExtraMs);
-}
-
-/**
- * etcd can grant a longer lease than requested, and checks for expired leases only twice per second. Asks all servers,
- * because another fault may have stopped some of them.
- */
-async function longestEtcdLeaseMs({ servers, ttlMs }: Pick<FaultLab, 'ttlMs' | 'servers'>): Promise<number> {
-  const seconds = Math.ceil(ttlMs / secondMs);
-  const granted = await Promise.any(servers.map((server) => server.call('LEASE', seconds)));
-  return (Number(granted) + 0.5) * secondMs;
+export function pauseMs({ fault, lease }: PausedClient): number {
+  return fault.durationMs ?? Math.max(lease.grantedMs * leasesPerPause, lease.longestMs + leastExtraMs);
 }
 
 /**
@@ -39,7 +26,7 @@ export async function pauseHolder(
   event: FaultEvent,
   describeMoment: (holder: AffectedContender) => string,
 ): Promise<InjectedFault> {
-  const ms = await pauseMs(lab);
+  const ms = pauseMs(lab);
   const holder = await lab.contenders.affectAt(event, lab.fault.nth, { kind: 'stand-still', ms }, lab.eventTimeoutMs);
   if (holder === null) throw eventTimeout(event, lab.eventTimeoutMs, lab.fault.nth);
   return { ...describePause(holder, ms, describeMoment(holder)), pausedHolder: holder };

@@ -16,10 +16,22 @@ interface HandshakeEvents {
 }
 
 const credentialErrors = /^(NOAUTH|WRONGPASS|NOPERM)\b|^ERR (AUTH|invalid password)/;
+/** Matches the errors of a server that lacks a command or forbids it. */
+const unavailable =
+  /^NOPERM\b|^(?!.*user_script).*(unknown (sub)?command|unsupported|not (allowed|available|supported))/i;
 
 export interface HandshakeSettings {
   readonly at: Pick<RoleAddress, 'mustBeMaster'>;
   readonly scripts: readonly ScriptDecl[];
+}
+
+/** A command of the handshake. */
+interface Step {
+  readonly command: Command;
+  /** Checks the reply. Returns a text for a temporary failure, an error for a permanent one, or null. */
+  problemIn?(reply: Reply): string | LockbenchError | null;
+  /** Replaces this step if the server lacks the command or forbids it. Null if the step can be left out. */
+  readonly instead?: Step | null;
 }
 
 export function performHandshake(
@@ -28,55 +40,71 @@ export function performHandshake(
   { at, scripts }: HandshakeSettings,
   events: HandshakeEvents,
 ): void {
-  const commands = handshakeCommands(endpoint, at.mustBeMaster, scripts);
-  const firstScriptIndex = commands.length - scripts.length;
-  let replies = 0;
+  const steps = [...loginSteps(endpoint), ping, ...(at.mustBeMaster ? [role] : []), ...scripts.map(loadStep)];
+  let unanswered = steps.length;
   let over = false;
 
-  const end = (tell: () => void): void => {
-    if (over) return;
+  const answered = (problem: string | LockbenchError | null): void => {
+    unanswered -= 1;
+    if (over || (problem === null && unanswered > 0)) return;
     over = true;
-    tell();
+    if (problem === null) events.ready();
+    else if (typeof problem === 'string') events.failed(problem);
+    else events.refused(problem);
   };
-  const handlerFor = (index: number): ReplyHandler => ({
-    reply: (reply) => {
-      const decl = scripts[index - firstScriptIndex];
-      if (commands[index] === roleCommand && !isMasterReply(reply))
-        end(() => events.failed('this server is not the primary'));
-      if (decl !== undefined && reply !== decl.sha) end(() => events.refused(wrongHash(decl)));
-      replies += 1;
-      if (replies === commands.length) end(() => events.ready());
-    },
+  const handlerFor = (step: Step, firstError?: LockbenchError): ReplyHandler => ({
+    reply: (reply) => answered(step.problemIn?.(reply) ?? null),
     refuse: (message) => {
-      const decl = scripts[index - firstScriptIndex];
-      if (credentialErrors.test(message)) end(() => events.refused(accessError(endpoint, message)));
-      else if (decl !== undefined && message.startsWith('ERR '))
-        end(() => events.refused(rejectedScript(decl, message)));
-      else end(() => events.failed(message));
+      const { command, instead } = step;
+      if (over) return;
+      if (instead !== undefined && unavailable.test(message)) {
+        if (instead === null) return answered(null);
+        connection.push(instead.command, handlerFor(instead, firstError ?? commandError(endpoint, command, message)));
+        return connection.flush();
+      }
+      if (firstError !== undefined && unavailable.test(message)) answered(firstError);
+      else if (credentialErrors.test(message)) answered(accessError(endpoint, message));
+      else if (command.script !== undefined && message.startsWith('ERR '))
+        answered(rejectedScript(command.script, message));
+      else answered(message);
     },
   });
-  for (const [index, command] of commands.entries()) connection.push(command, handlerFor(index));
+  for (const step of steps) connection.push(step.command, handlerFor(step));
 }
 
-const roleCommand: Command = { name: 'ROLE', args: [] };
-
-function isMasterReply(reply: Reply): boolean {
-  return Array.isArray(reply) && reply[0] === 'master';
+function loginSteps({ username, password }: NodeEndpoint): readonly Step[] {
+  if (password === undefined) return [];
+  return [{ command: { name: 'AUTH', args: username ? [username, password] : [password] } }];
 }
 
-function handshakeCommands(
-  endpoint: NodeEndpoint,
-  mustBeMaster: boolean,
-  scripts: readonly ScriptDecl[],
-): readonly Command[] {
-  const { username, password } = endpoint;
-  const login = password === undefined ? [] : [{ name: 'AUTH', args: username ? [username, password] : [password] }];
-  return [
-    ...login,
-    { name: 'PING', args: [] },
-    ...(mustBeMaster ? [roleCommand] : []),
-    ...scripts.map((decl) => ({ name: 'SCRIPT', args: ['LOAD', decl.lua] })),
-  ];
+const ping: Step = { command: { name: 'PING', args: [] }, instead: null };
+
+const notPrimary = 'this server is not the primary';
+const role: Step = {
+  command: { name: 'ROLE', args: [] },
+  problemIn: (reply) => (Array.isArray(reply) && reply[0] === 'master' ? null : notPrimary),
+  instead: {
+    command: { name: 'HELLO', args: [2] },
+    problemIn: (reply) => (Array.isArray(reply) && reply[reply.indexOf('role') + 1] === 'master' ? null : notPrimary),
+  },
+};
+
+/** Without SCRIPT LOAD, it is enough that the server runs scripts. A lock then sends its script at the first use. */
+function loadStep(decl: ScriptDecl): Step {
+  return {
+    command: { name: 'SCRIPT', args: ['LOAD', decl.lua], script: decl },
+    problemIn: (reply) => (reply === decl.sha ? null : wrongHash(decl)),
+    instead: { command: { name: 'EVAL', args: ['return 0', 0] } },
+  };
+}
+
+function commandError(endpoint: NodeEndpoint, { name }: Command, message: string): LockbenchError {
+  if (credentialErrors.test(message)) return accessError(endpoint, message);
+  return new LockbenchError(
+    'NO_PERMISSION',
+    `the Redis server ${endpoint.host}:${endpoint.port} does not offer the command ${name}, which this lock needs`,
+    'Use another server, or another lock in --strategy.',
+  );
 }
 
 function rejectedScript(decl: ScriptDecl, message: string): LockbenchError {
