@@ -24,8 +24,6 @@ export default {
     // If the lock is only there to avoid double work, two holders at the same time do no harm. This check is then
     // skipped.
     if (history.resource?.kind !== 'server' || context.harm?.costOnly === true) return null;
-    // With a unique key, it does not matter which client does the work. `lost-updates` checks that it is done only once.
-    if (context.fencing === 'unique') return null;
     const { rows } = history.resource;
     const { grants, late } = findLate(rows);
     const described = late.slice(0, maxEvidence).filter(({ newer }) => newer >= 0);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Check, CheckContext, History, Verdict } from '../contract/index.js';
+import { isViolation } from './shared/judge.js';
 import { countHarm } from './shared/resource-operations.js';
 import contiguity from './contiguity.js';
 import fencingOrder from './fencing-order.js';
@@ -115,8 +116,13 @@ describe('contiguity', () => {
     expect(judge(contiguity, at(steps)).violations).toBe(1);
   });
 
-  it('does not apply to storage with a unique key, for which the order of the clients does not matter', () =>
-    expect(verdictOf(contiguity, at(pausedBeforeWrite, leases), { fencing: 'unique' })).toBeNull());
+  it('is no violation with a unique key, unless work was done twice', () => {
+    const violates = (steps: readonly Arrival[]): boolean =>
+      isViolation(judge(contiguity, at(steps, leases), { fencing: 'unique' }));
+    const lateRead = [...pausedBeforeWrite.slice(0, 3), { ...pausedBeforeWrite[3], op: 'read' } as const];
+    expect(judge(contiguity, at(lateRead, leases)).verdict).toBe('fail');
+    expect([violates(lateRead), violates(pausedBeforeWrite)]).toEqual([false, true]);
+  });
 
   it('ignores operations that the resource refused', () =>
     expect(judge(contiguity, at(refusedInstead)).verdict).toBe('pass'));

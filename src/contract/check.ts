@@ -200,7 +200,7 @@ export interface Verdict {
   readonly check: string;
   readonly verdict: 'pass' | 'fail' | 'undecided';
   readonly claimed: boolean;
-  /** True if the check failed in a run without a lock, in which a unique key prevented all damage. Default: false */
+  /** True if the check failed, but the lock broke no promise, and a unique key prevented all damage. Default: false */
   readonly isHarmless?: true;
   readonly violations: number;
   readonly samples: number;

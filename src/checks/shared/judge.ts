@@ -60,18 +60,18 @@ export function judgeHistory(
 }
 
 /**
- * Storage with a unique key needs no lock. If there is none, and no work was done twice, clients that worked at the same
- * time broke no promise and did no harm.
+ * If a unique key let no work be done twice, it does not matter in which order clients used the storage. Without a lock,
+ * clients that worked at the same time also broke no promise.
  */
 function markHarmless(
   results: readonly CheckResult[],
   { resource }: History,
   { claims, fencing }: CheckContext,
 ): readonly CheckResult[] {
-  if (claims.exclusion || fencing !== 'unique' || countHarm(resource) > 0) return results;
-  return results.map((one) =>
-    one.verdict === 'fail' && (isExclusion(one) || one.check === 'overstay') ? { ...one, isHarmless: true } : one,
-  );
+  if (fencing !== 'unique' || countHarm(resource) > 0) return results;
+  const isHarmless = (one: CheckResult): boolean =>
+    one.check === 'contiguity' || (!claims.exclusion && (isExclusion(one) || one.check === 'overstay'));
+  return results.map((one) => (one.verdict === 'fail' && isHarmless(one) ? { ...one, isHarmless: true } : one));
 }
 
 /**
@@ -195,7 +195,7 @@ export function isViolation(verdict: Verdict): boolean {
 
 /** Returns whether clients worked at the same time, but a unique key prevented all damage. */
 export function hasHarmlessOverlaps({ verdicts }: Pick<RunResult, 'verdicts'>): boolean {
-  return verdicts.some(({ isHarmless }) => isHarmless === true) && !verdicts.some(isViolation);
+  return verdicts.some((one) => isExclusion(one) && one.isHarmless === true) && !verdicts.some(isViolation);
 }
 
 export function isInvalid(verdict: Verdict): boolean {

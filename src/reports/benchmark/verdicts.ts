@@ -103,7 +103,8 @@ export function verdictFindings({ runs }: Result): Finding[] {
 
 function failuresOf(run: RunResult): Finding[] {
   const failed = run.verdicts
-    .filter((one) => one.verdict === 'fail' && !isInvalid(one) && (isViolation(one) || !runsWithoutLock(run)))
+    .filter((one) => one.verdict === 'fail' && one.isHarmless !== true && !isInvalid(one))
+    .filter((one) => isViolation(one) || !runsWithoutLock(run))
     .sort((a, b) => Number(isExclusion(b)) - Number(isExclusion(a)));
   // Two checks find out in different ways whether two clients held the lock at once. If both fail, report this only
   // once.
