@@ -51,6 +51,7 @@ const report: WorkerReport = {
   queuedNs: null,
   pacerCpuNs: null,
   unsettled: 0,
+  stillWaiting: 0,
   nodeFailures: [],
   errorSamples: [],
 };

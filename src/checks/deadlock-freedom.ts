@@ -1,7 +1,7 @@
 /** Checks that a lock does not stay free for too long while contenders wait for it. */
 import type { Check, CheckContext, Evidence, History, StallEvidence } from '../contract/index.js';
 import { GapFinder, type Gap } from './shared/gaps.js';
-import { judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
+import { because, judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
 
 const name = 'deadlock-freedom';
 const busyMachineMs = 1000;
@@ -25,6 +25,7 @@ export default {
           if (runMs > limitMs) return judged(name, claims.expires, 0, rows.count, []);
           return undecidedBy({ kind: 'count', what: 'run-ms', seen: runMs, expected: limitMs, key: null });
         }
+        if (rows.count === 0 && context.isTtlDoubtful === true) return undecidedBy(because('nothing-granted'));
         const silent = Math.max(history.silentServers, history.unreachable.length);
         if (silent > claims.toleratesDown)
           return undecidedBy({

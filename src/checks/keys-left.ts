@@ -28,6 +28,8 @@ export default {
         if (left.length === 0 && unreachable.length > 0)
           return undecided(this.name, claimed, because('no-answer', unreachable));
         if (left.length > 0 && hasCrashed) return undecided(this.name, claimed, because('worker-killed'));
+        if (left.length > 0 && history.hasWaiters === true)
+          return undecided(this.name, claimed, because('still-waiting'));
         return judged(this.name, claimed, keysLeft.length, counters.attempts, left);
       },
     };

@@ -19,7 +19,9 @@ import { parseStoredPlan } from '../plan/stored-plan.js';
 import { checkedPage } from '../reports/benchmark/page.js';
 import { readHistograms, readResult, readRounds, readStored, type StoredRound } from '../record/stored-run.js';
 import { contextOfRound } from '../run/conclude.js';
+import { lockTestsOf, withTest } from '../run/own-locks.js';
 import { recordedRounds } from '../run/round-spec.js';
+import { isJudged } from '../run/summarise.js';
 import type { Args } from './args.js';
 import type { Progress } from './progress.js';
 import { runFolder } from './report.js';
@@ -37,6 +39,7 @@ export async function checkCommand(args: Args): Promise<number> {
   const checks = await listPlugins<Check>('check');
   const workload = await loadPlugin<Workload>('workload', plan.workload);
   const progress = progressFor(args);
+  const lockTests = lockTestsOf(result.runs);
   const verdictsOf = new Map<string, readonly Verdict[]>();
   const missing: string[] = result.partial ? ['the run ended early'] : [];
   for (const strategy of plan.strategies) {
@@ -47,9 +50,10 @@ export async function checkCommand(args: Args): Promise<number> {
       missing.push(
         `${strategy.label}: ${expected - own.length} of ${expected} rounds were not checked, because their records are missing`,
       );
-    const judged = own.map((stored) =>
-      judgeRound(checks, stored, contextOfRound(plan, strategy, workload, stored.round), progress),
-    );
+    const tested = withTest(strategy, lockTests);
+    const judged = own
+      .filter(({ round }) => isJudged(round))
+      .map((stored) => judgeRound(checks, stored, contextOfRound(plan, tested, workload, stored.round), progress));
     verdictsOf.set(strategy.label, combineVerdicts(judged));
   }
   progress.end();

@@ -163,6 +163,8 @@ export interface History {
   readonly lost: readonly string[];
   /** Keys that were still on the servers after all locks had been released. Null if this was not checked. */
   readonly keysLeft: readonly string[] | null;
+  /** True if clients were still waiting for a lock at the end, so that the keys in `keysLeft` can be theirs. Default: false */
+  readonly hasWaiters?: boolean;
   readonly silentServers: number;
   readonly unreachable: readonly string[];
   /** Events outside of lockbench that can break any lock, such as "primary was restarted". */
@@ -187,7 +189,10 @@ export interface CheckContext {
   readonly holdMs: number | null;
   readonly ttlMs: number;
   readonly waitMs: number;
+  /** Longest time in ms that a waiting client needs to notice that the lock is free. */
   readonly retryMaxMs: number;
+  /** True if the lock may be unable to use `ttlMs`, because it is no whole number of seconds. Default: false */
+  readonly isTtlDoubtful?: boolean;
   /** The damage that a broken lock causes, such as "unit oversold". Null if nothing can be damaged. */
   readonly harm: Harm | null;
   readonly nodeNames: readonly string[];

@@ -156,6 +156,7 @@ export type ReasonName =
   | 'empty-window'
   | 'late-holder'
   | 'worker-killed'
+  | 'still-waiting'
   | 'no-answer'
   | 'servers-gone'
   | 'keys-left'

@@ -79,6 +79,8 @@ export interface StrategyPlan {
   readonly redisKeys: RedisKeys;
   /** See `StrategyEnv.leaseKey`. Only set during a run, and never stored. */
   readonly leaseKey?: StrategyEnv['leaseKey'];
+  /** Time in ms from the end of a job until a waiting client has a user's lock, if it is long. Only set during a run. */
+  readonly handOverMs?: number;
 }
 
 /**

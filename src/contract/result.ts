@@ -273,6 +273,8 @@ export interface RunResult {
    */
   readonly lateHolders: {
     readonly grants: number;
+    /** TTL of the locks in this test, in ms. Missing in results of older versions. */
+    readonly ttlMs?: number;
     /** The error that stopped all clients from getting the lock. Missing if a client got it. */
     readonly error?: string;
   } | null;

@@ -15,6 +15,7 @@ export function describePlan(plan: Plan): string[] {
         : `Together, they ask for ${plan.rateHz} locks per second and hold each lock for ${holdText(plan)}`),
     `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : ''}`,
     `${formatSettingMs(plan.warmupMs)} warm-up, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
+    ...lateLines(plan),
     ...(plan.extendEveryMs === null
       ? []
       : [`holders extend their lease every ${formatSettingMs(plan.extendEveryMs)}, at most ${extensionLimits(plan)}`]),
@@ -27,6 +28,18 @@ export function describePlan(plan: Plan): string[] {
     ...(plan.latencyMs.length > 0
       ? [`additional latency of each server: ${plan.latencyMs.map((ms) => formatSettingMs(ms)).join(', ')}`]
       : []),
+  ];
+}
+
+/** Names the TTL of the measurement with late releases, because it does not come from `--ttl`. */
+function lateLines({ measurements, strategies }: Plan): string[] {
+  const ttlMs = measurements.find(({ name }) => name === 'late')?.settings.ttlMs;
+  if (ttlMs === undefined) return [];
+  const longer = strategies.flatMap(({ label, leastTtlMs }) =>
+    leastTtlMs > ttlMs ? [`${label}: ${formatSettingMs(leastTtlMs)}`] : [],
+  );
+  return [
+    `in the last part, some clients release the lock too late. Its TTL is ${formatSettingMs(ttlMs)}${longer.length === 0 ? '' : ` (${longer.join(', ')})`}`,
   ];
 }
 

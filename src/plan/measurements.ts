@@ -41,7 +41,13 @@ const minHoldersPerWindow = 5;
  * late releases.
  */
 const minLateMs = 1000;
-const lateTtlMs = 200;
+/** TTL in ms while clients release their lock too late. With a short TTL, this happens more often. */
+const shortLateTtlMs = 200;
+/** Like `shortLateTtlMs`, for runs with a user's lock. Many locks need whole seconds, as `EX` in Redis does. */
+const wholeLateTtlMs = 1000;
+/** A late release comes after 1.5 TTLs. The measurement lasts at least this many TTLs, so that it contains some. */
+const minLateTtls = 3;
+const lateHoldMs = 50;
 
 export interface MeasurementChoice {
   readonly hasDefaultMeasurements: boolean;
@@ -96,7 +102,8 @@ function defaultMeasurements(
   const hotMs = thresholdMs ?? Math.max(measuredMs * shares.hot, leastHotMs);
   const freeMs = (measuredMs * shares.free) / generations;
   const windows = strategies.length > 1 ? Math.max(1, Math.round(freeMs / freeWindowMs)) : 1;
-  const lateMs = Math.max(minLateMs, measuredMs * shares.late);
+  const lateTtlMs = strategies.some(({ env }) => env !== undefined) ? wholeLateTtlMs : shortLateTtlMs;
+  const lateMs = Math.max(minLateMs, minLateTtls * lateTtlMs, measuredMs * shares.late);
   const isLongEnough = durationMs * shares.late >= minLateMs;
   const common = { workload: 'hold', resource: 'none', extendEveryMs: null } as const;
   const measurements: Measurement[] = [
@@ -119,7 +126,7 @@ function defaultMeasurements(
       windows: 1,
       generations: 1,
       windowMs: lateMs,
-      settings: { ...common, ttlMs: lateTtlMs, waitMs: 2 * lateTtlMs, holdMs: lateTtlMs / 4, thinkMs: 0, lateEvery: 4 },
+      settings: { ...common, ttlMs: lateTtlMs, waitMs: 2 * lateTtlMs, holdMs: lateHoldMs, thinkMs: 0, lateEvery: 4 },
     },
   ];
   return { generations, measurements: measurements.filter(({ name }) => name !== 'late' || isLongEnough) };

@@ -90,7 +90,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
 
 /** Limits for the time of all measurements of a lock together, divided by the duration in the plan. */
 const leastShare = 0.25;
-const mostShare = 1.5;
+const mostShare = 2;
 
 /**
  * Returns the measurements of the stored plan, because another version of lockbench may divide the same duration in

@@ -1,28 +1,15 @@
 /** Measures each kind of lock on Redis, and checks all its metrics. The tests of the other backends check theirs. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import type { LockTest, Plan, Result } from '../contract/index.js';
+import type { LockTest, Plan } from '../contract/index.js';
 import { metricNamed, metrics, valueOf } from '../checks/shared/metrics.js';
-import type { RawOptions } from '../plan/options.js';
-import { runBenchmark } from '../run/benchmark.js';
-import { planOf } from '../run/testing.js';
+import { flawless, lockFiles } from '../run/lock-files.testing.js';
 import { runPage } from './benchmark/page.js';
 import { commandMetrics, expectHonestMetrics } from './metrics.testing.js';
 import { printed } from './shared/testing.js';
 import table from './table.js';
 
-// The files are inside the project, so that they find its packages.
-const results = fileURLToPath(new URL('../../../results/', import.meta.url));
-mkdirSync(results, { recursive: true });
-const out = mkdtempSync(join(results, 'metrics-'));
-afterAll(() => rmSync(out, { recursive: true, force: true }));
-
-function file(name: string, source: string): string {
-  writeFileSync(join(out, name), source);
-  return join(out, name);
-}
+const { file, measure, remove } = lockFiles();
+afterAll(remove);
 
 const functions = `import Redis from 'ioredis';
 const open = (url) => {
@@ -61,22 +48,6 @@ import { strategyOf } from '${lockModule}';
 const { isModule, open: openSession, ...strategy } = strategyOf('own-connection', ({ urls }) => open(urls[0]));
 export default { ...strategy, open: async (...all) => Object.assign(await openSession(...all), { hasOwnConnections: undefined }) };`,
 );
-
-const flawless: LockTest = {
-  ttlMs: 1000,
-  findings: [],
-  untested: [],
-  renews: false,
-  keyParts: ['', ''],
-  usedServers: [0],
-};
-
-/** Takes `test` as the result of the test of each lock file, because the real test takes five seconds. */
-async function measure(options: RawOptions, test = flawless, change = (plan: Plan): Plan => plan): Promise<Result> {
-  const plan = change(await planOf({ workers: '1', contenders: '2', duration: '600ms', ...options }));
-  const lockTests = new Map(plan.strategies.flatMap(({ label, env }) => (env === undefined ? [] : [[label, test]])));
-  return runBenchmark(plan, { out, control: false, lockTests });
-}
 
 it.each([
   ['a design of lockbench', 'single', []],

@@ -263,6 +263,7 @@ class Benchmark {
       }));
       const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
       const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);
+      const hasWaiters = measured.some((round) => round.measured.reports.some(({ stillWaiting }) => stillWaiting > 0));
       const unreachable = await servers.unreachable();
       this.serversOf.set(strategy.label, servers.servers);
       for (const round of measured) {
@@ -270,6 +271,7 @@ class Benchmark {
         // other measurements.
         const left: ServersAfterRun = {
           keysLeft: round === measured.at(-1) ? keysLeft : null,
+          hasWaiters,
           unreachable,
           disturbances,
           doubts,

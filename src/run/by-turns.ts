@@ -71,7 +71,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
             observer: clock.observe(observer, measurement.name, plan.operations),
             plan: {
               ...own,
-              keyPrefix: plan.keyPrefix + keyPrefix,
+              // Clients of the last measurement can still wait for their lock, and must not take the one of this test.
+              keyPrefix: `${plan.keyPrefix}${keyPrefix}${measurement.name === 'late' ? 'late:' : ''}`,
               warmupMs: warmupMs(plan, due.indexOf(measurement), window),
             },
             measurement: measurement.name,

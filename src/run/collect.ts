@@ -18,7 +18,7 @@ import { machineRounds } from './machine-results.js';
 import { WorstKeyGaps } from '../checks/shared/gaps.js';
 import { resourcesUsed } from './usage.js';
 
-export type ServersAfterRun = Pick<History, 'keysLeft' | 'unreachable' | 'disturbances' | 'doubts'>;
+export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
 export function collect({ spec, shared, measured, ...otherFields }: MeasuredRound, left: ServersAfterRun): RoundData {
   const { reports } = measured;

@@ -1,5 +1,6 @@
 import { delay, nowNs, wallClock } from '../base/clock.js';
 import type { Plan } from '../contract/index.js';
+import { isUnanswered } from '../checks/shared/run-validity.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -167,7 +168,14 @@ function whyLost(answers: readonly (WorkerReport | string)[]): string[] {
 }
 
 export function remarks(reports: readonly WorkerReport[]): string[] {
-  const unsettled = reports.reduce((sum, report) => sum + report.unsettled, 0);
-  const unfinished = unsettled > 0 ? [`${unsettled} releases did not finish, because the servers did not answer`] : [];
-  return [...unfinished, ...new Set(reports.flatMap((report) => report.errorSamples))];
+  const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
+  const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];
+  const isSilent = reports.some(({ nodeFailures }) => nodeFailures.some(isUnanswered));
+  const releases = `${unsettled === 1 ? 'a release' : `${unsettled} releases`} did not finish${isSilent ? ', because the servers did not answer' : ' in time'}`;
+  const waiters = `${waiting === 1 ? 'a client was' : `${waiting} clients were`} still waiting for the lock long after the end of the measurement. This lock waits by itself, so lockbench cannot cancel these requests`;
+  return [
+    ...(unsettled > 0 ? [releases] : []),
+    ...(waiting > 0 ? [waiters] : []),
+    ...new Set(reports.flatMap((report) => report.errorSamples)),
+  ];
 }

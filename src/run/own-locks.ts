@@ -51,8 +51,9 @@ export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTes
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
   const test = tests.get(strategy.label);
   if (test === undefined) return strategy;
-  const { standingSuffixes = [], renews, keyParts } = test;
-  const tested = { ...strategy, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
+  const { standingSuffixes = [], renews, keyParts, findings } = test;
+  const handOverMs = findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const tested = { ...strategy, handOverMs, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
   return renews ? { ...tested, claims: { ...strategy.claims, lease: 'renewed' }, leaseKey: keyParts } : tested;
 }
 

@@ -1,5 +1,6 @@
 import {
   latencyNames,
+  type Counters,
   type FreeKey,
   type Harm,
   type Plan,
@@ -11,9 +12,10 @@ import {
 } from '../contract/index.js';
 import { standstillEvidence } from '../checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../checks/shared/judge.js';
-import { hasNoRate } from '../checks/shared/run-validity.js';
+import { hasNoRate, isUnanswered } from '../checks/shared/run-validity.js';
 import { counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import type { UncontendedResults, WindowResult } from './window.js';
+import { planFor } from './round-spec.js';
 import type { Durability } from './durability.js';
 import { mergeHistograms, windowMs, type Histograms, type MachineRound, type Round } from '../record/round.js';
 import { formatMs } from '../base/units.js';
@@ -43,7 +45,7 @@ export function summarise(
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
   const late = all.filter(({ round }) => round.measurement === 'late');
   const rounds = all.filter((one) => !late.includes(one));
-  const judged = all.filter(({ round }) => isJudged(round.measurement, round.history.counters));
+  const judged = all.filter(({ round }) => isJudged(round));
   const histograms = mergeHistograms(rounds.map(({ histograms: one }) => one));
   const counters = Object.fromEntries(
     counterNames.map((name) => [name, sum(rounds, ({ round }) => round.measured[name])]),
@@ -101,7 +103,13 @@ export function summarise(
     refused: { busy: known(counters.busy), tooLate: known(counters.tooLate), unreachable: known(counters.unreachable) },
     cancelled: counters.cancelled,
     errors: sumErrors(rounds),
-    nodeFailures: mergeNodeFailures(rounds.map(({ round }) => round.nodeFailures)),
+    nodeFailures: mergeNodeFailures([
+      ...rounds.map(({ round }) => round.nodeFailures),
+      // An error that a server answered is worth knowing in each part of the run.
+      [...(free?.windows ?? []).map(({ result }) => result), ...late.map(({ round }) => round)].flatMap(
+        ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
+      ),
+    ]),
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
     fairness: fairness(rounds),
@@ -141,26 +149,33 @@ export function summarise(
     seriesRound: shown?.round.round ?? 1,
     repeats,
     freeKey,
-    lateHolders: late.length === 0 ? null : lateHoldersOf(late),
+    lateHolders: late.length === 0 ? null : lateHoldersOf(late, planFor(plan, 'late', strategy).ttlMs),
     thresholds: [],
   };
 }
 
 /**
- * Returns whether a measurement shows something about the lock. Some locks throw an error in the measurement `late`,
- * because they do not accept its short TTL.
+ * Returns whether a measurement shows something about the lock. In the measurement `late`, some locks or their
+ * servers answer only with errors, because they do not accept its TTL.
  */
-export function isJudged(
-  measurement: Round['measurement'],
-  { grants, errors }: Pick<Round['measured'], 'grants' | 'errors'>,
-): boolean {
-  return measurement !== 'late' || grants > 0 || errors === 0;
+export function isJudged({
+  measurement,
+  history: { counters },
+  nodeFailures,
+}: Pick<Round, 'measurement' | 'nodeFailures'> & {
+  readonly history: { readonly counters: Pick<Counters, 'grants' | 'errors'> };
+}): boolean {
+  return measurement !== 'late' || counters.grants > 0 || (counters.errors === 0 && nodeFailures.every(isUnanswered));
 }
 
-function lateHoldersOf(rounds: readonly JudgedRound[]): RunResult['lateHolders'] {
+function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult['lateHolders'] {
   const grants = sum(rounds, ({ round }) => round.history.counters.grants);
-  const error = rounds.flatMap(({ round }) => round.incidents).at(-1);
-  return grants > 0 || error === undefined ? { grants } : { grants, error };
+  const refusal = rounds.flatMap(({ round }) => round.nodeFailures).find(({ message }) => message !== undefined);
+  const error =
+    refusal === undefined
+      ? rounds.flatMap(({ round }) => round.incidents).at(-1)
+      : `the server answered ${refusal.message}`;
+  return grants > 0 || error === undefined ? { grants, ttlMs } : { grants, ttlMs, error };
 }
 
 /** Returns a warning if lockbench was stopped, but not for so long that the run is not valid. */

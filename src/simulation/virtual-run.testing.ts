@@ -121,7 +121,10 @@ export class VirtualRun {
       withTokens: { ...history, resource: { kind: 'server', rows: readsWith(this.#tokens) } },
       commands: this.#commands,
       isSettled:
-        hasEnded && this.#reports.every(({ errors, unsettled }) => unsettled === 0 && errors['HUNG'] === undefined),
+        hasEnded &&
+        this.#reports.every(
+          ({ errors, unsettled, stillWaiting }) => unsettled + stillWaiting === 0 && errors['HUNG'] === undefined,
+        ),
     };
   }
 

@@ -16,6 +16,7 @@ import { publishedPackage } from '../base/packages.js';
 import { loadStrategy } from '../base/plugins.js';
 import { checkOpenFiles } from '../base/system-errors.js';
 import { nodeFailuresSince } from '../record/counters.js';
+import { watchErrorReplies } from './error-replies.js';
 import { TraceRecorder } from './trace-recorder.js';
 import type { WorkerReport, WorkerTask } from './protocol.js';
 import { realEnv } from './worker-context.js';
@@ -42,9 +43,9 @@ export interface Connection {
   meter(): () => Usage;
   /**
    * Waits until all locks are released on the servers, up to a time limit. Returns the number of releases that are
-   * still unfinished.
+   * still unfinished. `waiting` returns the number of unfinished calls that are no releases, but wait for a lock.
    */
-  settle(): Promise<number>;
+  settle(waiting: () => number): Promise<number>;
   close(): Promise<void>;
 }
 
@@ -61,6 +62,8 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   checkOpenFiles();
   const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
+  const errorReplies = design.isModule === true ? watchErrorReplies(endpoints) : null;
+  const failures = errorReplies ?? (() => opened.failures());
   const session = await openSession(design, task, recordedClient(opened, recorder));
   return {
     session,
@@ -68,7 +71,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
     clientOptions: clientOptionsOf(task, opened, design, session),
     isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
     meter() {
-      const before = { ...opened.meter, failures: opened.failures(), dropped: session.backlog().dropped };
+      const before = { ...opened.meter, failures: failures(), dropped: session.backlog().dropped };
       return () => {
         const { pending, peak, dropped } = session.backlog();
         const counted = (what: 'commands' | 'roundTrips'): number | null =>
@@ -76,17 +79,17 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
         return {
           commands: counted('commands'),
           roundTrips: counted('roundTrips'),
-          nodeFailures: nodeFailuresSince(before.failures, opened.failures()),
+          nodeFailures: nodeFailuresSince(before.failures, failures()),
           backlog: { pending, peak, dropped: dropped - before.dropped },
         };
       };
     },
-    async settle() {
+    async settle(waiting) {
       const untilMs = nowMs() + settleLimitMs;
       for (;;) {
         const leftMs = untilMs - nowMs();
         await Promise.race([session.quiesce(), delay(Math.max(0, leftMs))]);
-        const { pending } = session.backlog();
+        const pending = Math.max(0, session.backlog().pending - waiting());
         if (pending === 0 || leftMs <= 0) return pending;
         await delay(settleStepMs);
       }

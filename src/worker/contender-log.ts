@@ -166,6 +166,10 @@ export class ContenderLog {
     this.openNs = Infinity;
   }
 
+  get isAcquiring(): boolean {
+    return this.#stage === 'acquiring';
+  }
+
   /**
    * Records the current operation as unfinished. Call this method before the process is killed, or if the strategy does
    * not answer.

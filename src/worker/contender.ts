@@ -44,6 +44,8 @@ export class Contender {
   readonly #visit: SectionContext;
   readonly #guarded: boolean;
   #grants = 0;
+  /** True after the last record of this client. Its call to the lock can still return later. */
+  #isAbandoned = false;
 
   constructor(
     private readonly context: WorkerContext,
@@ -82,12 +84,14 @@ export class Contender {
       try {
         outcome = await this.#acquire(intendedMs * 1e6);
       } catch (error) {
+        if (this.#isAbandoned) return;
         log.threw(error);
         if (triggers.active) triggers.ended('acquire', this.id, 'error');
         // Let other tasks run first. Otherwise, a strategy that always fails immediately would block the event loop.
         await yieldTurn();
         continue;
       }
+      if (this.#isAbandoned) return outcome.kind === 'granted' ? this.#giveBack(outcome.grant) : undefined;
       const section = this.#handleOutcome(outcome);
       if (section === null) {
         // Let other tasks run first. Otherwise, a strategy that always refuses the lock immediately would block the
@@ -114,21 +118,46 @@ export class Contender {
         tally.error(error, null, log.measured);
       }
       if (section.stopExtending !== null && (await section.stopExtending())) log.row.flags |= rowFlags.extended;
+      if (this.#isAbandoned) return this.#giveBack(section.grant);
       this.#leave(section);
       if (visit !== null) log.leaveConfirmed(await visit(), section.grant);
       if (releasesLate) await sleep(endMs + ttlMs / 2 - nowMs(), cancel);
       let kind: ReleaseKind = 'error';
       try {
-        kind = tally.released(await session.release(section.grant), log.measured);
+        const released = await session.release(section.grant);
+        if (this.#isAbandoned) return;
+        kind = tally.released(released, log.measured);
       } catch (error) {
+        if (this.#isAbandoned) return;
         tally.error(error, at.releaseErrors, log.measured);
       }
       this.#recordRelease(section, kind);
     }
   }
 
+  get isWaiting(): boolean {
+    return this.#log.isAcquiring;
+  }
+
+  /** Records the current operation as unfinished. Nothing is recorded after this call. */
   abandon(): void {
+    this.#isAbandoned = true;
     this.#log.abandon();
+  }
+
+  /** Records that the client gave up waiting, although its call to the lock goes on. Nothing is recorded after this call. */
+  giveUp(): void {
+    this.#isAbandoned = true;
+    this.#log.answered({ kind: 'cancelled', tries: 1 });
+  }
+
+  /** Releases the lock of an abandoned client, because a lock that extends its own lease would otherwise stay for ever. */
+  async #giveBack(grant: Grant): Promise<void> {
+    try {
+      await this.context.session.release(grant);
+    } catch {
+      // The results of this client are complete, so the error cannot be recorded.
+    }
   }
 
   #acquire(intendedNs: number): Promise<AcquireOutcome> {

@@ -126,6 +126,8 @@ export interface WorkerReport {
   readonly pacerCpuNs: number | null;
   /** Number of releases that did not finish within their time limit. */
   readonly unsettled: number;
+  /** Number of clients that still waited for a lock that cannot be cancelled when the worker stopped waiting for them. */
+  readonly stillWaiting: number;
   readonly nodeFailures: readonly NodeFailure[];
   readonly errorSamples: readonly string[];
 }

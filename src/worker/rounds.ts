@@ -5,6 +5,7 @@ import { printable } from '../base/terminal-text.js';
 import { loadBackend } from '../backends/clients.js';
 import { shortenClientWarnings } from './client-warnings.js';
 import { connect, type Connection } from './connection.js';
+import type { Contender } from './contender.js';
 import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
 import { WorkerRound } from './work.js';
 
@@ -13,6 +14,7 @@ const standardError = 2;
 export class RoundRunner {
   #connecting: Promise<Connection> | null = null;
   #work: WorkerRound | null = null;
+  readonly #waiting = new Set<Contender>();
   #task: WorkerTask | null = null;
 
   constructor(
@@ -23,7 +25,7 @@ export class RoundRunner {
   begin(task: WorkerTask, port: Port): void {
     this.#task = task;
     this.#connecting ??= this.#connect(task);
-    this.#work = new WorkerRound(task, port);
+    this.#work = new WorkerRound(task, port, this.#waiting);
     this.#work.run(this.#connecting).catch(this.onError);
   }
 

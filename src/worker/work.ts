@@ -27,6 +27,7 @@ export class WorkerRound {
   readonly #ending = new CancelSource();
   readonly #cancel = new CancelSource();
   readonly #contenders: Contender[] = [];
+  #stillWaiting = 0;
   #pacer: Pacer | null = null;
   #takeThreadUsage: (() => ThreadUsage) | null = null;
   #context: WorkerContext | null = null;
@@ -35,6 +36,8 @@ export class WorkerRound {
   constructor(
     private readonly task: WorkerTask,
     private readonly port: Port,
+    /** Clients of this round and of earlier ones that gave up, but whose call to the lock has not returned. */
+    private readonly waiting = new Set<Contender>(),
   ) {}
 
   tell(message: Exclude<ToWorker, { kind: 'task' | 'end' }>): void {
@@ -102,7 +105,7 @@ export class WorkerRound {
     const [openNs, closeNs] = [context.control.window[windowIndex.openNs], context.control.window[windowIndex.closeNs]];
     for (const missedMs of missed(closeNs / 1e6)) if (missedMs * 1e6 >= openNs) context.tally.missed(missedMs * 1e6);
     const { backlog } = this.#takeUsage();
-    const unsettled = await connection.settle();
+    const unsettled = await connection.settle(() => this.waiting.size);
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled };
     context.resource.close();
     await this.#pacer?.close();
@@ -149,19 +152,35 @@ export class WorkerRound {
   async #waitForContenders(tally: Tally): Promise<void> {
     const unfinished = new Set(this.#contenders);
     const all = Promise.all(
-      this.#contenders.map((contender) => contender.run().finally(() => void unfinished.delete(contender))),
+      this.#contenders.map((contender) =>
+        contender.run().finally(() => {
+          unfinished.delete(contender);
+          this.waiting.delete(contender);
+        }),
+      ),
     );
     const timeLimit = new Promise<void>((resolve) =>
       this.#cancel.onCancel(() => void backgroundDelay(hungLimitMs).then(resolve)),
     );
     await Promise.race([all, timeLimit]);
-    if (unfinished.size > 0) tally.hung(unfinished.size, hungLimitMs);
-    for (const contender of unfinished) contender.abandon();
+    // A lock that waits by itself cannot be cancelled, so its waiting clients do not hang.
+    const waitsByItself = this.task.strategy.claims.honoursWaitTime === false;
+    const hung = [...unfinished].filter(({ isWaiting }) => !(waitsByItself && isWaiting));
+    if (hung.length > 0) tally.hung(hung.length, hungLimitMs);
+    for (const contender of unfinished) {
+      if (hung.includes(contender)) contender.abandon();
+      else {
+        contender.giveUp();
+        this.waiting.add(contender);
+        this.#stillWaiting += 1;
+      }
+    }
   }
 
   #report(context: WorkerContext): Pick<WorkerReport, Exclude<keyof WorkerReport, FinalFields>> {
     return {
       ...this.#takeUsage!(),
+      stillWaiting: this.#stillWaiting,
       errors: context.tally.errors,
       expectedUpdates: context.expectedUpdates,
       waits: context.waits.list(),

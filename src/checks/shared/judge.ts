@@ -23,6 +23,7 @@ export function contextOf(
   harm: Harm | null,
   nodeNames: readonly string[],
 ): CheckContext {
+  const { retry, handOverMs = 0 } = strategy;
   return {
     claims: strategy.claims,
     holder: plan.holder,
@@ -30,7 +31,8 @@ export function contextOf(
     holdMs: plan.holdMs,
     ttlMs: plan.ttlMs,
     waitMs: plan.waitMs,
-    retryMaxMs: strategy.retry.kind === 'fixed' ? strategy.retry.minMs : strategy.retry.maxMs,
+    retryMaxMs: (retry.kind === 'fixed' ? retry.minMs : retry.maxMs) + handOverMs,
+    isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
     harm,
     nodeNames,
     contenderNames: (contender) => `w${Math.floor(contender / plan.contenders)}.${contender % plan.contenders}`,

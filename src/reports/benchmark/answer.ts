@@ -1,9 +1,9 @@
 import { defaultRetry, type Comparison, type Result, type RunResult } from '../../contract/index.js';
 import { withFullStop } from '../../base/command-line.js';
-import { formatCount, formatNumber, formatUs } from '../../base/units.js';
+import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.js';
 import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
-import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
+import { hasNoFreeRate, isUnanswered } from '../../checks/shared/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
@@ -32,6 +32,7 @@ export function answerOf(result: Result): readonly string[] {
   const { runs } = result;
   return [
     ...failureAnswer(runs),
+    ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
@@ -135,10 +136,27 @@ function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met.`];
 }
 
+/** Says what the servers answered if no client got the lock, and whether the TTL may be the reason. */
+function ungrantedAnswer(run: RunResult): readonly string[] {
+  const { strategy, grants, ttlMs, lockTest, nodeFailures } = run;
+  if (grants > 0 || endedBeforeMetrics(run) || (run.freeKey?.grants ?? 0) > 0) return [];
+  const refusal = nodeFailures.find((one) => !isUnanswered(one));
+  const mayNeedSeconds = lockTest !== undefined && ttlMs % 1000 !== 0;
+  return [
+    ...(refusal === undefined ? [] : [`${strategy}: ${sentence(refusal).replace(/\.$/, '')}.`]),
+    ...(mayNeedSeconds
+      ? [
+          `${strategy}: the lock worked with a TTL of ${formatSettingMs(lockTest.ttlMs)}, but not with --ttl ${formatSettingMs(ttlMs)}. If it needs whole seconds, as EX in Redis does, use --ttl ${Math.ceil(ttlMs / 1000)}s.`,
+        ]
+      : []),
+  ];
+}
+
 function lateAnswer({ strategy, lateHolders }: RunResult): readonly string[] {
   if (lateHolders?.error === undefined) return [];
+  const ttl = lateHolders.ttlMs === undefined ? '' : `, with a TTL of ${formatSettingMs(lateHolders.ttlMs)}`;
   return [
-    `${strategy}: not decided: what happens if a client releases the lock after its lease has ended. In this part of the run, no client got the lock: ${lateHolders.error.replace(/\.$/, '')}.`,
+    `${strategy}: not decided: what happens if a client releases the lock after its lease has ended. In this part of the run${ttl}, no client got the lock: ${lateHolders.error.replace(/\.$/, '')}.`,
   ];
 }
 

@@ -38,7 +38,26 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
     ...lines,
     `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}${machines} used ${locks} for ${formatMs(run.durationMs)}${rounds}. ${pace}.`,
     `options: --ttl ${formatSettingMs(run.ttlMs)}, --wait ${formatSettingMs(run.waitMs)}, --workload ${run.workload}${run.holder === 'naive' ? ', --holder naive (clients did not check their lease)' : ''}`,
+    ...otherTtls(runs),
   ];
+}
+
+/** Names the TTLs of the parts of a run that do not use `--ttl`. */
+function otherTtls(runs: readonly RunResult[]): readonly string[] {
+  const parts = [
+    ['the test with real jobs', ({ lockTest }: RunResult) => lockTest?.ttlMs],
+    ['the test of late releases', ({ lateHolders }: RunResult) => lateHolders?.ttlMs],
+  ] as const;
+  return parts.flatMap(([part, ttlOf]) => {
+    const groups = groupBy(
+      runs.filter((run) => ttlOf(run) !== undefined),
+      (run) => formatSettingMs(ttlOf(run)!),
+    );
+    const texts = groups.map(([ttl, of]) =>
+      groups.length === 1 ? ttl : `${ttl} (${of.map(({ strategy }) => strategy).join(', ')})`,
+    );
+    return texts.length === 0 ? [] : [`TTL in ${part}: ${texts.join(', ')}`];
+  });
 }
 
 export function setupFacts({ runs, environment }: Result): readonly Fact[] {

@@ -238,6 +238,7 @@ const reasons: Readonly<Record<ReasonName, (names: readonly string[], text: stri
     'a client finished its work too late, after its lease had ended. The reason was a slow machine, not the lock',
   'worker-killed': () =>
     'a worker process was killed before it released its locks, so their keys stay on the servers until the leases end',
+  'still-waiting': () => 'clients were still waiting for the lock at the end, so the keys on the servers can be theirs',
   'no-answer': (servers) => `${inWords(servers)} did not answer when lockbench searched for keys that were left behind`,
   'servers-gone': (servers) =>
     `${inWords(servers)} did not answer at the end of the run, but this lock cannot work without ${plural(servers.length, 'it', 'them')}`,

@@ -142,13 +142,16 @@ export class ComparisonRun {
 /** Throws if no client ever got one of the two compared locks, because there is then nothing to compare. */
 function refuseUngranted(firstResults: readonly WorkerSetResults[]): void {
   for (const side of sides) {
-    const { grants, refused, errors } = countsOf(windowsOf(firstResults, side), false);
+    const windows = windowsOf(firstResults, side);
+    const { grants, refused, errors } = countsOf(windows, false);
+    const answer = windows.flatMap(({ nodeFailures }) => nodeFailures.flatMap(({ message }) => message ?? [])).at(0);
     const codes = Object.entries(errors).map(([code, count]) => `${count} ${code}`);
     if (grants > 0 || (refused === 0 && codes.length === 0)) continue;
     throw new LockbenchError(
       'BAD_PLAN',
       `the ${side} does not work: in a short first test, no client got a lock. Failed attempts: ` +
-        `${[...(refused > 0 ? [`${refused} refused`] : []), ...codes].join(', ')}`,
+        `${[...(refused > 0 ? [`${refused} refused`] : []), ...codes].join(', ')}` +
+        (answer === undefined ? '' : `. The server answered: ${answer}`),
       'To see why, measure this lock alone, with --strategy.',
     );
   }
