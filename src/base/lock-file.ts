@@ -15,8 +15,8 @@ import { hidePasswords } from './passwords.js';
 import { serverVariables } from './server-variables.js';
 import { printable } from './terminal-text.js';
 
-/** Timeout in ms for loading a file, because the code in the file may never finish. */
-const loadLimitMs = 5_000;
+/** Timeout in ms for loading a file, because the code in the file may never finish. A busy machine needs seconds. */
+const loadLimitMs = 12_000;
 
 const execModules = new URL('../../strategies/shared/exec-module.js', import.meta.url).href;
 

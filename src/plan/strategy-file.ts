@@ -26,7 +26,7 @@ export interface DescribeAnswer {
   readonly judged: readonly { readonly of: string; readonly judgement: Judgement }[];
 }
 
-const limitMs = 10_000;
+const limitMs = 15_000;
 
 export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>): Promise<StrategyDescription> {
   const { path } = order;
