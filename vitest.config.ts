@@ -31,12 +31,14 @@ const closingLine: Reporter = {
         const error = ('result' in one ? one.result().errors : one.errors())?.at(-1);
         return `  ${'fullName' in one ? one.fullName : one.relativeModuleId}: ${shortened(error?.message)}`;
       });
-    const repeated = tests
-      .filter((test) => test.result().state === 'passed' && test.diagnostic()?.flaky === true)
-      .map((test) => `  ${test.fullName}: ${shortened(test.result().errors?.[0]?.message)}`);
+    // See src/base/repeat.testing.ts.
+    const repeated = tests.flatMap((test) => {
+      const { repeatedBecause = [] } = test.meta() as { readonly repeatedBecause?: readonly string[] };
+      return repeatedBecause.map((why) => `  ${test.fullName}: ${shortened(why)}`);
+    });
     process.once('exit', () => {
       if (reasons.length > 0) console.log(`skipped:\n${reasons.join('\n')}`);
-      if (repeated.length > 0) console.log(`passed only when repeated:\n${repeated.join('\n')}`);
+      if (repeated.length > 0) console.log(`repeated, because a run tested nothing:\n${repeated.join('\n')}`);
       if (failures.length > 0) console.log(`failed:\n${failures.join('\n')}`);
       console.log(`${count('passed')} passed, ${failed} failed, ${skipped.length} skipped`);
     });
@@ -87,8 +89,6 @@ export default defineConfig({
     // These limits end tests that hang. A slow machine must stay far below them.
     testTimeout: filter === slow ? 180_000 : 90_000,
     hookTimeout: 90_000,
-    // Tests run real servers, and a busy machine can delay them. The closing lines name the tests that needed this.
-    retry: 1,
     // Slow tests mostly wait.
     maxWorkers: filter === slow ? 4 : 2,
     sequence: { sequencer: LongestFirst },

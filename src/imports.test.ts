@@ -132,6 +132,12 @@ function circles(): string[][] {
   return found;
 }
 
+it('vitest repeats no test, because a second attempt can hide a wrong verdict', () => {
+  const config = { path: 'vitest.config.ts', text: readFileSync(join(root, 'vitest.config.ts'), 'utf8') };
+  const repeating = [config, ...everything].filter(({ text }) => /\bretry: (\d|\{ count)/.test(text));
+  expect(repeating.map(({ path }) => path)).toEqual([]);
+});
+
 describe('imports', () => {
   it('finds the sources', () => expect(sources.length).toBeGreaterThan(50));
 

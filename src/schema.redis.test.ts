@@ -11,6 +11,7 @@ import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { studyOf } from './reports/study/testing.js';
 import { lostFields, releasedDocument } from './released/fields.testing.js';
 import { eachCase } from './base/slow.testing.js';
+import { whyDisturbed } from './run/compare/noise.testing.js';
 
 const folder = fileURLToPath(new URL('../../results/schema/', import.meta.url));
 const short = ['--duration', '500ms', '--warmup', '50ms'];
@@ -193,7 +194,7 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
       const stored = join(room, 'results', 'calibration.json');
       expect(document.verdict).not.toBe('regression');
       expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
-      expect([existsSync(stored), document.exitCode]).toEqual(document.verdict === 'invalid' ? [false, 6] : [true, 0]);
+      expect([existsSync(stored), document.exitCode]).toEqual(whyDisturbed(document) === null ? [true, 0] : [false, 6]);
       if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
     },
   );

@@ -1,42 +1,70 @@
-/**
- * Runs the conformance tests of locks on real servers. A failed test runs a second time, because other tests on the
- * same machine may have caused the failure.
- */
+/** Runs the conformance tests of locks on real servers. */
 import { TestRunner, describe, expect, it } from 'vitest';
+import { repeatIfMissed } from '../src/base/repeat.testing.js';
 import { conform } from '../src/conform/conform.js';
 import { missingClaims, listCases, type Contestant, type ConformCase } from '../src/conform/types.js';
 import type { CaseResult, ContestantResult } from '../src/conform/results.js';
 
 /**
- * Creates one vitest test for each conformance case that applies to a lock. Also fails if only `minCases` or fewer
- * cases apply.
+ * Number of test cases that apply to each lock design. Without it, a case could stop to apply, and nobody would notice.
+ * The key is the label of a contestant, or else the name of its design.
  */
-export async function testClaims(
-  contestants: readonly Contestant[],
-  minCases: number,
-  tags: string[] = [],
-): Promise<void> {
+const applicableCases: Readonly<Record<string, number>> = {
+  etcd: 58,
+  'etcd@nodes=1': 53,
+  failover: 60,
+  'failover-sentinel': 60,
+  none: 8,
+  postgres: 40,
+  'postgres-lease': 53,
+  redlock: 66,
+  'redlock@quorum=all': 63,
+  'redlock-fair': 74,
+  'redlock-fenced': 68,
+  setnx: 32,
+  single: 59,
+  'single-del': 50,
+  'single-fair': 66,
+  'single-fenced': 61,
+  'single-notify': 59,
+  zookeeper: 46,
+};
+/** The limit for a new design: a lock with a lease on one server reaches it. */
+const usualCases = 50;
+
+/** Creates one vitest test for each conformance case that applies to a lock. */
+export async function testClaims(contestants: readonly Contestant[], tags: string[] = []): Promise<void> {
   if (!TestRunner.matchesTags(tags)) return;
   const cases = await listCases();
-  const first = await resultsOf(contestants, ({ claims }) =>
+  const results = await resultsOf(contestants, ({ claims }) =>
     cases.filter((one) => missingClaims(one, claims).length === 0),
   );
-  const secondResults = new Map<CaseResult, CaseResult>();
-  for (const [i, { cases: answers }] of first.entries()) {
-    const failed = answers.filter(({ verdict }) => verdict === 'fail' || verdict === 'error');
-    if (failed.length === 0) continue;
-    const wanted = new Set(failed.map((one) => one.case));
-    const [second] = await resultsOf([contestants[i]], () => cases.filter(({ name }) => wanted.has(name)));
-    for (const one of failed) secondResults.set(one, second.cases.find((other) => other.case === one.case) ?? one);
-  }
-  const named = first.map((result) => [`${result.strategy} on ${result.client ?? result.backend}`, result] as const);
-  describe.each(named)('%s', { tags }, (_, result) => {
+  const named = results.map(
+    (result, at) => [`${result.strategy} on ${result.client ?? result.backend}`, result, at] as const,
+  );
+  describe.each(named)('%s', { tags }, (_, result, at) => {
+    const contestant = contestants[at];
     const applicable = result.cases.filter(({ verdict }) => verdict !== 'not-applicable');
-    it('can run enough conformance cases', () => expect(applicable.length).toBeGreaterThan(minCases));
-    it.each(applicable.map((one) => [one.behaviour, secondResults.get(one) ?? one] as const))('%s', (__, one) => {
+    it('can run all conformance cases that are made for it', () => {
+      const skipped = result.cases.filter((one) => !applicable.includes(one));
+      expect(applicable.length, skipped.map((one) => `${one.case}: ${one.evidence}`).join('\n')).toBeGreaterThanOrEqual(
+        applicableCases[contestant.label] ?? applicableCases[contestant.name] ?? usualCases,
+      );
+    });
+    it.each(applicable.map((one) => [one.behaviour, one] as const))('%s', async (__, first) => {
+      const known = [first];
+      const run = async (): Promise<CaseResult> =>
+        known.pop() ??
+        (await resultsOf([contestant], () => cases.filter(({ name }) => name === first.case)))[0].cases[0];
+      const one = await repeatIfMissed(run, whyNotStarted);
       expect(one.verdict, `${one.case}: ${one.evidence}`).toBe('pass');
     });
   });
+}
+
+/** Returns the reason if a case did not get to the lock, because its servers were too slow. Otherwise returns null. */
+function whyNotStarted({ verdict, evidence }: CaseResult): string | null {
+  return verdict === 'error' && evidence.includes('could not connect to the test servers') ? evidence : null;
 }
 
 async function resultsOf(

@@ -56,9 +56,8 @@ const contestants = [
 /** `npm test` runs only these two combinations of lock and Redis client, to save time. */
 const quick = ['redlock on ioredis', 'failover on node-redis'];
 const isQuick = ({ label, client }: Contestant): boolean => quick.includes(`${label} on ${client}`);
-await testClaims(contestants.filter(isQuick), 1);
+await testClaims(contestants.filter(isQuick));
 await testClaims(
   contestants.filter((one) => !isQuick(one)),
-  1,
   ['slow'],
 );

@@ -11,7 +11,7 @@ import { testClaims } from './claims.testing.js';
 import design from './etcd.js';
 
 const { strategies } = resolvePlan({ strategy: 'etcd,etcd@nodes=1' }, await openCatalogue(), 0);
-if (runsEtcd) await testClaims(strategies, 45, ['slow']);
+if (runsEtcd) await testClaims(strategies, ['slow']);
 
 const options = { timeout: 300, maxExtensions: 10 };
 const ttlMs = 1_000;

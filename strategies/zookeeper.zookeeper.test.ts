@@ -12,7 +12,7 @@ import design from './zookeeper.js';
 import { testClaims } from './claims.testing.js';
 
 const { strategies } = resolvePlan({ strategy: 'zookeeper' }, await openCatalogue(), 0);
-if (runsZookeeper) await testClaims(strategies, 35, ['slow']);
+if (runsZookeeper) await testClaims(strategies, ['slow']);
 
 describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
   const ttlMs = 600;

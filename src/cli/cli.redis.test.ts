@@ -5,7 +5,16 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan, Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
-import { bench, makeTempFolder, processesIn, program, removeTempFolders, runFolders, type Ended } from './testing.js';
+import {
+  bench,
+  makeTempFolder,
+  processesIn,
+  processesLeftIn,
+  program,
+  removeTempFolders,
+  runFolders,
+  type Ended,
+} from './testing.js';
 import { smallDiskBytes, withSmallDisk } from '../base/small-disk.testing.js';
 import { eachCase } from '../base/slow.testing.js';
 
@@ -16,8 +25,7 @@ const run = (...args: string[]): Promise<Ended> => bench(args).ended;
 const json = ({ out }: Ended): Result => JSON.parse(out) as Result;
 
 async function waitUntilAllEnded(room: string): Promise<void> {
-  for (let i = 0; i < 100 && processesIn(room).length > 0; i += 1) await delay(50);
-  expect(processesIn(room)).toEqual([]);
+  expect(await processesLeftIn(room)).toEqual([]);
 }
 
 describe('bench', { timeout: 180_000 }, () => {

@@ -1,9 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { delay } from '../base/clock.js';
 import type { ConformDocument } from '../conform/results.js';
-import { bench, makeTempFolder, processesIn } from './testing.js';
+import { bench, makeTempFolder, processesLeftIn } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
 
 const oneCase = ['--case', 'second-release-does-not-affect-others'];
@@ -79,8 +78,7 @@ describe('bench conform', () => {
       await running.says(' cases');
       running.kill(signal);
       expect((await running.ended).code).toBe(expected);
-      for (let i = 0; i < 250 && processesIn(running.room).length > 0; i += 1) await delay(20);
-      expect(processesIn(running.room)).toEqual([]);
+      expect(await processesLeftIn(running.room)).toEqual([]);
     },
   );
 });

@@ -15,7 +15,8 @@ import { prepareRun } from './run.js';
 import { prepareScorecard } from './scorecard.js';
 import { prepareSimulation } from './simulate.js';
 import type { PrepareCommand } from './step.js';
-import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+import { makeTempFolder, removeTempFolders } from './testing.js';
+import { benchUntilHit } from '../faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -83,9 +84,9 @@ describe('the documents', { timeout: 180_000 }, () => {
 
   it.each(commandsIn('docs/faults.md').filter((command) => command.includes('call=using')))(
     'docs/faults.md shows why a job ran twice: %s',
-    { tags: ['slow'], retry: 1 },
+    { tags: ['slow'] },
     async (command) => {
-      const { code, out, err } = await bench([...words(command), '--quiet', '--duration', '3s']).ended;
+      const { code, out, err } = await benchUntilHit([...words(command), '--quiet', '--duration', '3s']);
       expect(code, err).toBe(5);
       expect(out.replace(/\s+/g, ' ')).toMatch(/a job ran twice|job can run twice/);
     },

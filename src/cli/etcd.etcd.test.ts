@@ -3,8 +3,9 @@ import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
 import { etcd, keyPrefix, runsEtcd, skipped } from '../backends/etcd/etcd.testing.js';
 import { expectHonestMetrics } from '../reports/metrics.testing.js';
-import { bench, processesIn, removeTempFolders } from './testing.js';
+import { bench, processesIn, processesLeftIn, removeTempFolders } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
+import { benchUntilHit } from '../faults/missed.testing.js';
 
 const short = ['--warmup', '100ms', '--ttl', '1s', '--format', 'json'];
 
@@ -40,7 +41,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
     'continues after the fault %s',
     async (fault) => {
       const args = ['--strategy', 'etcd', '--fault', fault, '--duration', '4s', ...short];
-      const { code, out, err } = await bench(args).ended;
+      const { code, out, err } = await benchUntilHit(args);
       expect(code, err).toBe(0);
       const [run] = (JSON.parse(out) as Result).runs;
       expect(run.faults).toMatchObject([{ effective: true, unhealthy: [], lost: [] }]);
@@ -63,7 +64,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
         '--duration',
         '4s',
       ];
-      const run = (fencing: string) => bench([...common, '--fencing', fencing, ...short]).ended;
+      const run = (fencing: string) => benchUntilHit([...common, '--fencing', fencing, ...short]);
       const [open, fenced] = [await run('off'), await run('reads+writes')];
       const lost = ({ out }: typeof open): number =>
         (JSON.parse(out) as Result).runs[0].verdicts.find(({ check }) => check === 'lost-updates')!.violations;
@@ -132,8 +133,6 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
     expect(processesIn(running.room).length).toBeGreaterThan(3);
     running.kill('SIGKILL');
     await running.ended;
-    for (let i = 0; i < 100 && processesIn(running.room).length > 0; i += 1)
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(processesIn(running.room)).toEqual([]);
+    expect(await processesLeftIn(running.room)).toEqual([]);
   });
 });

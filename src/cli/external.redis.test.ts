@@ -120,7 +120,7 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
       expect(err + out).toContain(problem);
       expect(err + out).toContain(remedy);
       expect(err).not.toMatch(/^\s+at /m);
-      expect([3, 6]).toContain(code);
+      expect(code).toBe(remedy === 'NOPERM' ? 6 : 3);
       await admin.call('ACL', 'DELUSER', 'guest');
     },
   );

@@ -6,7 +6,7 @@ import { bench, processesIn, removeTempFolders, type Running } from './testing.j
 
 afterAll(removeTempFolders);
 
-const goneLimitMs = 8000;
+const goneLimitMs = 30_000;
 const pollMs = 50;
 const common = ['--workers', '2', '--contenders', '2', '--warmup', '100ms', '--ttl', '400ms', '--format', 'json'];
 
@@ -85,7 +85,7 @@ describe('a run whose main process was paused', { timeout: 180_000 }, () => {
     await delay(3000);
     running.kill('SIGCONT');
     const { code, out } = await running.ended;
-    expect([5, 6]).toContain(code);
+    expect(code).toBe(6);
     const assumptions = (JSON.parse(out) as Result).runs[0].verdicts.find(({ check }) => check === 'assumptions');
     expect(assumptions?.verdict).toBe('fail');
     expect(assumptions?.evidence).toMatchObject([{ kind: 'count', what: 'standstill-ms' }]);

@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { delay } from '../base/clock.js';
-import { bench, makeTempFolder, processesIn, removeTempFolders } from './testing.js';
+import { bench, makeTempFolder, processesIn, processesLeftIn, removeTempFolders } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
 
 const single = new URL('../../strategies/single.js', import.meta.url).href;
@@ -80,8 +80,7 @@ describe('a strategy file that blocks for ever at import', { timeout: 90_000 }, 
     while (processesIn(running.room).length < 2) await delay(20);
     running.kill(signal);
     expect((await running.ended).code).toBe(expected);
-    for (let i = 0; i < 100 && processesIn(running.room).length > 0; i += 1) await delay(50);
-    expect(processesIn(running.room)).toEqual([]);
+    expect(await processesLeftIn(running.room)).toEqual([]);
   });
 
   it('is refused after ten seconds', { tags: ['slow'] }, async () => {

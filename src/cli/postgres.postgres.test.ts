@@ -7,6 +7,7 @@ import { runsPostgres, postgres, skipped } from '../backends/postgres/postgres.t
 import { expectHonestMetrics } from '../reports/metrics.testing.js';
 import { bench, processesIn, removeTempFolders } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
+import { benchUntilHit } from '../faults/missed.testing.js';
 
 const short = ['--duration', '700ms', '--warmup', '100ms', '--ttl', '300ms', '--format', 'json'];
 
@@ -47,7 +48,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     'continues after the fault %s',
     async (fault) => {
       const args = ['--strategy', 'postgres', '--fault', fault, '--duration', '1500ms', ...short.slice(2)];
-      const { code, out, err } = await bench(args).ended;
+      const { code, out, err } = await benchUntilHit(args);
       expect(code, err).toBe(0);
       const [run] = (JSON.parse(out) as Result).runs;
       expect(run.faults).toMatchObject([{ effective: true, unhealthy: [] }]);
@@ -55,7 +56,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     },
   );
 
-  it('counts a restart as a hit, although the holder notices it at once', { tags: ['slow'], retry: 0 }, async () => {
+  it('counts a restart as a hit, although the holder notices it at once', { tags: ['slow'] }, async () => {
     const restarts = ['--fault', 'restart@200ms', '--persistence', 'always', '--trials', '3', '--duration', '2s'];
     const { out, err } = await bench(['--strategy', 'postgres', ...restarts, '--warmup', '0', '--format', 'json'])
       .ended;

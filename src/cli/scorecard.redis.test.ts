@@ -4,6 +4,7 @@ import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
 import type { Scorecard } from '../run/scorecard.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+import { benchUntilHit } from '../faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -24,7 +25,7 @@ const correctLock = (address: string): string => `import { randomUUID } from 'no
       };`;
 
 describe('bench scorecard', { timeout: 180_000 }, () => {
-  it('fails if your own lock has a mistake, and does not recommend it', { tags: ['slow'], retry: 1 }, async () => {
+  it('fails if your own lock has a mistake, and does not recommend it', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
     const code = `import Redis from 'ioredis';
       export default ({ urls }) => {
@@ -44,7 +45,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(ended.out).toContain('use single');
   });
 
-  it('ends with 6 if your own lock uses only a server of its own', { tags: ['slow'], retry: 1 }, async () => {
+  it('ends with 6 if your own lock uses only a server of its own', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
     const server = await startServer();
     onTestFinished(() => server.stop());
@@ -55,28 +56,24 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(out.replace(/\s+/g, ' ')).toContain('and not to the servers that lockbench has given to it');
   });
 
-  it(
-    'tests your own lock on all its servers, and shows what breaks another one',
-    { tags: ['slow'], retry: 1 },
-    async () => {
-      const room = makeTempFolder();
-      writeFileSync(join(room, 'own.mjs'), correctLock('urls[0]'));
-      const args = ['scorecard', './own.mjs', '--nodes', '3', '--strategy', 'single', '--format', 'json', '--quiet'];
-      const ended = await bench(args, { room }).ended;
-      expect(ended.code, ended.err).toBe(0);
-      const [own, single] = (JSON.parse(ended.out) as Scorecard).rows;
-      expect(own.servers).toBe(3);
-      expect(own.lockTest?.findings.map(({ name }) => name)).toContain('unused-servers');
-      expect(own.cells.find(({ fault }) => fault === 'kill')?.outcome).toBe('not decided');
-      expect(single.freeLockUs).toBeGreaterThan(0);
-      expect(single.cells.map(({ fault, outcome }) => [fault, outcome])).toEqual([
-        ['kill', 'no lock'],
-        ['restart-empty', 'BROKEN'],
-        ['clock-jump', 'BROKEN'],
-        ['pause-before-write', 'late write'],
-      ]);
-    },
-  );
+  it('tests your own lock on all its servers, and shows what breaks another one', { tags: ['slow'] }, async () => {
+    const room = makeTempFolder();
+    writeFileSync(join(room, 'own.mjs'), correctLock('urls[0]'));
+    const args = ['scorecard', './own.mjs', '--nodes', '3', '--strategy', 'single', '--format', 'json', '--quiet'];
+    const ended = await bench(args, { room }).ended;
+    expect(ended.code, ended.err).toBe(0);
+    const [own, single] = (JSON.parse(ended.out) as Scorecard).rows;
+    expect(own.servers).toBe(3);
+    expect(own.lockTest?.findings.map(({ name }) => name)).toContain('unused-servers');
+    expect(own.cells.find(({ fault }) => fault === 'kill')?.outcome).toBe('not decided');
+    expect(single.freeLockUs).toBeGreaterThan(0);
+    expect(single.cells.map(({ fault, outcome }) => [fault, outcome])).toEqual([
+      ['kill', 'no lock'],
+      ['restart-empty', 'BROKEN'],
+      ['clock-jump', 'BROKEN'],
+      ['pause-before-write', 'late write'],
+    ]);
+  });
 
   it('--full continues after the finished tests', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
@@ -98,8 +95,8 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(finished((await second.ended).out)).toEqual(expect.arrayContaining([...finished(out)]));
   });
 
-  it('repeats one cell and explains it', { tags: ['slow'], retry: 1 }, async () => {
-    const { code, out } = await bench(['scorecard', '--explain', 'single:server-restarts', '--quiet']).ended;
+  it('repeats one cell and explains it', { tags: ['slow'] }, async () => {
+    const { code, out } = await benchUntilHit(['scorecard', '--explain', 'single:server-restarts', '--quiet']);
     expect(code).toBe(5);
     expect(out).toContain('restart-empty');
   });

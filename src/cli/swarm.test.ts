@@ -42,7 +42,7 @@ afterAll(removeTempFolders);
 
 describe.skipIf(manager === undefined || other === undefined)(
   'a Docker Swarm (skipped without two engines)',
-  { tags: ['slow'], timeout: limitMs, retry: 0 },
+  { tags: ['slow'], timeout: limitMs },
   () => {
     beforeAll(async () => {
       await docker('swarm', 'init', '--advertise-addr', '10.77.0.1');
@@ -52,9 +52,8 @@ describe.skipIf(manager === undefined || other === undefined)(
       await until(async () => (await docker('node', 'ls', '--format', '{{.Status}}')) === 'Ready\nReady');
     }, limitMs);
 
-    // Only this test can be repeated, because the others leave containers and a dead engine behind.
-    it('runs clients on four machines, and has one report', { retry: 1 }, async ({ task }) => {
-      const { code, report } = await run(`lockbench-${task.result?.retryCount ?? 0}`, swarmFile);
+    it('runs clients on four machines, and has one report', async () => {
+      const { code, report } = await run('lockbench', swarmFile);
       expect(code, report).toBe(0);
       expect(report).toContain('No lock was held by two clients at the same time');
       expect(report).toContain('machine-2');

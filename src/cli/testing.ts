@@ -4,6 +4,7 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { delay, nowMs } from '../base/clock.js';
 
 export const program = fileURLToPath(new URL('./main.js', import.meta.url));
 
@@ -89,6 +90,16 @@ export function processesIn(room: string): number[] {
         return false;
       }
     });
+}
+
+/** Longest time for processes to end. It is long, so that a busy machine does not fail a test. */
+const goneLimitMs = 30_000;
+
+/** Waits until all processes in a folder have ended. Returns those that are left at the time limit. */
+export async function processesLeftIn(room: string): Promise<number[]> {
+  const limitMs = nowMs() + goneLimitMs;
+  while (processesIn(room).length > 0 && nowMs() < limitMs) await delay(50);
+  return processesIn(room);
 }
 
 export function runFolders(room: string): string[] {

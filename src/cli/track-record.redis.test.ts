@@ -3,7 +3,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import type { ConformDocument } from '../conform/results.js';
 import { failedIn } from '../faults/testing.js';
-import { bench, removeTempFolders, trackRecord } from './testing.js';
+import { removeTempFolders, trackRecord } from './testing.js';
+import { benchUntilHit } from '../faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -16,16 +17,11 @@ function failedChecks(document: Result | ConformDocument): readonly string[] {
 const short = ['--warmup', '0', '--wait', '500ms'];
 
 describe('the track record', { timeout: 180_000 }, () => {
-  it.each(trackRecord())(
-    '%s',
-    // A machine that is busy can miss the moment at which an error is visible, so each command has three attempts.
-    { tags: ['slow'], retry: 2 },
-    async (_, section) => {
-      const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx lockbench (.+)/.exec(section) ?? [];
-      const words = [...command.split(' '), ...(command.startsWith('conform') ? [] : short)];
-      const { out, err } = await bench([...words, '--format', 'json', '--quiet']).ended;
-      expect(out, err).not.toBe('');
-      expect(failedChecks(JSON.parse(out) as Result | ConformDocument)).toContain(check);
-    },
-  );
+  it.each(trackRecord())('%s', { tags: ['slow'] }, async (_, section) => {
+    const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx lockbench (.+)/.exec(section) ?? [];
+    const words = [...command.split(' '), ...(command.startsWith('conform') ? [] : short)];
+    const { out, err } = await benchUntilHit([...words, '--format', 'json', '--quiet']);
+    expect(out, err).not.toBe('');
+    expect(failedChecks(JSON.parse(out) as Result | ConformDocument)).toContain(check);
+  });
 });

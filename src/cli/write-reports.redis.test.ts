@@ -10,6 +10,7 @@ import { result, run } from '../reports/benchmark/testing.js';
 import { runPage } from '../reports/benchmark/page.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { saveAndPublish } from './write-reports.js';
+import { whyDisturbed } from '../run/compare/noise.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -52,7 +53,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
       const { failures, errors } = suite.attributes;
       expect(failures === '0' && errors === '0').toBe(document.exitCode === 0);
       expect(read('out/metrics.csv').split('\r\n')).toHaveLength(7);
-      expect(JSON.parse(read('out/points.json'))).toHaveLength(document.verdict === 'invalid' ? 0 : 3);
+      expect(JSON.parse(read('out/points.json'))).toHaveLength(whyDisturbed(document) === null ? 6 : 0);
       expect(read('gh/summary.md')).toBe(`before\n${read('out/compare.md')}\n`);
       expect(existsSync(join(document.folder!.startsWith('/') ? '' : room, document.folder!, 'compare.json'))).toBe(
         true,

@@ -14,8 +14,7 @@ it('every fault has a test', () => {
 
 describe.each(faults.filter(({ hits }) => hits === 'servers').map(({ name }) => name))(
   '%s',
-  // Allows more attempts, because a busy machine can prevent the expected violation.
-  { timeout: 90_000, retry: 3 },
+  { timeout: 90_000 },
   (name) => {
     for (const one of expectedCases[name]) {
       for (const [at, client] of clientsUnder(name, one).entries()) {

@@ -8,9 +8,11 @@ import { openCatalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { runBenchmark } from '../run/benchmark.js';
+import { repeatIfMissed } from '../base/repeat.testing.js';
+import { whyMissed } from './missed.testing.js';
 
 const seed = 7;
-const goneLimitMs = 5000;
+const goneLimitMs = 30_000;
 const pollMs = 20;
 
 /**
@@ -59,14 +61,61 @@ export interface Case {
   readonly also?: (runs: readonly RunResult[]) => void;
 }
 
+/** A fault that begins this much later than planned leaves too little of a short run to show its effect. */
+const lateMs = 300;
+
+/** Returns the failed checks that blame a lock which the case expects to hold. */
+function falseAlarmsIn(run: RunResult, expected: string | null): string[] {
+  if (expected !== null) return [];
+  // These checks also fail if lockbench stood still, or if it could not bring a server back. They blame no lock then.
+  const excused = [
+    ...(whyMissed({ ...run, faults: [] }) === null ? [] : ['assumptions']),
+    ...(run.faults.some(isNotHealed) ? ['keys-left'] : []),
+  ];
+  return failedIn(run).filter((check) => !excused.includes(check));
+}
+
+function isNotHealed({ whyNotHealed, unhealthy }: FaultRecord): boolean {
+  return whyNotHealed !== null || unhealthy.length > 0;
+}
+
+/**
+ * Returns why a run of a case has to be repeated, or null if it counts. It always counts if it blames a correct lock, and
+ * if its faults hit in time but the expected violation is missing.
+ */
+export function whyCaseMissed(runs: readonly RunResult[], fails: Case['fails']): string | null {
+  if (runs.some((run, i) => falseAlarmsIn(run, fails[i]).length > 0)) return null;
+  const reasons = runs.map((run, i) => {
+    const expected = fails[i];
+    const isOpen =
+      expected === null ? verdictOf(run, 'availability') === 'undecided' : !failedIn(run).includes(expected);
+    const late = run.faults.find(
+      ({ event, startedMs, intendedMs }) => event === null && (startedMs ?? 0) > intendedMs + lateMs,
+    );
+    const unhealed = run.faults.find(isNotHealed);
+    return (
+      whyMissed(run) ??
+      (isOpen && late !== undefined ? `the fault ${late.name} began only after ${late.startedMs} ms` : null) ??
+      (unhealed === undefined ? null : `the servers were not back in time after the fault ${unhealed.name}`)
+    );
+  });
+  const isWrong = (run: RunResult, i: number): boolean =>
+    fails[i] !== null && !failedIn(run).includes(fails[i]) && reasons[i] === null;
+  return runs.some(isWrong) ? null : (reasons.find((why) => why !== null) ?? null);
+}
+
 export async function expectCase(name: string, { plan, fails, also }: Case, client: ClientName | null): Promise<void> {
-  const { runs, partial } = await runPlan(client === null ? plan : { ...plan, client });
+  const { runs, partial } = await repeatIfMissed(
+    () => runPlan(client === null ? plan : { ...plan, client }),
+    (result) => whyCaseMissed(result.runs, fails),
+  );
+  expect(runs).toHaveLength(fails.length);
   expect(runs.flatMap((run) => run.faults.flatMap(flawsOf))).toEqual([]);
   expect(runs.every((run) => run.faults.some((fault) => fault.name === name))).toBe(true);
   expect(partial).toBe(false);
   runs.forEach((run, i) => {
     const expected = fails[i];
-    if (expected === null) expect(failedIn(run)).toEqual([]);
+    if (expected === null) expect([failedIn(run), verdictOf(run, 'mutual-exclusion')]).toEqual([[], 'pass']);
     else expect(failedIn(run)).toContain(expected);
     const violationsMs = run.series.flatMap(({ violationMs }) => violationMs ?? []);
     const [startedMs] = run.faults.flatMap((fault) => (fault.name === name ? (fault.startedMs ?? []) : []));

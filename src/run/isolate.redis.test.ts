@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
-import { bench, processesIn, removeTempFolders, type Running } from '../cli/testing.js';
+import { bench, processesIn, processesLeftIn, removeTempFolders, type Running } from '../cli/testing.js';
 import type { RawOptions } from '../plan/options.js';
 import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
@@ -39,8 +39,7 @@ async function waitForWorkers(run: Running): Promise<number[]> {
 }
 
 async function waitUntilAllEnded(run: Running): Promise<void> {
-  for (let i = 0; i < 100 && processesIn(run.room).length > 0; i += 1) await delay(50);
-  expect(processesIn(run.room)).toEqual([]);
+  expect(await processesLeftIn(run.room)).toEqual([]);
 }
 
 async function result(raw: RawOptions): Promise<Result> {

@@ -10,10 +10,11 @@ import { seededRandom, tokenSource } from '../../src/base/random.js';
 import { retryPolicy } from '../../src/base/retry.js';
 import { openBackend } from '../../src/backends/clients.js';
 import { startServer } from '../../src/backends/redis/client/testing.js';
-import { bench, removeTempFolders } from '../../src/cli/testing.js';
+import { removeTempFolders } from '../../src/cli/testing.js';
 import type { Endpoint, LibraryClientName, LibraryServers, Result } from '../../src/contract/index.js';
 import { clientOptionsFor } from './profiles.js';
 import simpleRedisMutex from './simple-redis-mutex.js';
+import { benchUntilHit } from '../../src/faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -106,7 +107,7 @@ it(
       '--ttl',
       '300ms',
     ];
-    const { code, out, err } = await bench([...args, '--warmup', '100ms', '--format', 'json']).ended;
+    const { code, out, err } = await benchUntilHit([...args, '--warmup', '100ms', '--format', 'json']);
     expect(code, err).toBe(0);
     expect((JSON.parse(out) as Result).runs[0].incidents.join()).toContain('the library does not handle this error');
   },

@@ -7,12 +7,13 @@ import { changedServers, keyPrefix } from '../../src/backends/shared/private.tes
 import { findPythonPackages } from '../../src/backends/shared/apt-python.js';
 import { findZookeeper } from '../../src/backends/zookeeper/zookeeper-jars.js';
 import { zookeeperServers } from '../../src/backends/zookeeper/zookeeper-servers.js';
-import { bench, removeTempFolders } from '../../src/cli/testing.js';
+import { removeTempFolders } from '../../src/cli/testing.js';
 import { openClient } from '../../src/conform/client.js';
 import type { Result } from '../../src/contract/index.js';
 import { eachCase } from '../../src/base/slow.testing.js';
 import { commandMetrics, expectHonestMetrics } from '../../src/reports/metrics.testing.js';
 import kazoo from './kazoo.js';
+import { benchUntilHit } from '../../src/faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -31,7 +32,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
     '%s %j',
     async (strategy, more, duration: string = '2s') => {
       const args = ['--strategy', strategy, '--keys', '1', '--duration', duration, '--ttl', '1s', '--format', 'json'];
-      const { code, out, err } = await bench([...args, ...more]).ended;
+      const { code, out, err } = await benchUntilHit([...args, ...more]);
       expect(code, err).toBe(0);
       for (const run of (JSON.parse(out) as Result).runs) {
         const { grants, clientOptions, faults, design } = run;
@@ -71,7 +72,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
 describe('the function using of redlock', { timeout: 180_000, tags: ['slow'] }, () => {
   it('explains why a job ran twice', async () => {
     const args = ['--strategy', 'sesamecare-redlock@call=using', '--nodes', '1', '--holder', 'naive', '--ttl', '1s'];
-    const { code, out } = await bench([...args, '--duration', '3s', '--fault', 'pause-holder']).ended;
+    const { code, out } = await benchUntilHit([...args, '--duration', '3s', '--fault', 'pause-holder']);
     expect(code).toBe(5);
     expect(out.replaceAll(/\s+/g, ' ')).toContain('a job ran twice, because its client blocked the event loop');
   });

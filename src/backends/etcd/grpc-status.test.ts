@@ -37,7 +37,7 @@ test('messages are reassembled from chunks of any size', () => {
   }
 });
 
-test('a TLS connection to an IP address causes no warning of Node', { retry: 0 }, async () => {
+test('a TLS connection to an IP address causes no warning of Node', async () => {
   const warnings: Error[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning);
   const server = createServer((socket) => socket.destroy());

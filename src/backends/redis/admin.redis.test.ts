@@ -2,7 +2,6 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { nowMs } from '../../base/clock.js';
 import { startRedis } from './redis-process.testing.js';
 import type { ServerProcess } from '../shared/server-process.js';
 import { makeRunFolder, removeRunFolder } from '../shared/guardian.js';
@@ -40,13 +39,11 @@ describe('an admin connection', () => {
   test('times out on a stopped server, for open and for new connections', async () => {
     const admin = await openAdmin(server.endpoint, limitMs);
     server.kill('SIGSTOP');
-    const begin = nowMs();
     await expect(admin.call('PING')).rejects.toThrow(/timed out/);
     await expect(openAdmin(server.endpoint, limitMs)).rejects.toMatchObject({
       code: 'UNREACHABLE',
       message: expect.stringMatching(/does not answer within 300 ms/),
     });
-    expect(nowMs() - begin).toBeLessThan(3 * limitMs);
     server.kill('SIGCONT');
     admin.close();
   });

@@ -9,6 +9,7 @@ import { changedServers, type PrivateServers } from '../shared/private.testing.j
 import { zookeeperServers } from './zookeeper-servers.js';
 import { connectFrame, FrameReader, noIdentity, readHead, requestFrame, type Op } from './zookeeper-wire.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';
+import { benchUntilHit } from '../../faults/missed.testing.js';
 
 const permissions = { read: 1, create: 4, delete: 8, admin: 16 };
 
@@ -51,7 +52,7 @@ describe.skipIf(!runsZookeeper)(`a stock ZooKeeper${skipped}`, { timeout: 120_00
 
   const run = (options: string): ReturnType<typeof bench>['ended'] => {
     const servers = `--nodes 1 --zookeeper 127.0.0.1:${own.servers.endpoints[0]!.port}`;
-    return bench(`--strategy zookeeper ${servers} --warmup 0 --format json ${options}`.split(' ')).ended;
+    return benchUntilHit(`--strategy zookeeper ${servers} --warmup 0 --format json ${options}`.split(' '));
   };
 
   it('is judged by the session that it grants, and not by the TTL', async () => {

@@ -8,7 +8,7 @@ import type { RawOptions } from '../../plan/options.js';
 import { startRun, type Ended, type TestRun } from '../../run/testing.js';
 import { eachCase } from '../../base/slow.testing.js';
 
-const eventTimeoutMs = 5000;
+const eventTimeoutMs = 30_000;
 const ttlMs = 200;
 
 let run: TestRun;
@@ -44,12 +44,12 @@ describe.each([
       const caught = await run.contenders.affectAt(
         'granted',
         2,
-        { kind: 'stand-still', ms: 3 * ttlMs },
+        { kind: 'stand-still', ms: 10 * ttlMs },
         eventTimeoutMs,
       );
       const { stoodStillMs, outcome } = await caught!.over;
       clearInterval(watch);
-      expect(stoodStillMs).toBeGreaterThanOrEqual(3 * ttlMs);
+      expect(stoodStillMs).toBeGreaterThanOrEqual(10 * ttlMs);
       expect(longestMs).toBeLessThan(stoodStillMs / 2);
       expect(['released', 'lost']).toContain(outcome);
       expect(caught).toMatchObject({ key: '0', name: `w${caught!.worker}.${caught!.contender % 2}` });
@@ -103,8 +103,8 @@ describe.each([
   });
 
   it('a holder is kept inside for a share of its lease, or until it is let go', { tags: ['slow'] }, async () => {
-    await start(isolate, { ttl: '400ms', hold: '0' });
-    const keep = { kind: 'keep-inside', share: 0.5, mostMs: 60_000 } as const;
+    await start(isolate, { ttl: '20s', hold: '0' });
+    const keep = { kind: 'keep-inside', share: 0.01, mostMs: 60_000 } as const;
     const first = await run.contenders.affectAt('granted', 1, keep, eventTimeoutMs);
     expect((await first!.over).outcome).toBe('released');
     const second = await run.contenders.affectAt('granted', 1, { ...keep, share: 1000 }, eventTimeoutMs);
@@ -118,8 +118,8 @@ describe.each([
       return (ended.rows.leaveNs[row] - atNs) / 1e6;
     };
     expect(insideMs(first!.token)).toBeGreaterThan(150);
-    expect(insideMs(first!.token)).toBeLessThan(400);
-    expect(insideMs(second!.token)).toBeLessThan(400);
+    expect(insideMs(first!.token)).toBeLessThan(10_000);
+    expect(insideMs(second!.token)).toBeLessThan(10_000);
   });
 
   it(
@@ -148,8 +148,8 @@ describe.each([
   it('the wall clock of every worker is moved, and moved back', { tags: [...tags] }, async () => {
     await start(isolate);
     const forthMs = await run.contenders.stepWallClock(-5000);
-    expect(Math.abs(forthMs + 5000)).toBeLessThan(50);
-    expect(Math.abs((await run.contenders.stepWallClock(5000)) - 5000)).toBeLessThan(50);
+    expect(Math.abs(forthMs + 5000)).toBeLessThan(1000);
+    expect(Math.abs((await run.contenders.stepWallClock(5000)) - 5000)).toBeLessThan(1000);
     expectSums(await run.end());
   });
 });

@@ -4,12 +4,12 @@ import { createRequire } from 'node:module';
 import type { Browser, BrowserContextOptions, Page as Tab } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { recordDebate } from '../../cli/record-debate.js';
-import { bench } from '../../cli/testing.js';
 import { billDollars, exitCodes, type DebateStories, type Simulation } from '../../contract/index.js';
 import html from '../html.js';
 import { findChromium, openBrowser } from '../html/browser.testing.js';
 import { printed } from '../shared/testing.js';
 import { simulationPage } from '../simulation/page.js';
+import { benchUntilHit } from '../../faults/missed.testing.js';
 
 const address = new URL('../../../../docs/debate.html', import.meta.url);
 const page = readFileSync(address, 'utf8');
@@ -143,11 +143,11 @@ describe('the debate', { timeout: 300_000 }, () => {
   });
 
   const commands = new Map(Object.values(stories).map(({ verdict: { command }, paid }) => [command, paid]));
-  it.each([...commands])('is shown by npx lockbench %s', { tags: ['slow'], retry: 1 }, async (command, paid) => {
+  it.each([...commands])('is shown by npx lockbench %s', { tags: ['slow'] }, async (command, paid) => {
     const isSimulated = command.startsWith('simulate');
     // Shorter than for people: a part of the stories is enough to see that a lock holds.
     const more = !isSimulated ? ['--duration', '4s'] : paid === billDollars ? ['--stories', '20'] : [];
-    const { code, out, err } = await bench([...command.split(' '), ...more]).ended;
+    const { code, out, err } = await benchUntilHit([...command.split(' '), ...more]);
     expect(code, err).toBe(paid === paidTwice ? exitCodes.violation : exitCodes.ok);
     if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage refused a late/);
   });

@@ -1,11 +1,20 @@
-/** Failed tests are retried once, because other programs on the machine can disturb a comparison. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, it } from 'vitest';
-import { delay } from '../../base/clock.js';
-import { bench, makeTempFolder, processesIn, removeTempFolders, runFolders, type Ended } from '../../cli/testing.js';
+import { afterAll, describe, expect, it, type TestContext } from 'vitest';
+import {
+  bench,
+  makeTempFolder,
+  processesIn,
+  processesLeftIn,
+  removeTempFolders,
+  runFolders,
+  type Ended,
+} from '../../cli/testing.js';
 import type { CompareDocument } from './document.js';
+import { repeatIfMissed } from '../../base/repeat.testing.js';
+import { whyDisturbed } from './noise.testing.js';
+import type { Side } from './plan.js';
 
 afterAll(removeTempFolders);
 
@@ -26,28 +35,38 @@ function changedSingle(room: string, before: string): void {
   writeFileSync(join(room, 'changed.mjs'), source);
 }
 
-/** Checks the verdict. If other programs disturbed the comparison, only checks that the document says so. */
-function expectVerdict(document: CompareDocument, verdict: CompareDocument['verdict'], exitCode: number): void {
-  if (document.verdict === 'invalid') {
-    expect(document.exitCode).toBe(6);
-    expect(document.invalid).not.toEqual([]);
-  } else expect([document.verdict, document.exitCode]).toEqual([verdict, exitCode]);
+/**
+ * Returns a valid comparison. Repeats it once if other programs disturbed it, and then skips the test. Even a disturbed
+ * comparison must have measured which lock is the faster one.
+ */
+async function validComparison(room: string, faster: Side, skip: TestContext['skip']): Promise<CompareDocument> {
+  const locks = faster === 'baseline' ? (['single', './changed.mjs'] as const) : (['./changed.mjs', 'single'] as const);
+  const run = async (): Promise<CompareDocument> => {
+    const document = json(await bench(compare(locks[0], locks[1], '--budget', '12s'), { room }).ended);
+    const { change } = document.metrics.find(({ name }) => name === 'acquireP50')!;
+    expect(Math.sign(change!.estimate)).toBe(faster === 'baseline' ? 1 : -1);
+    return document;
+  };
+  const document = await repeatIfMissed(run, whyDisturbed, 2);
+  const why = whyDisturbed(document);
+  // Only the limits for noise can hide so large a difference. Any other reason is a wrong verdict.
+  skip(document.noise.tooNoisy.length > 0, why ?? undefined);
+  return document;
 }
 
 /** A delay of 5 ms is about ten times as long as a lock operation, so every comparison must detect the delay. */
 const wait5Ms = 'await new Promise((resolve) => setTimeout(resolve, 5))';
 
 async function waitUntilAllEnded(room: string): Promise<void> {
-  for (let i = 0; i < 100 && processesIn(room).length > 0; i += 1) await delay(50);
-  expect(processesIn(room)).toEqual([]);
+  expect(await processesLeftIn(room)).toEqual([]);
 }
 
-describe('bench compare', { timeout: 180_000, retry: 1 }, () => {
+describe('bench compare', { timeout: 180_000 }, () => {
   it('counts fewer round trips if all nodes are asked at the same time', { tags: ['slow'] }, async () => {
     const one = ['--contenders', '1', '--budget', '11s', '--seed', '1'];
     const { ended, room } = bench(compare('redlock@fanout=sequential', 'redlock', ...one));
     const document = json(await ended);
-    expect(document.verdict).not.toBe('regression');
+    if (whyDisturbed(document) === null) expect(document.verdict).not.toBe('regression');
     expect(document.exact.candidate.commandsPerGrant).toBe(10);
     expect(document.exact.candidate.roundTripsPerGrant).toBe(2);
     expect(document.exact.baseline.roundTripsPerGrant).toBeGreaterThan(4);
@@ -67,20 +86,19 @@ describe('bench compare', { timeout: 180_000, retry: 1 }, () => {
     );
   });
 
-  it('finds and confirms a regression if the candidate is slower', { tags: ['slow'] }, async () => {
+  it('finds and confirms a regression if the candidate is slower', { tags: ['slow'] }, async ({ skip }) => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
-    const document = json(await bench(compare('single', './changed.mjs', '--budget', '12s'), { room }).ended);
-    expectVerdict(document, 'regression', 4);
-    if (document.verdict === 'regression') expect(document.confirmation).toMatchObject({ confirmed: true });
+    const document = await validComparison(room, 'baseline', skip);
+    expect(document).toMatchObject({ verdict: 'regression', exitCode: 4, confirmation: { confirmed: true } });
     expect(document.exact.candidate.commandsPerGrant).toBe(document.exact.baseline.commandsPerGrant);
   });
 
-  it('finds an improvement if the baseline is slower', { tags: ['slow'] }, async () => {
+  it('finds an improvement if the baseline is slower', { tags: ['slow'] }, async ({ skip }) => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
-    const document = json(await bench(compare('./changed.mjs', 'single', '--budget', '12s'), { room }).ended);
-    expectVerdict(document, 'improvement', 0);
+    const document = await validComparison(room, 'candidate', skip);
+    expect(document).toMatchObject({ verdict: 'improvement', exitCode: 0 });
   });
 
   it('keeps the measurements after Ctrl-C, but has no verdict', { tags: ['slow'] }, async () => {

@@ -3,9 +3,18 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result, RunResult, Verdict } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { bench, makeTempFolder, processesIn, removeTempFolders, runFolders, type Ended } from '../../cli/testing.js';
+import {
+  bench,
+  makeTempFolder,
+  processesIn,
+  processesLeftIn,
+  removeTempFolders,
+  runFolders,
+  type Ended,
+} from '../../cli/testing.js';
 import { readResource } from '../../record/resource-rows.js';
 import { eachCase } from '../../base/slow.testing.js';
+import { benchUntilHit } from '../../faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -133,7 +142,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
     const room = roomWith('fenced', 'fence');
     const fault = ['--fault', 'pause-before-write@300ms', '--ttl', '300ms', '--fencing', 'writes', '--trials', '2'];
     const args = ['--strategy', './fenced.mjs', '--workload', 'counter', '--workers', '2', ...fault];
-    const ended = await bench([...args, '--duration', '2s', '--warmup', '100ms', '--format', 'json'], { room }).ended;
+    const ended = await benchUntilHit([...args, '--duration', '2s', '--warmup', '100ms', '--format', 'json'], { room });
     const [run] = runs(ended);
     expect(run.faults.map(({ whyNoEffect }) => whyNoEffect)).toEqual([null, null]);
     expect(ended.code).toBe(0);
@@ -199,8 +208,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
       expect(pid).toBeGreaterThan(0);
       killed.kill('SIGKILL');
       await killed.ended;
-      for (let i = 0; i < 100 && processesIn(killed.room).length > 0; i += 1) await delay(50);
-      expect(processesIn(killed.room)).toEqual([]);
+      expect(await processesLeftIn(killed.room)).toEqual([]);
       expect(existsSync(`/proc/${pid}/exe`)).toBe(false);
 
       const invalid = bench([...args, '--duration', '6s']);

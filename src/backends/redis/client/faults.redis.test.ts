@@ -10,7 +10,7 @@ import { startServer, tell, until } from './testing.js';
 import type { TestServer } from './testing.js';
 
 /** Maximum time in ms for test steps that must finish early, without waiting for a timeout. */
-const immediateMs = 1_000;
+const immediateMs = longTimeoutMs / 2;
 
 describe.each(clients)('connection failures with %s', (client) => {
   let server: TestServer;
@@ -177,7 +177,7 @@ describe.each(clients)('connection failures with %s', (client) => {
     await server.freeze();
     const startMs = nowMs();
     const node = await open({ connectTimeoutMs: 100, readyWaitMs: 300, scripts: [compareAndDelete] });
-    expect(nowMs() - startMs).toBeLessThan(longTimeoutMs / 2);
+    expect(nowMs() - startMs).toBeLessThan(immediateMs);
     expect(node.shared.up).toBe(false);
     expect(node.shared.connectionNumber).toBe(0);
     expect((await ask(node.shared, 'PING')).failure).toMatchObject({ code: 'DOWN', fate: 'not-executed' });

@@ -41,39 +41,40 @@ function hideCompiler(): void {
 afterEach(() => vi.unstubAllEnvs());
 afterAll(() => Promise.all(hosts.map((host) => host.close())));
 
-async function aheadMs(server: ServerControl): Promise<number> {
-  return Math.round(await server.clockAheadMs());
+/** Expects the clock of a server to be ahead by this time. The error can be as large as the time that the question took. */
+async function expectAhead(server: ServerControl, expectedMs: number, sinceMs = nowMs()): Promise<void> {
+  const errorMs = Math.abs((await server.clockAheadMs()) - expectedMs);
+  expect(errorMs).toBeLessThan(200 + nowMs() - sinceMs);
 }
 
 async function testClockSteps(server: ServerControl): Promise<void> {
-  expect(Math.abs(await aheadMs(server))).toBeLessThan(200);
+  await expectAhead(server, 0);
   await server.call('SET', 'lease', 'a', 'PX', 30_000);
   server.setClock({ stepMs: 60_000, rate: 1 });
-  expect(Math.abs((await aheadMs(server)) - 60_000)).toBeLessThan(200);
+  await expectAhead(server, 60_000);
   expect(await server.call('SET', 'lease', 'b', 'NX', 'PX', 30_000)).toBe('OK');
 
   server.setClock({ stepMs: 0, rate: 1 });
-  expect(Math.abs(await aheadMs(server))).toBeLessThan(200);
+  await expectAhead(server, 0);
   expect(Number(await server.call('PTTL', 'lease'))).toBeGreaterThan(60_000);
 
   server.setClock({ stepMs: -60_000, rate: 1 });
-  expect(Math.abs((await aheadMs(server)) + 60_000)).toBeLessThan(200);
+  await expectAhead(server, -60_000);
   await server.call('CLIENT', 'PAUSE', 100, 'WRITE');
   expect(await server.call('SET', 'paused', '1')).toBe('OK');
 }
 
 async function testClockRate(server: ServerControl): Promise<void> {
-  server.setClock({ stepMs: 0, rate: 2 });
-  expect(Math.abs(await aheadMs(server))).toBeLessThan(200);
-  await server.call('SET', 'lease', 'a', 'PX', 60_000);
   const beganMs = nowMs();
+  server.setClock({ stepMs: 0, rate: 2 });
+  await expectAhead(server, 0, beganMs);
+  await server.call('SET', 'lease', 'a', 'PX', 60_000);
   await delay(1_000);
   const usedMs = 60_000 - Number(await server.call('PTTL', 'lease'));
-  const ratio = usedMs / (nowMs() - beganMs);
-  expect(ratio).toBeGreaterThan(1.5);
-  expect(ratio).toBeLessThan(2.5);
+  expect(usedMs).toBeGreaterThan(1_500);
+  expect(usedMs).toBeLessThan(2.5 * (nowMs() - beganMs));
   server.setClock({ stepMs: 0, rate: 1 });
-  expect(Math.abs(await aheadMs(server))).toBeLessThan(200);
+  await expectAhead(server, 0);
 }
 
 describe.skipIf(noCompiler !== '')(`the clock shim (skipped without a compiler: ${noCompiler})`, () => {
@@ -90,7 +91,7 @@ describe.skipIf(noCompiler !== '')(`the clock shim (skipped without a compiler: 
     server.setClock({ stepMs: 60_000, rate: 1 });
     await server.kill();
     await server.start('kept');
-    expect(Math.abs((await aheadMs(server)) - 60_000)).toBeLessThan(200);
+    await expectAhead(server, 60_000);
   });
 });
 
@@ -111,7 +112,7 @@ describe.skipIf(noFaketime)('libfaketime in its place (skipped where it is not i
     server.setClock({ stepMs: 60_000, rate: 1 });
     await server.kill();
     await server.start('kept');
-    expect(Math.abs((await aheadMs(server)) - 60_000)).toBeLessThan(200);
+    await expectAhead(server, 60_000);
   });
 });
 
