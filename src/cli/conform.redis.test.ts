@@ -82,3 +82,22 @@ describe('bench conform', () => {
     },
   );
 });
+
+it('a fair lock passes the test of its order, even if one of the processes is slow', { tags: ['slow'] }, async () => {
+  const room = makeTempFolder();
+  const source = `import fair from '${new URL('../../strategies/single-fair.js', import.meta.url).href}';
+    export default { ...fair, name: 'slow', async open(...given) {
+      const session = await fair.open(...given);
+      const acquire = session.acquire.bind(session);
+      if (process.argv[1].endsWith('holder-main.js'))
+        session.acquire = (...request) => {
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+          return acquire(...request);
+        };
+      return session;
+    } };`;
+  writeFileSync(join(room, 'slow.mjs'), source);
+  const words = 'conform --strategy ./slow.mjs --client ioredis --case grants-in-order-of-requests --format json';
+  const { out, err } = await bench(words.split(' '), { room }).ended;
+  expect(JSON.parse(out), err).toMatchObject({ results: [{ cases: [{ verdict: 'pass' }] }] });
+});

@@ -2,10 +2,11 @@ import { answerRequests } from '../base/child-process.js';
 import { loadStrategy } from '../base/plugins.js';
 import { openClient } from './client.js';
 import type { HolderAnswer, HolderRequest } from './holder.js';
-import { contend } from './steps.js';
-import type { Client } from './types.js';
+import { contend, enqueue } from './steps.js';
+import type { Client, Interval } from './types.js';
 
 let client: Client | null = null;
+let enqueued: Promise<readonly Interval[]> | null = null;
 
 async function answer(request: HolderRequest): Promise<HolderAnswer> {
   switch (request.kind) {
@@ -22,6 +23,11 @@ async function answer(request: HolderRequest): Promise<HolderAnswer> {
     }
     case 'contend':
       return { kind: 'contended', intervals: await contend(client!, request.contention) };
+    case 'enqueue':
+      ({ pending: enqueued } = await enqueue(client!, contend(client!, request.contention)));
+      return { kind: 'enqueued' };
+    case 'collect':
+      return { kind: 'contended', intervals: await enqueued! };
   }
 }
 

@@ -13,10 +13,13 @@ export interface HolderSpec {
 export type HolderRequest =
   | { readonly kind: 'open'; readonly spec: HolderSpec }
   | { readonly kind: 'hold'; readonly key: string; readonly ttlMs: number }
-  | { readonly kind: 'contend'; readonly contention: Contention };
+  | { readonly kind: 'contend' | 'enqueue'; readonly contention: Contention }
+  /** Asks for the result of the last request `enqueue`. */
+  | { readonly kind: 'collect' };
 
 export type HolderAnswer =
   | { readonly kind: 'opened' }
+  | { readonly kind: 'enqueued' }
   | { readonly kind: 'held'; readonly validUntilMs: number }
   | { readonly kind: 'contended'; readonly intervals: readonly Interval[] };
 
@@ -41,6 +44,13 @@ export async function startHolder(spec: HolderSpec): Promise<OtherProcess> {
       (await child.ask({ kind: 'hold', key, ttlMs }, limitMs, 'held').catch(blame)).validUntilMs,
     contend: async (contention) =>
       (await child.ask({ kind: 'contend', contention }, limitMs, 'contended').catch(blame)).intervals,
+    async enqueue(contention) {
+      await child.ask({ kind: 'enqueue', contention }, limitMs, 'enqueued').catch(blame);
+      const pending = child.ask({ kind: 'collect' }, limitMs, 'contended').then(({ intervals }) => intervals, blame);
+      // A test case that kills the process never awaits the result.
+      pending.catch(() => {});
+      return { pending };
+    },
     freeze: () => void process.kill(child.pid, 'SIGSTOP'),
     kill: () => child.kill(),
   };

@@ -124,3 +124,20 @@ export async function ensureWithin<T>(
   );
   return result;
 }
+
+/** Time in ms that a lock gets to send its request, for example after it has subscribed to a channel. */
+export const apartMs = 25;
+
+/**
+ * Waits until a lock request has reached the servers. The next client can then send its request, and the order of the
+ * requests is known. A delay alone is not enough, because a busy machine can hold up a client or a server for longer.
+ */
+export async function enqueue<T>(client: Client, pending: Promise<T>): Promise<{ readonly pending: Promise<T> }> {
+  // The caller awaits `pending` later. Without this line, Node.js would report an unhandled rejection if `pending`
+  // fails before that.
+  pending.catch(() => {});
+  await client.answered();
+  await delay(apartMs);
+  await client.answered();
+  return { pending };
+}

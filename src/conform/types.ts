@@ -156,6 +156,8 @@ export interface OtherProcess {
    * the lock.
    */
   contend(order: Contention): Promise<readonly Interval[]>;
+  /** Like `contend`, but resolves as soon as the first lock request has reached the servers. */
+  enqueue(order: Contention): Promise<{ readonly pending: Promise<readonly Interval[]> }>;
   freeze(): void;
   kill(): Promise<void>;
 }

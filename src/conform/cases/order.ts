@@ -1,38 +1,17 @@
 import { CancelSource } from '../../base/cancel.js';
 import { delay, nowMs } from '../../base/clock.js';
 import { limits } from '../limits.js';
-import { contend, ensureNothingLeft, release } from '../steps.js';
+import { apartMs, contend, enqueue, ensureNothingLeft, release } from '../steps.js';
 import type { CaseGroup, Client, Interval, OtherProcess, CaseContext } from '../types.js';
 import { ensure } from '../verify.js';
 
-/**
- * Delay in ms between the lock requests of two clients. It is much longer than a request takes, so the requests
- * certainly reach the server in this order.
- */
-const apartMs = 25;
 const promptMs = 1_500;
 const longMs = 20_000;
 const longTimeoutMs = 10_000;
 
-/**
- * Waits until a lock request has reached the servers. The next client can then send its request, and the order of the
- * requests is known.
- */
-async function enqueue<T>(
-  client: Client | OtherProcess,
-  pending: Promise<T>,
-): Promise<{ readonly pending: Promise<T> }> {
-  // The caller awaits `pending` later. Without this line, Node.js would report an unhandled rejection if `pending`
-  // fails before that.
-  pending.catch(() => {});
-  if ('answered' in client) await client.answered();
-  await delay(apartMs);
-  return { pending };
-}
-
 async function useOnce(client: Client | OtherProcess, key: string, ttlMs: number = limits.leaseMs) {
   const once = { key, cycles: 1, startMs: nowMs(), ttlMs };
-  return enqueue(client, 'contend' in client ? client.contend(once) : contend(client, once));
+  return 'enqueue' in client ? client.enqueue(once) : enqueue(client, contend(client, once));
 }
 
 async function ensureOrder(key: string, holder: Client, clients: readonly (Client | OtherProcess)[]): Promise<void> {
