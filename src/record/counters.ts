@@ -1,5 +1,5 @@
 /** Counters in shared memory. The main thread can read the counters of a worker even after the worker has died. */
-import type { Counters, NodeFailure } from '../contract/index.js';
+import type { Counters, FailureCode, NodeFailure } from '../contract/index.js';
 
 export const counterNames = [
   'attempts',
@@ -62,4 +62,11 @@ export function mergeNodeFailures(parts: readonly (readonly NodeFailure[])[]): N
 export function nodeFailuresSince(before: readonly NodeFailure[], now: readonly NodeFailure[]): NodeFailure[] {
   const negative = before.map((one) => ({ ...one, count: -one.count }));
   return mergeNodeFailures([negative, now]).filter(({ count }) => count > 0);
+}
+
+const unanswered: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'DOWN', 'RESET']);
+
+/** Returns whether a command got no answer at all, not even an error message. */
+export function isUnanswered({ code }: NodeFailure): boolean {
+  return unanswered.has(code);
 }

@@ -1,10 +1,9 @@
 import type { GrantRows, History, NodeFailure } from '../contract/index.js';
-import { isUnanswered } from '../checks/shared/run-validity.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
-import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
+import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { Handoffs, ViolationSeries, OrphanedLocks } from './grant-counts.js';
 import { mergeHistograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';

@@ -1,6 +1,5 @@
 import { delay, nowNs, wallClock } from '../base/clock.js';
 import type { Plan } from '../contract/index.js';
-import { isUnanswered } from '../checks/shared/run-validity.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -10,6 +9,7 @@ import type { FaultSchedule } from '../faults/shared/fault-schedule.js';
 import type { RoundSpec } from './round-spec.js';
 import { sampleUsage, type UsageSample } from './usage.js';
 import type { Watcher } from './watcher.js';
+import { isUnanswered } from '../record/counters.js';
 
 const pollMs = 20;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */

@@ -12,8 +12,8 @@ import {
 } from '../contract/index.js';
 import { standstillEvidence } from '../checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../checks/shared/judge.js';
-import { hasNoRate, isUnanswered } from '../checks/shared/run-validity.js';
-import { counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
+import { hasNoRate } from '../checks/shared/run-validity.js';
+import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import type { UncontendedResults, WindowResult } from './window.js';
 import { planFor } from './round-spec.js';
 import type { Durability } from './durability.js';

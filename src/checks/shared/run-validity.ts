@@ -19,17 +19,11 @@ export function hasLostTooManyServers({ unreachable, claims }: RunResult): boole
   return unreachable.length > claims.toleratesDown;
 }
 
-const unanswered: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'DOWN', 'RESET']);
 /**
  * Redis errors which mean that the server refuses all writes, for example because it is a replica or has no memory
  * left.
  */
 const refusesWrites: ReadonlySet<FailureCode> = new Set(['READONLY', 'OOM', 'MISCONF', 'NOREPLICAS', 'NOPERM']);
-
-/** Returns whether a command got no answer at all, not even an error message. */
-export function isUnanswered({ code }: NodeFailure): boolean {
-  return unanswered.has(code);
-}
 
 /**
  * Returns the errors of servers that refused all writes, if there were more such servers than the lock design

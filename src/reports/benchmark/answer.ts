@@ -3,7 +3,7 @@ import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.js';
 import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
-import { hasNoFreeRate, isUnanswered } from '../../checks/shared/run-validity.js';
+import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
@@ -18,6 +18,7 @@ import {
   invalidityFindings,
   whyDespiteExclusion,
 } from './verdicts.js';
+import { isUnanswered } from '../../record/counters.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;
