@@ -129,11 +129,13 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
     'are refused for a library that writes global keys, unless --allow-global-keys is given',
     { tags: ['slow'] },
     async () => {
-      const args = '--strategy simple-redis-mutex --warmup 100ms --duration 500ms';
+      // A number of locks ends the run, because a busy machine may grant none in a short time.
+      const args = '--strategy simple-redis-mutex --keys 1 --warmup 0 --operations 5';
       const refused = await run(args).ended;
       expect(refused.err).toContain('@simple-redis-mutex:fencing-tokens');
       expect(refused.code).toBe(2);
-      expect((await run(`${args} --allow-global-keys`).ended).code).toBe(0);
+      const { code, out } = await run(`${args} --allow-global-keys`).ended;
+      expect(code, out).toBe(0);
     },
   );
 });

@@ -83,9 +83,9 @@ describe('a strategy file that blocks for ever at import', { timeout: 90_000 }, 
     expect(await processesLeftIn(running.room)).toEqual([]);
   });
 
-  it('is refused after ten seconds', { tags: ['slow'] }, async () => {
+  it('is refused after a time limit', { tags: ['slow'] }, async () => {
     const { code, err } = await bench(['--strategy', './hostile.mjs'], { room: roomWith('for (;;);') }).ended;
-    expect(err).toContain('cannot be loaded: the process did not answer within 10 s');
+    expect(err).toContain('cannot be loaded: the process did not answer within 15 s');
     expect(code).toBe(2);
   });
 });

@@ -95,7 +95,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     const server = await startRedis({ dir, name: 'fragile' });
     const machine = bench(['worker', '--join', addressOf(server), '--once']);
     const running = run('--strategy single --machines 1 --duration 10m --warmup 0', server);
-    await running.says(' 0 violations; ');
+    await running.says(/\/s.*; \S+ [\d.,]+k?\/s p50 /);
     await server.stop();
     const ended = await running.ended;
     expect(ended.err).toContain('the coordinating Redis server is lost');

@@ -1,5 +1,5 @@
 /** Runs the real `bench` program in a temporary folder, for tests. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,6 +29,8 @@ export interface Running {
  */
 const noCi = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
 
+const running = new Set<ChildProcess>();
+
 /** Starts `bench` in the folder `room`. Default: a new temporary folder */
 export function bench(
   args: readonly string[],
@@ -40,6 +42,8 @@ export function bench(
     env: { ...process.env, ...noCi, TMPDIR: room, ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
+  running.add(child);
+  child.on('close', () => running.delete(child));
   let out = '';
   let err = '';
   const waiting: { readonly text: string | RegExp; readonly resolve: () => void }[] = [];
@@ -63,8 +67,10 @@ export const oddFolderName = 'café 锁 "$x" \\u #1';
 
 const rooms: string[] = [];
 
+/** Also ends the programs that a failed test has left running, because they would disturb the next tests. */
 export function removeTempFolders(): void {
-  for (const room of rooms) rmSync(room, { recursive: true, force: true });
+  for (const child of running) child.kill('SIGKILL');
+  for (const room of rooms) rmSync(room, { recursive: true, force: true, maxRetries: 5 });
 }
 
 /** Creates a temporary folder that all users can read, because some servers run as another user. */

@@ -56,7 +56,7 @@ describe('a Redis Cluster', { tags: ['slow'], timeout: 180_000 }, () => {
 
   test('is refused if the order is wrong, if a server is missing, or for another topology', async () => {
     await expect(external([0, 1, 3, 2, 4, 5])).rejects.toMatchObject({ code: 'WRONG_ROLE' });
-    await expect(external([0, 1, 2, 3], { ...topology, replicas: 1 })).rejects.toThrow('knows 3 replicas');
+    await expect(external([0, 1], { ...topology, nodes: 2, replicas: 0 })).rejects.toThrow('knows 3 primaries');
     await expect(external([0], { kind: 'single', nodes: 1, replicas: 0 })).rejects.toThrow('--topology redis-cluster');
   });
 
