@@ -1,10 +1,13 @@
 /** Runs the real `bench` program in a temporary folder, for tests. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { delay, nowMs } from '../base/clock.js';
+import { repeatIfMissed } from '../base/repeat.testing.js';
+import { exitCodes, type Result } from '../contract/index.js';
+import { whyTooBusy } from './busy.testing.js';
 
 export const program = fileURLToPath(new URL('./main.js', import.meta.url));
 
@@ -31,15 +34,46 @@ const noCi = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
 
 const running = new Set<ChildProcess>();
 
-/** Starts `bench` in the folder `room`. Default: a new temporary folder */
+/**
+ * Starts `bench` in the folder `room`. Default: a new temporary folder. Starts it again if its result says that the
+ * machine was too busy to measure anything, unless the test has watched or disturbed the process.
+ */
 export function bench(
   args: readonly string[],
-  options: { readonly room?: string; readonly env?: NodeJS.ProcessEnv } = {},
+  { room = makeTempFolder(), env }: { readonly room?: string; readonly env?: NodeJS.ProcessEnv } = {},
 ): Running {
-  const room = options.room ?? makeTempFolder();
+  const results = join(room, 'results');
+  const stored = (): string[] => (existsSync(results) && statSync(results).isDirectory() ? runFolders(room) : []);
+  const earlier = stored();
+  let current: Running;
+  let isWatched = false;
+  const watched = (): Running => {
+    isWatched = true;
+    return current;
+  };
+  const whyRepeated = ({ code }: Ended): string | null => {
+    if (code !== exitCodes.invalid || isWatched) return null;
+    const summaries = stored().flatMap((folder) => (earlier.includes(folder) ? [] : join(folder, 'summary.json')));
+    if (summaries.length !== 1 || !existsSync(summaries[0])) return null;
+    const why = whyTooBusy(JSON.parse(readFileSync(summaries[0], 'utf8')) as Result);
+    if (why !== null) rmSync(dirname(summaries[0]), { recursive: true });
+    return why;
+  };
+  return {
+    room,
+    ended: repeatIfMissed(() => (current = start(args, room, env)).ended, whyRepeated),
+    get pid() {
+      return watched().pid;
+    },
+    kill: (signal) => watched().kill(signal),
+    says: (text) => watched().says(text),
+  };
+}
+
+function start(args: readonly string[], room: string, env: NodeJS.ProcessEnv | undefined): Running {
   const child = spawn(process.execPath, [program, ...args], {
     cwd: room,
-    env: { ...process.env, ...noCi, TMPDIR: room, ...options.env },
+    env: { ...process.env, ...noCi, TMPDIR: room, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   running.add(child);

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { repeatIfMissed } from '../base/repeat.testing.js';
+import { whyTooBusy } from '../cli/busy.testing.js';
 import type { FaultRecord, RunResult, Verdict } from '../contract/index.js';
-import { passed, resultWithFaults, run } from '../reports/benchmark/testing.js';
+import { passed, result, resultWithFaults, round, run } from '../reports/benchmark/testing.js';
 import { whyCaseMissed } from './testing.js';
 
 const exclusion = 'mutual-exclusion';
@@ -36,6 +37,19 @@ it.each([
   ['a machine that stood still', [runWith(stoodStill)], [null], true],
 ] as const)('a test of a fault decides whether to repeat %s', (_, runs, fails, isRepeated) => {
   expect(whyCaseMissed(runs, fails) !== null).toBe(isRepeated);
+});
+
+it('a run that was too short is repeated only on an overloaded machine, and only if nothing else is wrong', () => {
+  const calm = run('single', { grants: 3, throughputHz: 0, repeats: [round(1, 0)] });
+  const busy = { ...calm, resources: { ...calm.resources, runQueueWaitRatio: 0.7 } };
+  const isRepeated = (one: RunResult, exitCode = 6): boolean => whyTooBusy(result([one], { exitCode })) !== null;
+  const disturbed = { ...busy, verdicts: [{ ...broken, check: 'assumptions' }] };
+  expect([isRepeated(busy), isRepeated(calm), isRepeated(busy, 5), isRepeated(disturbed)]).toEqual([
+    true,
+    false,
+    false,
+    false,
+  ]);
 });
 
 it('a run is repeated until it counts, or until the limit', async ({ task }) => {

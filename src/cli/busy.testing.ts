@@ -1,0 +1,22 @@
+import { invalidity } from '../checks/shared/run-validity.js';
+import { exitCodes, type Result, type RunResult } from '../contract/index.js';
+
+/** Share of the time for which workers must have waited for a CPU core, so that the machine counts as overloaded. */
+const overloadedShare = 0.1;
+
+function isOverloaded({ resources }: RunResult): boolean {
+  return resources.limitedBy === 'machine' || (resources.runQueueWaitRatio ?? 0) >= overloadedShare;
+}
+
+/**
+ * Returns the reason if a run is not valid only because the machine was overloaded, so that no client got a lock within
+ * a short measurement. Returns null for all other results.
+ */
+export function whyTooBusy({ exitCode, partial, runs }: Result): string | null {
+  const invalid = runs.filter((run) => invalidity(run).length > 0);
+  const isTooShort = (run: RunResult): boolean =>
+    isOverloaded(run) && invalidity(run).every((reason) => 'what' in reason && reason.what === 'too-short');
+  return exitCode === exitCodes.invalid && !partial && invalid.length > 0 && invalid.every(isTooShort)
+    ? `the machine was so busy that the measurement of ${invalid[0].strategy} was too short`
+    : null;
+}
