@@ -61,6 +61,16 @@ export function every(ms: number, fn: () => void): () => void {
   return () => clearInterval(timer);
 }
 
+/** Calls `onStall` whenever the event loop of this thread has stood still. It gets the start of that time in ms. */
+export function watchStalls(onStall: (fromMs: number) => void): () => void {
+  const [everyMs, longestMs] = [20, 100];
+  let lastMs = nowMs();
+  return every(everyMs, () => {
+    if (nowMs() > lastMs + longestMs) onStall(lastMs);
+    lastMs = nowMs();
+  });
+}
+
 export function delay(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, register } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { installedPackage } from './packages.js';
 import { encodingOf } from './small-file.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
@@ -13,6 +14,8 @@ const typeScriptErrors = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCR
 
 const { cache } = createRequire(import.meta.url);
 const imported = new Set<string>();
+/** The thread of the hook writes the names of packages here. */
+const standIns = new SharedArrayBuffer(1024);
 let copies = 0;
 let isHookRegistered = false;
 let hasTypeScript = false;
@@ -50,12 +53,21 @@ function registerHook(): void {
   if (isHookRegistered) return;
   isHookRegistered = true;
   const index = new URL('../index.js', import.meta.url).href;
-  const hook = `const find = async (name, context, next) => {
+  // Node changes the context of all hooks when one of them passes a new one, so the hook must restore it.
+  const hook = `let names;
+  export const initialize = (data) => void (names = data);
+  const find = async (name, context, next) => {
     try {
       return await next(name, context);
     } catch (error) {
-      if (error.code !== 'ERR_MODULE_NOT_FOUND' || /^[./]/.test(name)) throw error;
-      return next(name, { ...context, parentURL: ${JSON.stringify(index)} }).catch(() => { throw error; });
+      if (error.code !== 'ERR_MODULE_NOT_FOUND' || !/^(@|\\w)[^:]*$/.test(name)) throw error;
+      const { parentURL } = context;
+      const found = await next(name, { ...context, parentURL: ${JSON.stringify(index)} }).catch(() => null);
+      context.parentURL = parentURL;
+      if (found === null) throw error;
+      const known = Buffer.from(names).toString().replaceAll('\\0', '');
+      if (!known.split(' ').includes(name)) Buffer.from(names).write(known + name + ' ');
+      return found;
     }
   };
   export async function resolve(name, context, next) {
@@ -65,7 +77,14 @@ function registerHook(): void {
     const isOwn = /^file:[^?]*$/.test(found.url) && !found.url.includes('/node_modules/');
     return copy !== undefined && isOwn ? { ...found, url: found.url + copy } : found;
   }`;
-  register(`data:text/javascript,${encodeURIComponent(hook)}`);
+  register(`data:text/javascript,${encodeURIComponent(hook)}`, { data: standIns });
+}
+
+/** Returns the packages that files have got from lockbench so far, with their versions, such as "ioredis 6.2.0". */
+export function standInPackages(): readonly string[] {
+  const names = Buffer.from(standIns).toString().replaceAll('\0', '').split(' ');
+  const packages = names.flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
+  return [...new Set(packages)].map((name) => `${name} ${installedPackage(name)?.version ?? ''}`.trim());
 }
 
 /** Loads tsx from the folder of the file or from the current folder. Returns false if it is not installed there. */

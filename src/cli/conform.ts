@@ -9,8 +9,7 @@ import { listPlugins, unknownName } from '../base/plugins.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatMs } from '../base/units.js';
 import { conform, type ConformPlan } from '../conform/conform.js';
-import { lockFileCases } from '../conform/lock-file/cases.js';
-import { realJobs } from '../conform/lock-file/run.js';
+import { lockFileCases, realJobs } from '../conform/lock-file.js';
 import { listCases, type Contestant } from '../conform/types.js';
 import type { ServerChoice } from '../conform/case-servers.js';
 import type { ConformDocument } from '../conform/results.js';
@@ -49,7 +48,11 @@ export const prepareConformance: PrepareCommand = async (args) => {
       const found = await conform({
         contestants,
         cases: () => cases,
-        lockFiles: { isWanted: (name) => names?.includes(name) ?? true, sentencesOf: lockTestSentences },
+        lockFiles: {
+          isWanted: (name) => names?.includes(name) ?? true,
+          sentencesOf: lockTestSentences,
+          onPhase: (text) => progress.phase(text),
+        },
         servers: textOption(given, 'servers') as ServerChoice,
         image: textOption(given, 'image'),
         signal: interruption.signal,
@@ -93,9 +96,9 @@ async function chosenContestants(given: RawOptions): Promise<readonly Contestant
   const clients = given['client'] === undefined ? undefined : textOption(given, 'client').split(',');
   for (const one of clients ?? [])
     if (!allClients.includes(one as ClientName)) throw unknownName('client', one, allClients);
-  const { env, nodes, replicas, servers } = given;
+  const { env, accept, nodes, replicas, servers } = given;
   const client = clients?.length === 1 ? clients[0] : undefined;
-  const raw: RawOptions = { strategy, env, ttl: planTtl, nodes, replicas, servers, client };
+  const raw: RawOptions = { strategy, env, accept, ttl: planTtl, nodes, replicas, servers, client };
   const texts = parseStrategies(strategy);
   const catalogue = await openCatalogue(raw);
   return resolvePlan(raw, catalogue, 0).strategies.flatMap((plan, i) => {

@@ -39,9 +39,9 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     words: 'simulate LOCK',
     help: 'look for a story in which a lock breaks, in virtual time',
     examples: [
-      ['simulate ./our-lock.mjs', 'play short stories with the lock in this file, until it breaks'],
+      ['simulate ./our-lock.mjs', 'try every fault at every step of the lock in this file'],
       ['simulate ./our-lock.mjs --for 10m', 'search for ten minutes, on all cores'],
-      ['simulate ./our-lock.mjs --story 42', 'play one story again'],
+      ['simulate ./our-lock.mjs --pairs all', 'also try all pairs of faults, which can take an hour'],
       ['simulate redlock --fault clock-jump', 'let the clock of a server jump in each story'],
     ],
   },

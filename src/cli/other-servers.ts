@@ -23,11 +23,16 @@ export async function permissionFor(
 ): Promise<Permission> {
   const isAllowed = args['allow-other-servers'] === true;
   const hasTerminal = process.stdin.isTTY && process.stderr.isTTY;
-  const files = locks.filter(({ file, env = [] }) => file !== null && (!isVirtual || env.length > 0));
+  const files = locks.filter(({ file }) => file !== null);
   const own = [...new Map(files.map((lock) => [lock.file, lock])).values()];
   const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
   for (const { lock, servers } of isAllowed ? [] : looks)
     for (const error of servers.map((server) => wrongRedisError(lock, server))) if (error !== null) throw error;
+  for (const { lock, standIns } of looks)
+    if (standIns.length > 0)
+      progress.note(
+        `${lock.label}: uses ${standIns.join(' and ')} from lockbench, because your project does not have ${standIns.length === 1 ? 'this package' : 'these packages'}`,
+      );
   const known: string[] = [];
   for (const { lock, servers, unseen } of isVirtual ? [] : looks) {
     if (unseen !== null) progress.note(`${lock.label}: ${unseenText(unseen)}`);

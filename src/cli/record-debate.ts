@@ -8,7 +8,7 @@ import {
   type WorkerTrouble,
 } from '../contract/index.js';
 import { verdictOf } from '../reports/debate/verdicts.js';
-import { Stage } from '../simulation/stage.js';
+import { VirtualPlayer } from '../simulation/virtual-player.js';
 import { planSimulation } from './simulate-options.js';
 
 const workerTroubles: readonly WorkerTrouble[] = ['none', 'before-charge', 'before-answer'];
@@ -28,20 +28,18 @@ export async function recordDebate(): Promise<{ readonly stories: DebateStories;
   let versions = '';
   for (const [lock, checksTokens] of locks) {
     const { strategy: plan } = await planSimulation(`${lock}${checksTokens ? '-fenced' : ''}`, {});
-    const stage = await Stage.open(plan, ['none']);
+    const player = await VirtualPlayer.open({ strategy: plan, signal: new AbortController().signal });
     try {
-      await stage.withPlayer(new AbortController().signal, async (player) => {
-        const { clients } = player.facts;
-        versions = [stage.redisVersion, ...Object.entries(clients).map((one) => one.join(' '))].join(', ');
-        for (const worker of workerTroubles)
-          for (const server of [...serverTroubles, ...(lock === 'failover' ? (['replica'] as const) : [])]) {
-            const choice = { lock, worker, server, checksTokens };
-            const story = await player.pay(choice);
-            stories[choiceKey(choice)] = { ...story, verdict: verdictOf(choice, story) };
-          }
-      });
+      const { redis, ...clients } = player.versions;
+      versions = [redis, ...Object.entries(clients).map((one) => one.join(' '))].join(', ');
+      for (const worker of workerTroubles)
+        for (const server of [...serverTroubles, ...(lock === 'failover' ? (['replica'] as const) : [])]) {
+          const choice = { lock, worker, server, checksTokens };
+          const story = await player.pay(choice);
+          stories[choiceKey(choice)] = { ...story, verdict: verdictOf(choice, story) };
+        }
     } finally {
-      await stage.close();
+      await player.close();
     }
   }
   return { stories, versions };

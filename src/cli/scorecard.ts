@@ -52,7 +52,11 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   if (explained !== null) return prepareExplanation(explained, catalogue, args, onPhase);
   const strategies = chosen ?? (isFull ? installedLocks(catalogue) : usual);
   // Check the names of the locks before any server starts. `resolvePlan` throws if a name is wrong.
-  const { strategies: locks } = resolvePlan({ strategy: strategies, env: given['env'] }, catalogue, 0);
+  const { strategies: locks } = resolvePlan(
+    { strategy: strategies, env: given['env'], accept: given['accept'] },
+    catalogue,
+    0,
+  );
   const seed = freshSeed();
   const out = textOption(given, 'out');
   const finished = isFull ? join(out, finishedTests) : null;
@@ -65,7 +69,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
       const card = await runScorecard({
         ...plan,
         faults: catalogue.faults,
-        resolve: (options) => resolvePlan({ ...options, env: given['env'] }, catalogue, seed),
+        resolve: (options) => resolvePlan({ ...options, env: given['env'], accept: given['accept'] }, catalogue, seed),
         out,
         file: finished,
         startedAt: wallClock(),

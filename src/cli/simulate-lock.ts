@@ -16,12 +16,16 @@ export interface SimulateOptions {
   readonly replicas?: number;
   /** Names of faults that no lock on one server can survive, such as `clock-jump`. Default: none */
   readonly fault?: string | readonly string[];
-  /** How many stories are played if the lock does not break. Default: 330 */
+  /** Exact number of stories. Default: each fault at each step, and a sample of pairs and random stories */
   readonly stories?: number;
-  /** Plays only the story with this number. */
-  readonly story?: number;
-  /** Each seed has stories of its own. Default: 0 */
+  /** Number of stories with two faults. Default: 100 */
+  readonly pairs?: number | 'all';
+  /** Plays only this story: its `text`. A `number` plays the trouble with this number at every step. */
+  readonly story?: string | number;
+  /** Each seed has other pairs of faults and other random stories. Default: 0 */
   readonly seed?: number;
+  /** Names of mistakes that do not count, such as `fails-open`. Default: none */
+  readonly accept?: string | readonly string[];
 }
 
 export interface SimulatedLock extends Simulation {
@@ -40,8 +44,8 @@ export type SimulateAnswer =
   | { readonly kind: 'failed'; readonly error: ErrorData };
 
 /**
- * Plays short stories with a lock in virtual time, until the lock breaks. `lock` is the path or URL of a file, or the name
- * of a lock of lockbench. Everything runs in other processes, so the caller can use any clock. Rejects if an option is wrong.
+ * Searches for the mistakes of a lock in virtual time. `lock` is the path or URL of a file, or the name
+ * of a lock of lockbench. Everything runs in other processes, so the caller can use any clock. Rejects if an option is wrong, or if the search has no result.
  */
 export async function simulateLock(lock: string | URL, options: SimulateOptions = {}): Promise<SimulatedLock> {
   const request = { lock: pathOf(lock), options: plainOptions(options) };

@@ -1,10 +1,10 @@
 /** Does the work of the export `simulate()`. Runs in a child process, because a test may have replaced its own timers. */
 import { answerRequests } from '../base/child-process.js';
-import { isBreak, LockbenchError } from '../contract/index.js';
+import { LockbenchError } from '../contract/index.js';
 import { nearest } from '../base/plugins.js';
 import { simulationText } from '../reports/simulation/page.js';
-import { simulate, StorySupply } from '../simulation/simulate.js';
-import { planSimulation, simulateWords } from './simulate-options.js';
+import { simulate } from '../simulation/simulate.js';
+import { planSimulation, simulateCommand } from './simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate-lock.js';
 
 const known: Readonly<Record<keyof SimulateOptions, true>> = {
@@ -17,6 +17,8 @@ const known: Readonly<Record<keyof SimulateOptions, true>> = {
   stories: true,
   story: true,
   seed: true,
+  pairs: true,
+  accept: true,
 };
 
 function refuseUnknown(options: object): void {
@@ -32,15 +34,11 @@ function refuseUnknown(options: object): void {
 
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
-  const { strategy, firstStory, stories, troubles } = await planSimulation(lock, { ...options });
-  const supply = new StorySupply(firstStory, stories);
-  const simulation = await simulate({
-    strategy,
-    supply,
-    troubles,
-    signal: new AbortController().signal,
-    onProgress() {},
-  });
-  const message = simulationText(simulation, simulateWords(lock, { ...options }));
-  return { kind: 'simulated', result: { ...simulation, isBroken: isBreak(simulation.found), message } };
+  const plan = await planSimulation(lock, { ...options });
+  const { simulation } = await simulate({ ...plan, signal: new AbortController().signal });
+  const message = simulationText(simulation, simulateCommand(lock, { ...options }));
+  const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
+  // A test that checks only `isBroken` must not pass without a result.
+  if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);
+  return { kind: 'simulated', result: { ...simulation, isBroken, message } };
 });

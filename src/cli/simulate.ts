@@ -1,13 +1,11 @@
-/** `bench simulate`: plays short stories with a lock in virtual time, until the lock breaks. */
-import { isBreak, LockbenchError, exitCodes } from '../contract/index.js';
+/** `bench simulate`: searches for the mistakes of a lock in virtual time. */
+import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
 import { simulationPage } from '../reports/simulation/page.js';
-import { searchFor } from '../simulation/search.js';
-import { simulate, StorySupply } from '../simulation/simulate.js';
-import { parsedOption } from './args.js';
-import { planSimulation, simulateWords } from './simulate-options.js';
+import { simulate } from '../simulation/simulate.js';
+import { planSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
 
@@ -21,40 +19,30 @@ export const prepareSimulation: PrepareCommand = async (args) => {
     );
   const reports = await chooseReports(args, false);
   const plan = await planSimulation(lock, args);
-  const { strategy, firstStory, stories, troubles: asked } = plan;
-  const forMs = args['story'] === undefined ? (parsedOption(args, 'for') as number | null) : null;
   return {
     plan,
-    locks: [strategy],
+    locks: [plan.strategy],
     isVirtual: true,
     dispose: () => {},
     async run(progress, interruption) {
-      const { signal } = interruption;
-      const supply = new StorySupply(firstStory, forMs === null ? stories : Infinity);
-      const request = { strategy, troubles: asked, supply, signal, explainsRefusals: true };
       const show = rarely((text) => progress.phase(text));
-      const much =
-        forMs !== null ? formatSettingMs(forMs) : stories === 1 ? 'one story' : `up to ${formatCount(stories)} stories`;
-      progress.phase(`${strategy.label}: playing ${forMs === null ? '' : 'for '}${much}`);
-      const simulation =
-        forMs === null
-          ? await simulate({
-              ...request,
-              onProgress: (played) => show(() => `${formatCount(played)} of ${formatCount(stories)} stories`),
-            })
-          : await searchFor({
-              ...request,
-              forMs,
-              onProgress: (played, leftMs) =>
-                show(() => `${formatCount(played)} stories, ${Math.max(0, Math.round(leftMs / 1000))} s left`),
-            });
+      const { strategy, story, forMs } = plan;
+      const what = story !== undefined ? 'playing one story' : 'looking for mistakes in virtual time';
+      progress.phase(`${strategy.label}: ${what}${forMs === undefined ? '' : ` for ${formatSettingMs(forMs)}`}`);
+      const { simulation } = await simulate({
+        ...plan,
+        signal: interruption.signal,
+        onProgress: (played, leftMs) =>
+          show(
+            () =>
+              `${formatCount(played)} stories${leftMs === Infinity ? '' : `, ${Math.max(0, Math.round(leftMs / 1000))} s left`}`,
+          ),
+      });
       progress.end();
-      const exitCode = interruption.signal.aborted
-        ? interruption.exitCode()
-        : isBreak(simulation.found)
-          ? exitCodes.violation
-          : exitCodes.ok;
-      const page = simulationPage(simulation, exitCode, commandLine(`simulate ${simulateWords(lock, args)}`));
+      const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
+      const verdict = isBroken ? exitCodes.violation : simulation.isDecided ? exitCodes.ok : exitCodes.invalid;
+      const exitCode = interruption.signal.aborted ? interruption.exitCode() : verdict;
+      const page = simulationPage(simulation, exitCode, simulateCommand(lock, args));
       return publish(reports, page, exitCode, (text) => progress.note(text));
     },
   };

@@ -17,8 +17,7 @@ import {
   type ConformDocument,
   type ContestantResult,
 } from './results.js';
-import { lockFileCases } from './lock-file/cases.js';
-import { caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file/run.js';
+import { lockFileCases, caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file.js';
 import { notTested } from './run-case.js';
 
 export interface ConformPlan {
@@ -26,7 +25,7 @@ export interface ConformPlan {
   /** Returns the test cases for a complete strategy. */
   cases(contestant: Contestant): readonly ConformCase[];
   /** Tests for the small lock files that users write. */
-  readonly lockFiles: Pick<LockFileSetup, 'isWanted' | 'sentencesOf'>;
+  readonly lockFiles: Pick<LockFileSetup, 'isWanted' | 'sentencesOf' | 'onPhase'>;
   readonly servers: ServerChoice;
   readonly image: string;
   readonly signal: AbortSignal;
@@ -88,7 +87,7 @@ export async function conform(plan: ConformPlan): Promise<ConformDocument> {
 }
 
 /** Expected time in seconds for all tests of a lock file, and for each test case of a complete strategy. */
-const lockFileSeconds = 15;
+const lockFileSeconds = 6;
 const caseSeconds = 0.5;
 
 /** Locks that are tested at the same time share the CPU cores. */

@@ -1,90 +1,67 @@
+/** Results of the search for mistakes in a lock. All commands that test a user's own lock report them. */
+import type { LockFindingName } from './finding-names.js';
 import type { Story } from './simulation.js';
 
-/** Results of the test that lockbench runs with a user's own lock before it measures the lock. */
+export type { LockFindingName };
 
-/**
- * The findings of the test.
- *
- * Mistakes, each of which can let two clients work at the same time, or block all clients:
- * - overlap: another client got the lock while its holder worked and the lease had not ended
- * - job-not-awaited, released-early: the lock was released while its job was still running
- * - short-lease: the lock expired long before its TTL
- * - renewal-stops: the lock extended its lease, but not until the end of the job
- * - renewal-too-rare: the lock extends its lease, but only after the lease has ended
- * - renewal-missing-after-wait: the lock does not extend its lease if the client had to wait for it
- * - late-release: a release after the end of the lease freed the lock of the next holder
- * - never-expires, wrong-unit: the lock of a dead client stays for ever, or a thousand times too long
- * - extended-by-others: the lock of a dead client never expires as long as other clients try to get it
- * - never-granted: a waiting client did not get the lock after the job of the holder had ended
- * - never-released: after a failed job, the lock stays for ever
- * - renewal-goes-on: some time after a release, the client takes the lock again, although its job has ended
- * - fence-not-growing, fence-expires: a fencing token was not larger than the last one, or its counter expires
- * - story: the lock broke in virtual time, see `bench simulate`
- *
- * Notes, which describe limits of correct locks:
- * - no-stories: the lock was tested only in real time
- * - no-renewal: a job that takes longer than the TTL loses the lock
- * - fixed-renewal: the lock extends its lease at a fixed interval, which is too long for short TTLs
- * - fixed-lease: the lock ignores the TTL and has a lease of its own
- * - release-without-effect: after a release, the lock stays until its TTL ends
- * - kept-after-job, kept-after-failure, kept-after-death: the lock stays for some time after the job has ended or
- *   failed, or after its client has died
- * - other-servers, unused-servers: the lock uses other servers, or not all servers that it was given
- */
-export type LockFindingName =
-  | 'overlap'
-  | 'job-not-awaited'
-  | 'released-early'
-  | 'short-lease'
-  | 'renewal-stops'
-  | 'renewal-too-rare'
-  | 'renewal-missing-after-wait'
-  | 'late-release'
-  | 'never-expires'
-  | 'wrong-unit'
-  | 'extended-by-others'
-  | 'never-granted'
-  | 'never-released'
-  | 'renewal-goes-on'
-  | 'fence-not-growing'
-  | 'fence-expires'
-  | 'story'
-  | 'no-stories'
-  | 'no-renewal'
-  | 'fixed-renewal'
-  | 'fixed-lease'
-  | 'release-without-effect'
-  | 'kept-after-job'
-  | 'kept-after-failure'
-  | 'kept-after-death'
-  | 'other-servers'
-  | 'unused-servers';
-
-/** Parts of the test. A part without a result is listed in `LockTest.untested`. */
-export type LockTestPart = 'long-jobs' | 'late-release' | 'dead-client' | 'failed-jobs' | 'waiting';
+/** Parts of the search. A part without a result is listed in `LockTest.untested`. */
+export type LockTestPart = 'long-jobs' | 'late-release' | 'dead-client' | 'failed-jobs' | 'waiting' | 'faults';
 
 export interface LockFinding {
   readonly name: LockFindingName;
-  /** False if the finding describes a limit that correct locks have, too. */
+  /** False for a note, and for a mistake that the user has accepted. */
   readonly isMistake: boolean;
+  /** True if the user has named this finding with `--accept`. Missing otherwise. */
+  readonly isAccepted?: true;
   /** The time in ms that the finding is about, such as the time until the lock was free. Missing if there is none. */
   readonly ms?: number;
+  /** The command that caused it, with its answer, such as "del the-lock → 1". Missing if there is none. */
+  readonly command?: string;
+  /** The place in the user's code that has sent this command, such as "lock.mjs:14". Missing if unknown. */
+  readonly place?: string;
+  /** An error of the lock. Missing if there is none. */
+  readonly error?: string;
   /** Addresses of servers, for `other-servers` and `unused-servers`. */
   readonly servers?: readonly string[];
-  /** The story in which the lock broke, for `story`. */
-  readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'>;
-  /** The arguments of `bench simulate` that name the lock and its servers, for `story`. */
+  /** The story that shows the finding. Missing if it follows from the lock's usual behaviour. */
+  readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<Story>;
+  /** The arguments of the command `simulate` that name the lock and its servers. Missing if the lock needs real time. */
   readonly lockWords?: readonly string[];
   /** The reason why the lock cannot run in virtual time, for `no-stories`. */
   readonly reason?: string;
 }
 
+/** Says what a search has tried. */
+export interface Coverage {
+  readonly time: 'virtual' | 'real';
+  /** Number of different steps in all plots. A step is a command, or the start of a job. */
+  readonly steps: number;
+  /** Number of different faults. */
+  readonly faults: number;
+  /** Stories with one fault: how many were played, and how many there are. */
+  readonly singles: readonly [played: number, all: number];
+  /** The same for stories with two faults. */
+  readonly pairs: readonly [played: number, all: number];
+  readonly randomStories: number;
+  /** Number of stories that were played with each plot and each fault, by its name. */
+  readonly played: Readonly<Record<string, number>>;
+  /** Names of the plots, faults and topologies that were not tried. */
+  readonly leftOut: readonly string[];
+  /** Number of stories without a result, because they took too long or could not be repeated. */
+  readonly undecided: number;
+}
+
 export interface LockTest {
   /** TTL of the tested locks in ms. */
   readonly ttlMs: number;
+  /** Mistakes first, and then notes. */
   readonly findings: readonly LockFinding[];
-  /** Parts that had no clear result, for example because the machine was too busy. */
+  /** Parts that had no clear result, for example because the processes of the lock crashed. */
   readonly untested: readonly LockTestPart[];
+  /** Missing in results of older versions. */
+  readonly coverage?: Coverage;
+  /** Time in ms from the end of a job until a waiting client has the lock. Missing in results of older versions. */
+  readonly handOverMs?: number;
   /** True if the lock extends its own lease while a job is running. */
   readonly renews: boolean;
   /**
@@ -99,4 +76,33 @@ export interface LockTest {
   readonly standingSuffixes?: readonly string[];
   /** Numbers of the servers that the lock uses, starting at 0. Null if unknown. */
   readonly usedServers: readonly number[] | null;
+}
+
+/** The result of a search in virtual time. */
+export interface Simulation {
+  readonly schemaVersion: 1;
+  /** Name of the lock. */
+  readonly strategy: string;
+  /** Number of stories that were played. */
+  readonly stories: number;
+  /** The story of the first mistake, or else of the first note that `StoryMistake` names. Null if there is none. */
+  readonly found: Story | null;
+  /** All different mistakes, and then all notes. */
+  readonly findings: readonly LockFinding[];
+  readonly coverage: Coverage;
+  /** False if the search proves nothing, for example because the processes of the lock crash early. */
+  readonly isDecided: boolean;
+  /**
+   * True if a short job runs twice when two servers start it at the same time by their own clocks, and these clocks differ.
+   * This happens with every lock that is released at the end of the job. Missing if it was not tested.
+   */
+  readonly runsCronJobsTwice?: boolean;
+  /** True if the lock is released after a job that succeeds, but not after one that fails. Missing if it was not tested. */
+  readonly staysAfterFailedJob?: boolean;
+  /** Number of late writes in all stories that a storage refuses, because their fencing tokens are too old. */
+  readonly refusedWrites?: number;
+  /** A short story in which a write is refused. Missing if there is none, or if nobody asked for it. */
+  readonly refusal?: Story;
+  /** Versions of Node.js, the Redis client and the server. The same story may be different with other versions. */
+  readonly versions: Readonly<Record<string, string>>;
 }

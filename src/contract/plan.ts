@@ -64,6 +64,8 @@ export interface StrategyPlan {
    * lock module.
    */
   readonly env?: readonly string[];
+  /** Names of the findings that the user accepts. Missing if there are none. */
+  readonly accepted?: readonly string[];
   readonly options: Options;
   readonly backend: BackendName;
   /** Name of the npm package if the lock comes from a published library. Otherwise null. */

@@ -7,12 +7,13 @@ import type { Scene } from './scene.js';
  * - long-jobs: some jobs take longer than the TTL
  * - failed-jobs: some jobs throw an exception
  * - paused: a process stands still for some time, for example because of garbage collection
- * - slow-answers: some messages to and from the server take up to 600 ms
+ * - slow-answers: a command or its answer arrives late
  * - lost-command, lost-answer: a connection breaks before or after the server has executed a command
  * - silent-connection: a connection stops working, but neither side is told
  * - dead-process: a process dies between two commands
- * - different-clocks: the clocks of the processes differ by up to 0.4 s
+ * - different-clocks: the clocks of the processes differ
  * - restart: the server restarts. It keeps its data, but not its connections and loaded scripts
+ * Each stands for several faults of `stories/faults.ts`. The order gives the numbers of stories their meaning, so it must stay.
  */
 export const troubles = [
   'none',
@@ -57,7 +58,7 @@ export const severeTroubles = [
   'promote-lagging',
   'promote-current',
 ] as const;
-export type Trouble = (typeof troubles | typeof severeTroubles)[number];
+export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'server-errors' | 'partition';
 
 /**
  * - overlap: two clients worked at the same time, although no lease had ended
@@ -111,11 +112,15 @@ export interface StoryEvent {
   readonly text: string;
   /** Line of the user's file from which a command was sent. Null if unknown. */
   readonly line: number | null;
+  /** Name of the file with this line. Missing if it is the lock file itself. */
+  readonly file?: string;
 }
 
 export interface Story {
-  /** Number of the story. The same number always plays the same story with the same versions of lock, client and server. */
+  /** Stands for the trouble of the story. The option `story` with this number plays this trouble at every step. */
   readonly number: number;
+  /** The whole story as one word. The option `story` with this text plays it again. */
+  readonly text: string;
   readonly trouble: Trouble;
   readonly mistake: StoryMistake | null;
   /** The reason for an overlap. Missing if it has another one, such as a release by the wrong client. */
@@ -125,29 +130,6 @@ export interface Story {
   readonly events: readonly StoryEvent[];
   /** The bars and marks of the story for the player. Missing if the story was played without its events. */
   readonly drawing?: Omit<Scene, 'steps'>;
-}
-
-export interface Simulation {
-  readonly schemaVersion: 1;
-  /** Name of the lock. */
-  readonly strategy: string;
-  /** Number of stories that were played. */
-  readonly stories: number;
-  /** The first story in which the lock broke, also when it was played again in a new process. Null if there was none. */
-  readonly found: Story | null;
-  /**
-   * True if a short job runs twice when two servers start it at the same time by their own clocks, and these clocks differ.
-   * This happens with every lock that is released at the end of the job. Missing if it was not tested.
-   */
-  readonly runsCronJobsTwice?: boolean;
-  /** True if the lock is released after a job that succeeds, but not after one that fails. Missing if it was not tested. */
-  readonly staysAfterFailedJob?: boolean;
-  /** Number of late writes in all stories that a storage refuses, because their fencing tokens are too old. */
-  readonly refusedWrites?: number;
-  /** A short story in which a write is refused. Missing if there is none, or if nobody asked for it. */
-  readonly refusal?: Story;
-  /** Versions of Node.js, the Redis client and the server. The same story may be different with other versions. */
-  readonly versions: Readonly<Record<string, string>>;
 }
 
 /** Mistakes that are only notes: the lock is safe, and other clients get it again. */

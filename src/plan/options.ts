@@ -127,6 +127,13 @@ const table = {
       help: 'environment variables from which your own lock reads the addresses of its servers, such as REDIS_URL or REDIS_HOST,REDIS_PORT. lockbench sets them to the servers of the run',
       commands: testing,
     },
+    accept: {
+      kind: 'texts',
+      default: '',
+      separator: /[\s,]+/,
+      help: 'names of findings that do not count for your own lock, such as fails-open. Reports show the name of a mistake in brackets',
+      commands: ['run', 'scorecard', 'simulate', 'conform'],
+    },
     topology: {
       kind: 'choice',
       default: 'single',
@@ -454,7 +461,9 @@ const table = {
       help: 'seed for all random choices',
       defaultText: 'random',
       commands: [...comparing, 'simulate'],
-      byCommand: { simulate: { help: 'each seed has other stories', defaultText: '0' } },
+      byCommand: {
+        simulate: { help: 'each seed has other pairs of faults and other random stories', defaultText: '0' },
+      },
     },
     scenario: {
       ...text,
@@ -568,10 +577,19 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   },
   stories: {
     kind: 'integer',
-    default: 330,
+    default: 0,
     min: 1,
     max: 1e9,
-    help: 'how many stories are played if the lock does not break',
+    help: 'play exactly this number of stories, the most promising ones first',
+    defaultText: 'each fault at each step, and a sample of pairs and random stories',
+    commands: ['simulate'],
+  },
+  pairs: {
+    kind: 'choice',
+    default: '100',
+    choices: ['all'],
+    integers: { min: 0, max: 1e9 },
+    help: 'how many stories with two faults are played',
     commands: ['simulate'],
   },
   for: {
@@ -583,11 +601,8 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
     commands: ['simulate'],
   },
   story: {
-    kind: 'integer',
-    default: 0,
-    min: 0,
-    max: Number.MAX_SAFE_INTEGER,
-    help: 'play only the story with this number',
+    ...text,
+    help: 'play only this story, as a report prints it. A number plays the trouble with this number at every step',
     defaultText: 'all stories',
     commands: ['simulate'],
   },

@@ -1,3 +1,4 @@
+import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import {
   LockbenchError,
   sentinelCount,
@@ -57,6 +58,9 @@ export function resolveStrategies(
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
       problems.add('--env', name, 'only the name of an environment variable, such as REDIS_URL');
+  const findings: readonly string[] = [...Object.keys(mistakeRules), ...noteNames];
+  for (const name of given.accept ?? [])
+    if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);
   const labels = plans.map((plan) => plan.label);
   const duplicate = labels.find((label, index) => labels.indexOf(label) !== index);
   if (duplicate !== undefined)
@@ -138,6 +142,7 @@ function resolveStrategy(
     name: strategy.name,
     file: found?.file ?? null,
     ...(strategy.isModule === true ? { env: given.env ?? defaultValues.env } : {}),
+    ...(given.accept === undefined ? {} : { accepted: given.accept }),
     options,
     backend: strategy.backend,
     library: strategy.library ?? null,

@@ -110,6 +110,7 @@ export function storedOptions(plan: Plan): RawOptions {
   return {
     strategy: plan.strategies.map(strategyText),
     env: plan.strategies.find(({ env }) => env !== undefined)?.env,
+    accept: plan.strategies[0]?.accepted,
     seed: plan.seed,
     [plan.trials ? 'trials' : 'repeat']: plan.repeat,
     isolate: plan.isolate,

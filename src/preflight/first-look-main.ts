@@ -5,6 +5,7 @@
 import { answerRequests } from '../base/child-process.js';
 import { after, delay } from '../base/clock.js';
 import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../base/connections.js';
+import { standInPackages } from '../base/import-file.js';
 import { loadLockModule } from '../base/lock-file.js';
 import { serverVariables } from '../base/server-variables.js';
 import { startStandInServer } from '../base/stand-in-server.js';
@@ -59,7 +60,7 @@ async function look(strategy: StrategyPlan): Promise<FirstLook> {
       // Nothing can hold back the connections of such code, so the lock is not used.
       if (unseen !== null) return;
       isLoaded = true;
-      const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy, () => 0) : null);
+      const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy) : null);
       if (opens !== null) await useOnce(await opens({ urls }));
     };
     // The later tests report errors of the lock.
@@ -68,7 +69,11 @@ async function look(strategy: StrategyPlan): Promise<FirstLook> {
       .then(() => delay(settleMs))
       .then(done);
   });
-  return { servers: [...isRedisAt].map(([address, isRedis]) => ({ address, isRedis })), unseen };
+  return {
+    servers: [...isRedisAt].map(([address, isRedis]) => ({ address, isRedis })),
+    unseen,
+    standIns: standInPackages(),
+  };
 }
 
 process.on('unhandledRejection', () => {});

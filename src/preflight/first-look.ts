@@ -8,6 +8,8 @@ export interface FirstLook {
   readonly servers: readonly OtherServer[];
   /** The reason why lockbench cannot see all connections, such as "starts threads". Null if it can. */
   readonly unseen: string | null;
+  /** The packages that the file gets from lockbench, because they are not installed beside it. */
+  readonly standIns: readonly string[];
 }
 
 export interface LookRequest {
@@ -17,8 +19,17 @@ export interface LookRequest {
 
 const limitMs = 15_000;
 
-export async function lookAtLock(strategy: StrategyPlan): Promise<FirstLook> {
-  if (strategy.file!.startsWith('exec:')) return { servers: [], unseen: 'is another program' };
+/** The results by file, variables and servers, because several parts of a command need them. */
+const looks = new Map<string, Promise<FirstLook>>();
+
+export function lookAtLock(strategy: StrategyPlan): Promise<FirstLook> {
+  const key = JSON.stringify([strategy.file, strategy.env, strategy.topology]);
+  if (!looks.has(key)) looks.set(key, look(strategy));
+  return looks.get(key)!;
+}
+
+async function look(strategy: StrategyPlan): Promise<FirstLook> {
+  if (strategy.file!.startsWith('exec:')) return { servers: [], unseen: 'is another program', standIns: [] };
   const main = new URL('./first-look-main.js', import.meta.url);
   const options = { env: process.env, quiet: true };
   const child = new RequestChild<LookRequest, FirstLook & { readonly kind: 'looked' }>(strategy.label, main, options);
@@ -27,7 +38,7 @@ export async function lookAtLock(strategy: StrategyPlan): Promise<FirstLook> {
   } catch (error) {
     if (!child.isLost) throw error;
     // The lock has ended or blocked its process. The later tests report this, and guard its connections too.
-    return { servers: [], unseen: null };
+    return { servers: [], unseen: null, standIns: [] };
   } finally {
     await child.kill();
   }

@@ -1,6 +1,7 @@
 /** Reads the Redis keys in which a lock is stored. */
 import { openBackend, type BackendClient } from '../backends/clients.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
+import { nowMs } from '../base/clock.js';
 import type { LibraryServers, StrategyPlan } from '../contract/index.js';
 
 /** The part of an ioredis client that is needed here. */
@@ -8,16 +9,15 @@ interface Redis {
   scan(cursor: string, match: 'MATCH', pattern: string, count: 'COUNT', n: number): Promise<[string, string[]]>;
   dbsize(): Promise<number>;
   pttl(key: string): Promise<number>;
-  get(key: string): Promise<string | null>;
-  pexpire(key: string, ms: number): Promise<number>;
+  dump(key: string): Promise<string | null>;
   /** Only clients of a Redis Cluster have this method. */
   nodes?(role: 'master'): readonly Redis[];
 }
 
-export interface KeyExpiry {
-  readonly key: string;
-  /** Time in ms until the key expires. Null if it never expires. */
-  readonly expiresInMs: number | null;
+export interface FoundKey {
+  readonly name: string;
+  /** The monotonic time in ms at which the key expires. Infinity if it never does. */
+  readonly endMs: number;
 }
 
 /** A server with more keys than this is not searched, because it is in use and the search would slow it down. */
@@ -35,34 +35,31 @@ export class LockKeys {
     const backend = await openBackend(strategy, endpoints, settings);
     const servers = backend.client as LibraryServers;
     const clients = (await servers.connect({ ioredis: {}, nodeRedis: {}, reconnectMs: null })) as readonly Redis[];
-    return new LockKeys(backend, clients);
+    return new LockKeys(backend, strategy.topology.kind === 'quorum' ? clients : clients.slice(0, 1));
   }
 
-  /** Returns the keys whose names contain `text`. */
-  async find(text: string): Promise<readonly KeyExpiry[]> {
-    const servers = this.clients.flatMap((client) => client.nodes?.('master') ?? client);
-    const found = new Map<string, KeyExpiry>();
-    for (const server of servers)
-      for (const key of await namesOn(server, text)) {
-        const ms = await server.pttl(key);
-        if (ms !== -2) found.set(key, { key, expiresInMs: ms === -1 ? null : ms });
-      }
-    return [...found.values()];
+  /** Returns the keys whose names contain `text`, for each server. A Redis Cluster counts as one server. */
+  find(text: string): Promise<readonly (readonly FoundKey[])[]> {
+    const findOn = async (client: Redis): Promise<readonly FoundKey[]> => {
+      const names = await Promise.all((client.nodes?.('master') ?? [client]).map((server) => namesOn(server, text)));
+      const found = await Promise.all(
+        names.flat().map(async (name) => ({ name, ms: await client.pttl(name), atMs: nowMs() })),
+      );
+      return found.flatMap(({ name, ms, atMs }) =>
+        ms === -2 ? [] : { name, endMs: ms === -1 ? Infinity : atMs + ms },
+      );
+    };
+    // The user's own servers can forbid these commands.
+    return Promise.all(this.clients.map((client) => findOn(client).catch(() => [])));
   }
 
-  /** Returns the time in ms until the key expires. Null if it never expires, and 0 if it does not exist. */
-  async expiresInMs(key: string): Promise<number | null> {
-    const times = await Promise.all(this.clients.map((client) => client.pttl(key)));
-    return times.includes(-1) ? null : Math.max(0, ...times);
-  }
-
-  value(key: string): Promise<string | null> {
-    return this.clients[0]!.get(key).catch(() => null);
-  }
-
-  /** Makes a key expire immediately. */
-  async expire(key: string): Promise<void> {
-    await Promise.all(this.clients.map((client) => client.pexpire(key, 1)));
+  /** Returns the value of a key on each server, and the time in ms until it expires. Empty if a server does not say it. */
+  contentsOf(key: string): Promise<readonly { readonly value: string | null; readonly leftMs: number }[]> {
+    const read = async (client: Redis): Promise<{ value: string | null; leftMs: number }> => {
+      const [ms, value] = await Promise.all([client.pttl(key), client.dump(key).catch(() => '')]);
+      return ms === -2 || value === null ? { value: null, leftMs: 0 } : { value, leftMs: ms === -1 ? Infinity : ms };
+    };
+    return Promise.all(this.clients.map(read)).catch(() => []);
   }
 
   close(): Promise<void> {

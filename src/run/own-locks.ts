@@ -1,9 +1,7 @@
 /** Tests locks from the user's own files before they are measured. */
 import type { Evidence, LockTest, Plan, RunResult, StrategyPlan, Verdict } from '../contract/index.js';
 import type { Observer } from '../base/observer.js';
-import { serverUrl } from '../base/lock-file.js';
 import { serverUseText } from '../base/server-use.js';
-import { serverVariables } from '../base/server-variables.js';
 import { testLock } from '../preflight/lock-test.js';
 import type { Contestant } from './by-turns.js';
 
@@ -19,20 +17,14 @@ export async function testOwnLocks(
 ): Promise<LockTests> {
   const own = contestants.filter(({ strategy: { label, env } }) => env !== undefined && !known.has(label));
   if (own.length === 0) return known;
-  observer.phase(`${own.map(({ strategy }) => strategy.label).join(', ')}: testing with real jobs (about 5 s)`);
   const tested = await Promise.all(
     own.map(async ({ strategy, servers, keyPrefix }) => {
-      const { endpoints } = servers;
-      const urls = endpoints.map(serverUrl);
       const test = await testLock({
         strategy,
-        endpoints,
-        file: strategy.file!,
-        urls,
-        env: serverVariables(strategy.env!, strategy.topology, urls),
+        endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
-        onStories: (count) => observer.phase(`${strategy.label}: playing ${count} short stories in virtual time`),
+        onPhase: (text) => observer.phase(`${strategy.label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText))
         if (text !== null) observer.note(`${strategy.label}: ${text}`);
@@ -52,7 +44,7 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
   const test = tests.get(strategy.label);
   if (test === undefined) return strategy;
   const { standingSuffixes = [], renews, keyParts, findings } = test;
-  const handOverMs = findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const handOverMs = test.handOverMs ?? findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
   const tested = { ...strategy, handOverMs, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
   return renews ? { ...tested, claims: { ...strategy.claims, lease: 'renewed' }, leaseKey: keyParts } : tested;
 }

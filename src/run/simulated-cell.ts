@@ -4,7 +4,7 @@
  */
 import { isBreak, LockbenchError, type FaultOutcome, type StoryMistake, type StrategyPlan } from '../contract/index.js';
 import { decidesSafety, troublesOf } from '../simulation/faults.js';
-import { checkSimulation, simulate, StorySupply } from '../simulation/simulate.js';
+import { checkSimulation, simulate } from '../simulation/simulate.js';
 
 const stories = 110;
 
@@ -35,14 +35,8 @@ export async function simulateCell(
   if (!isSimulated(strategy, fault)) return null;
   const troubles = troublesOf([fault]);
   try {
-    const simulation = await simulate({
-      strategy,
-      troubles,
-      supply: new StorySupply(1, stories),
-      signal,
-      isUnread: true,
-      onProgress: () => {},
-    });
+    const { simulation } = await simulate({ strategy, troubles, asked: troubles, signal, stories, isUnread: true });
+    if (!simulation.isDecided) return null;
     const { refusedWrites = 0 } = simulation;
     return {
       outcome: outcomeOf(simulation.found?.mistake ?? null, refusedWrites),

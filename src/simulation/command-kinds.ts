@@ -4,7 +4,7 @@ const patterns = {
   /** Clients send it when they connect. It says nothing about the lock, and its answer can change. */
   isSetup: /^(HELLO|CLIENT|INFO|AUTH|SELECT|SCRIPT|PING|QUIT|COMMAND)$/i,
   /** A real server would do a part of it in real time, or would close the connection. */
-  needsSimulation: /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE)/i,
+  needsSimulation: /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE|MULTI|EXEC|DISCARD)/i,
   /** It may be answered much later, or not at all. */
   listens: /^(B(LPOP|RPOP|LMOVE|RPOPLPUSH|LMPOP|ZPOPMIN|ZPOPMAX|ZMPOP)|XREAD(GROUP)?|[PS]?(UN)?SUBSCRIBE)$/i,
   /** It changes what later commands of the same connection do. */
@@ -31,4 +31,10 @@ export function kindOf(words: readonly string[]): Kind {
 
 export function isSetup(words: readonly string[]): boolean {
   return kindOf(words).isSetup;
+}
+
+/** Returns whether a command is only about its connection. Such a command is no step of a story. */
+export function isGreeting(words: readonly string[]): boolean {
+  const kind = kindOf(words);
+  return kind.isSetup && !kind.managesScripts;
 }

@@ -1,4 +1,4 @@
-import { LockbenchError, severeTroubles, troubles, type Trouble } from '../contract/index.js';
+import { LockbenchError, severeTroubles, type Trouble } from '../contract/index.js';
 import { nearest } from '../base/plugins.js';
 
 /** The trouble in a story that is the same as a fault of the real servers. */
@@ -22,6 +22,7 @@ const troubleOfFault: Readonly<Record<string, Trouble>> = {
   'client-clock-step': 'different-clocks',
   delay: 'slow-answers',
   'cut-replies': 'lost-answer',
+  'busy-script': 'server-errors',
 };
 
 /** Returns whether a fault only matters for the safety of a lock, and can be played in virtual time. */
@@ -33,7 +34,6 @@ export function decidesSafety(fault: string): boolean {
 /** Returns what goes wrong in the stories. `faults`: names of faults, for which the user asks. */
 export function troublesOf(faults: readonly string[]): readonly Trouble[] {
   const names = faults.flatMap((text) => text.split(',')).map((name) => name.trim());
-  if (names.length === 0) return troubles;
   return names.map((name) => {
     const { [name]: trouble } = troubleOfFault;
     if (trouble !== undefined) return trouble;

@@ -2,7 +2,7 @@
  * The scripts that a simulated server knows. The real server keeps its scripts from story to story, because `SCRIPT FLUSH`
  * and compiling them again take as long as ten commands. Clients cannot tell the difference.
  */
-import { createHash } from 'node:crypto';
+import { hashOf } from '../stories/recorder.js';
 import { kindOf } from './command-kinds.js';
 
 /** No script has this hash, so the real server answers that it does not know it. */
@@ -43,7 +43,7 @@ export class KnownScripts {
   }
 
   #learn(script: string): void {
-    const hash = this.#loaded.get(script) ?? createHash('sha1').update(script, 'latin1').digest('hex');
+    const hash = this.#loaded.get(script) ?? hashOf(script);
     this.#loaded.set(script, hash);
     this.#known.add(hash);
   }

@@ -1,10 +1,12 @@
 /** One Redis server, and the simulated network between it and the clients, with the things that can go wrong there. */
+import type { Fate, Sender } from '../stories/history.js';
+import type { StoredKey } from '../stories/stage.js';
 import { isSetup, kindOf } from './command-kinds.js';
 import { notSimulated } from './refusal.js';
 import { readRequests, type Commands } from './resp.js';
 import type { ServerConnection } from './server-connection.js';
-import type { ServerLink, StoredKey } from './server-link.js';
-import type { Sender, SimSocket, SocketNetwork } from './sim-socket.js';
+import type { ServerLink } from './server-link.js';
+import type { SimSocket, SocketNetwork } from './sim-socket.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
 /** Virtual time 0, in ms since 1970. */
@@ -21,26 +23,26 @@ export interface Delays {
 }
 
 export const fastNetwork: Delays = { usualMs: [0.1, 2], slowShare: 0, slowMs: [0, 0] };
-export const slowNetwork: Delays = { ...fastNetwork, slowShare: 0.15, slowMs: [20, 600] };
 
 export interface SentCommand {
   readonly process: SimProcess;
   readonly words: readonly string[];
-  readonly sender: Sender;
-  /** The answer of the server, in the Redis protocol. */
-  readonly answer: string;
-  /** False if the answer is nil or 0, for example because another client has the lock. */
-  readonly hasEffect: boolean;
 }
 
-/** The effect of a trouble on a command. */
-export type Interference = 'refuse' | 'lose-command' | 'lose-answer' | 'go-silent' | 'die';
+/** Says what happens to a request. */
+export interface Interference {
+  readonly fate: Fate | null;
+  /** Time in ms for which a request, its answer or its connection is held. Default: 0 */
+  readonly forMs?: number;
+  executed?(answers: readonly string[]): void;
+}
 
-/** Redis answers this for a moment after a restart. */
-const refusal = '-LOADING Redis is loading the dataset in memory\r\n';
+/** Redis answers this while another client runs a long script. */
+export const refusal = '-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n';
 const dayMs = 86_400_000;
-const unknownSender: Sender = { client: null, line: null };
+const unknownSender: Sender = { client: null, place: null };
 const nothing = (): null => null;
+const always = (): boolean => true;
 
 /** Returns whether a replica gets a command. Commands that wait, or that are about the connection, would do nothing there. */
 function isCopied(words: readonly string[]): boolean {
@@ -74,15 +76,17 @@ export class Network implements SocketNetwork {
   /** Number of replicas that get the changes of this server, and confirm them. */
   replicas = 0;
   /** Time of the last start of the server. */
-  #startedMs = -dayMs;
+  startedMs = -dayMs;
   /** Log of all commands. A replica, or a server that has lost its power, executes a part of them again. */
   readonly #changes: { readonly atMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
   /** Commands that have arrived while the server was silent. */
   readonly #waiting: (() => void)[] = [];
-  /** Decides what happens to a command. Default: nothing */
-  interfere: (process: SimProcess, commands: Commands, server: Network) => Interference | null = nothing;
+  /** Decides what happens to a request. `isSwallowed`: true if a silent connection has lost it. Default: nothing */
+  interfere: (process: SimProcess, commands: Commands, sender: Sender, isSwallowed: boolean) => Interference | null =
+    nothing;
+  /** Returns false to refuse a new connection. Default: true */
+  accepts: (process: SimProcess) => boolean = always;
   onCommand: (command: SentCommand) => void = nothing;
-  onDeath: (process: SimProcess) => void = nothing;
   /** Returns who sends the current command. Default: unknown, because this takes time */
   senderOf: () => Sender = () => unknownSender;
   readonly sockets = new Set<SimSocket>();
@@ -100,7 +104,9 @@ export class Network implements SocketNetwork {
   close(): void {
     this.#changes.length = 0;
     this.sockets.clear();
-    this.interfere = this.onCommand = this.onDeath = nothing;
+    this.interfere = this.onCommand = nothing;
+    this.accepts = always;
+    this.senderOf = () => unknownSender;
   }
 
   delayMs(): number {
@@ -117,7 +123,15 @@ export class Network implements SocketNetwork {
   /** Returns the time in ms until a key expires: 0 if it does not exist, and Infinity if it never expires. */
   leftMs(key: string | null): number {
     this.#setServerTime();
-    return key === null ? 0 : this.server.leftMs(key);
+    return key === null ? 0 : this.server.statesOf([key])[0]!.leftMs;
+  }
+
+  /** Returns the value of each key, and when it expires in virtual time. */
+  watchedKeys(keys: readonly string[]): readonly { readonly value: string | null; readonly endMs: number }[] {
+    this.#setServerTime();
+    return this.server
+      .statesOf(keys)
+      .map(({ value, leftMs }) => ({ value, endMs: this.time.nowMs + leftMs / this.clockRate }));
   }
 
   /** Executes a command that belongs to no client. Returns the answer in the Redis protocol. */
@@ -132,15 +146,16 @@ export class Network implements SocketNetwork {
 
   restart(forMs: number, keepsData: boolean): void {
     this.downUntilMs = this.time.nowMs + forMs;
-    this.#startedMs = this.downUntilMs;
+    this.startedMs = this.downUntilMs;
     this.server.forgetScripts();
     if (!keepsData) this.call('FLUSHALL');
     this.disconnect(null);
   }
 
-  /** Restarts the server without the changes after the given time, because they were not on its disk yet. */
-  losePower(untilMs: number): void {
-    this.restart(0, false);
+  /** Deletes the changes after the given time, for example because they were not on the disk yet. */
+  loseChanges(untilMs: number): void {
+    this.call('FLUSHALL');
+    this.#changes.splice(this.#changes.findLastIndex(({ atMs }) => atMs <= untilMs) + 1);
     this.#repeatChanges(this.server, untilMs);
   }
 
@@ -151,7 +166,6 @@ export class Network implements SocketNetwork {
       if (atMs > untilMs) break;
       if (!connections.has(socket)) connections.set(socket, on.take());
       on.setTime(epochMs + atMs);
-      on.select(socket.database);
       for (const words of commands.filter(isCopied)) on.execute(connections.get(socket)!, [words]);
     }
     for (const connection of connections.values()) on.giveBack(connection);
@@ -167,15 +181,23 @@ export class Network implements SocketNetwork {
     this.disconnect(null);
   }
 
-  /** Closes all connections of a process, or all connections. */
-  disconnect(process: SimProcess | null): void {
-    for (const socket of this.sockets)
-      if (process === null || socket.owner === process) socket.fail('read ECONNRESET', 'ECONNRESET');
+  /** Closes all connections of a process, or all connections. Returns their number. */
+  disconnect(process: SimProcess | null): number {
+    const own = [...this.sockets].filter(
+      (socket) => (process ?? socket.owner) === socket.owner && !socket.destroyed && !socket.isBroken,
+    );
+    for (const socket of own) socket.fail('read ECONNRESET', 'ECONNRESET');
+    return own.length;
+  }
+
+  /** Reports the commands that a client writes to a silent connection. */
+  swallow(socket: SimSocket, bytes: string): void {
+    if (bytes.startsWith('*')) this.interfere(socket.owner, readRequests(bytes).commands, unknownSender, true);
   }
 
   /** Executes the commands that have arrived at the server, or keeps them while the server is silent. */
   receive(socket: SimSocket, bytes: string, sender: Sender): void {
-    const execute = (): void => this.#execute(socket, bytes, sender);
+    const execute = (): void => this.#arrive(socket, bytes, sender);
     if (this.#waiting.length === 0 && this.time.nowMs >= this.silentUntilMs) return execute();
     this.#waiting.push(execute);
     if (this.#waiting.length === 1) this.#waitUntilAnswering();
@@ -189,33 +211,40 @@ export class Network implements SocketNetwork {
     });
   }
 
-  #execute(socket: SimSocket, bytes: string, sender: Sender): void {
+  #arrive(socket: SimSocket, bytes: string, sender: Sender): void {
     if (socket.isBroken) return;
-    const { server, time } = this;
+    if (socket.held !== null) return void socket.held.push(() => this.#arrive(socket, bytes, sender));
+    const { time } = this;
     const arrived = socket.unread + bytes;
     const { commands, bytes: used } = readRequests(arrived);
     socket.unread = arrived.slice(used);
     if (commands.length === 0) return;
-    const interference = this.interfere(socket.owner, commands, this);
+    const interference = this.interfere(socket.owner, commands, sender, false) ?? { fate: null };
+    const { fate, forMs = 0 } = interference;
+    const execute = (): void => this.#execute(socket, commands, arrived.slice(0, used), interference);
+    if (fate === 'lose-command') return socket.fail('read ECONNRESET', 'ECONNRESET');
     if (socket.isBroken) return;
-    if (interference === 'refuse') return socket.deliver(refusal.repeat(commands.length));
-    if (interference === 'lose-command') return socket.fail('read ECONNRESET', 'ECONNRESET');
-    if (interference === 'go-silent') socket.isSilent = true;
+    if (fate === 'refuse' && !socket.isInTransaction) return socket.deliver(refusal.repeat(commands.length));
+    if (fate === 'hold-command') return socket.hold(time.nowMs + forMs, execute);
+    if (fate === 'hold-answer') socket.holdAnswers(time.nowMs + forMs);
+    if (fate === 'go-silent') socket.goSilent(time.nowMs + forMs);
+    execute();
+  }
+
+  #execute(socket: SimSocket, commands: Commands, bytes: string, { fate, executed }: Interference): void {
+    if (socket.isBroken || !this.sockets.has(socket)) return;
+    const { server, time } = this;
     this.#setServerTime();
     const adapted = commands.some((words) => kindOf(words).needsSimulation)
       ? commands.map((words) => this.#adapt(socket, words))
       : null;
-    const answers = server.execute(socket.connection, adapted ?? commands, adapted ? null : arrived.slice(0, used));
-    if (!commands.every(isSetup)) server.select(socket.database);
+    const answers = server.execute(socket.connection, adapted ?? commands, adapted ? null : bytes);
+    if (!commands.every(isSetup)) server.database = socket.database;
     this.#changes.push({ atMs: time.nowMs, socket, commands });
-    for (let at = 0; at < commands.length; at += 1) {
-      const words = commands[at]!;
-      const answer = answers[at] ?? '';
-      this.onCommand({ process: socket.owner, words, sender, answer, hasEffect: !/^(\$-1|\*-1|_|:0)/.test(answer) });
-    }
-    if (interference === 'die') return this.onDeath(socket.owner);
-    if (interference === 'lose-answer') return socket.fail('read ECONNRESET', 'ECONNRESET');
-    if (answers[0] !== '') socket.deliver(answers.join(''));
+    executed?.(answers);
+    for (const words of commands) this.onCommand({ process: socket.owner, words });
+    if (fate === 'lose-answer') socket.fail('read ECONNRESET', 'ECONNRESET');
+    else if (fate !== 'die' && answers[0] !== '') socket.deliver(answers.join(''));
     this.#deliverMessages();
   }
 
@@ -229,6 +258,11 @@ export class Network implements SocketNetwork {
     switch (name.toUpperCase()) {
       case 'SELECT':
         socket.database = first;
+        return words;
+      case 'MULTI':
+      case 'EXEC':
+      case 'DISCARD':
+        socket.isInTransaction = /^MULTI$/i.test(name);
         return words;
       case 'INFO':
         return ['ECHO', this.#info()];
@@ -254,7 +288,7 @@ export class Network implements SocketNetwork {
 
   /** Returns the answer to `INFO`. Most fields of the real answer differ in every run. */
   #info(): string {
-    const uptime = Math.max(0, Math.floor((this.time.nowMs - this.#startedMs) / 1000));
+    const uptime = Math.max(0, Math.floor((this.time.nowMs - this.startedMs) / 1000));
     return [...this.server.info, `uptime_in_seconds:${uptime}`, `connected_slaves:${this.replicas}`, ''].join('\r\n');
   }
 
@@ -263,4 +297,8 @@ export class Network implements SocketNetwork {
     for (const [connection, message] of this.server.messages())
       for (const one of this.sockets) if (one.isOn(connection)) one.deliver(message);
   }
+}
+
+export function keysOn(servers: readonly Network[]): readonly StoredKey[] {
+  return servers.flatMap((server) => server.keys());
 }

@@ -10,14 +10,15 @@ import {
   type SceneTone,
   type ServerTrouble,
 } from '../contract/index.js';
-import { fenceOf } from './holders.js';
-import { LockState, majorityOf } from './lock-state.js';
+import { fenceOf } from '../stories/call.js';
+import { serversText } from '../stories/faults.js';
+import { freeMsOf, majorityOf } from '../stories/history.js';
+import { lockNames } from '../stories/story.js';
 import type { Network } from './network.js';
 import { SceneRecorder } from './scene-recorder.js';
-import { lockName } from './story.js';
-import { serversText, ttlMs } from './troubles.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
+const ttlMs = 1_000;
 /** Both workers are connected at this time, and have not used the lock yet. */
 const connectedMs = 60;
 /** Times at which worker A and worker B first ask for the lock. */
@@ -66,7 +67,6 @@ export class Payment {
   readonly #workers: readonly Worker[];
   /** Servers that decide about the lock. Replicas do not. */
   readonly #servers: readonly Network[];
-  readonly #state: LockState;
   readonly #bankLane: number;
   readonly #refused = new Set<Worker>();
   #newestToken = -1n;
@@ -80,7 +80,6 @@ export class Payment {
     const { time, servers, hasReplicas, processes, lockKey } = setup;
     this.#workers = processes.map((process, lane) => ({ lane, name: `worker ${'AB'[lane]}`, process }));
     this.#servers = hasReplicas ? servers.slice(0, 1) : servers;
-    this.#state = new LockState(time, this.#servers, lockKey);
     this.#bankLane = this.#workers.length + this.#servers.length;
     const lanes = [
       ...this.#workers.map(({ name }) => ({ name, kind: 'client' as const })),
@@ -204,7 +203,7 @@ export class Payment {
       this.#tell(`${name} asks for the lock`);
       this.#pause(worker);
     }
-    const held = await lock.acquire(lockName, ttlMs, 0);
+    const held = await lock.acquire(lockNames[0], ttlMs, 0);
     bar.untilMs = time.nowMs;
     if (held) return held;
     if (isPaused) this.#tell(`${name} reads the answers, sees that it is too late, and does not take the lock`, 'good');
@@ -228,7 +227,7 @@ export class Payment {
     const count = this.#servers.length;
     const places = count === 1 ? '' : `: ${this.scene.countStoredBy(lane)} of ${count} servers agree`;
     this.#tell(`${name} gets the lock${token === null ? '' : ` with number ${token}`}${places}`);
-    const endMs = this.#state.endMs();
+    const endMs = time.nowMs + freeMsOf(this.#servers.map((server) => server.leftMs(this.setup.lockKey)));
     const valid = this.scene.begin('holds', lane, endMs);
     const late = this.scene.begin('late', lane);
     late.fromMs = endMs;

@@ -1,56 +1,38 @@
-/** Plays stories with a lock file. Runs in a child process, because it replaces the clocks of the process. */
+/** Plays stories with a lock. Runs in a child process, because it replaces the clocks of the process. */
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { answerRequests } from '../base/child-process.js';
-import { lineIn } from '../base/import-file.js';
 import { loadLockModule } from '../base/lock-file.js';
-import type { PaymentChoice, PaymentStory, Story, StrategyPlan, Trouble } from '../contract/index.js';
+import type { PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
+import type { StrictRules } from '../stories/judge.js';
+import { needsLongWait, type Outcome, type Telling } from '../stories/outcome.js';
+import type { StoryPlan } from '../stories/story.js';
 import { moduleOfDesign } from './design-module.js';
-import { StoryPlayer, type LockHabits, type StoryRequest } from './player.js';
+import { StoryPlayer, type Knowledge } from './player.js';
 import { ServerLink } from './server-link.js';
-import { shorten } from './shorten.js';
 import type { VirtualServer } from './virtual-servers.js';
 
 export interface PlayerSetup {
   readonly strategy: StrategyPlan;
   readonly servers: readonly VirtualServer[];
-  readonly troubles: readonly Trouble[];
-}
-
-export interface LockFacts extends LockHabits {
-  /** Versions of the Redis clients that the lock uses. */
-  readonly clients: Readonly<Record<string, string>>;
+  readonly strict: StrictRules;
+  /** Null if the player must find out how the lock works. */
+  readonly known: Knowledge | null;
 }
 
 export type PlayerRequest =
   | { readonly kind: 'open'; readonly setup: PlayerSetup }
-  /** Plays stories until the lock breaks. */
-  | { readonly kind: 'search'; readonly first: number; readonly count: number }
-  /** Looks for a shorter story with the same mistake or refused write. */
-  | { readonly kind: 'shorten'; readonly number: number }
-  | { readonly kind: 'tell'; readonly request: StoryRequest }
-  | { readonly kind: 'pay'; readonly choice: PaymentChoice }
-  | { readonly kind: 'count' };
+  | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly isImpatient: boolean }
+  | { readonly kind: 'tell'; readonly story: StoryPlan }
+  | { readonly kind: 'pay'; readonly choice: PaymentChoice };
 
 export type PlayerAnswer =
-  | { readonly kind: 'opened'; readonly facts: LockFacts }
-  | {
-      readonly kind: 'searched';
-      readonly played: number;
-      readonly refusedWrites: number;
-      /** Number of the first story with a refused write. Null if there was none. */
-      readonly refusedIn: number | null;
-      readonly found: Story | null;
-    }
-  | { readonly kind: 'shortened'; readonly request: StoryRequest | null }
-  | { readonly kind: 'told'; readonly story: Story }
-  | { readonly kind: 'paid'; readonly story: PaymentStory }
-  | { readonly kind: 'counted'; readonly commands: number };
-
-/** Only lock modules have this field, and no complete strategies. */
-function isLockModule(strategy: StrategyPlan): strategy is StrategyPlan & { readonly file: string } {
-  return strategy.file !== null && strategy.env !== undefined;
-}
+  /** `clients`: versions of the Redis clients that the lock uses. */
+  | { readonly kind: 'opened'; readonly known: Knowledge; readonly clients: Readonly<Record<string, string>> }
+  /** `isFull`: true if the process must be replaced, for example because it uses too much memory. It has then left out the last stories. */
+  | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
+  | { readonly kind: 'told'; readonly telling: Telling }
+  | { readonly kind: 'paid'; readonly story: PaymentStory };
 
 interface PackageFile {
   readonly name: string;
@@ -58,29 +40,28 @@ interface PackageFile {
 }
 
 const clientFolder = /^.*[\\/]node_modules[\\/](ioredis|@redis[\\/]client)(?=[\\/])/;
+/** Node.js never frees the copies of a lock file. A process that has grown by this number of bytes is replaced. */
+const mostGrowth = 150e6;
 
 let player: StoryPlayer | null = null;
-let links: readonly ServerLink[] = [];
+let firstBytes: number | null = null;
 
-async function open({ strategy, servers, troubles }: PlayerSetup): Promise<PlayerAnswer> {
-  const { file } = strategy;
+async function open({ strategy, servers, strict, known }: PlayerSetup): Promise<PlayerAnswer> {
+  const { file, env } = strategy;
   // The code of a Redis client has many functions between a socket and the code of the lock.
   Error.stackTraceLimit = 40;
-  links = await Promise.all(servers.map((server) => ServerLink.open(server)));
   player = new StoryPlayer({
-    lineOf: (error) => (file === null ? null : lineIn(file, error)),
-    servers: links,
-    hasReplicas: strategy.topology.kind === 'replicated',
-    troubles,
-    async load(random) {
-      const module = isLockModule(strategy) ? await loadLockModule(strategy.file, true) : null;
-      return module ?? moduleOfDesign(strategy, random);
-    },
+    strategy,
+    strict,
+    servers: await Promise.all(servers.map((server) => ServerLink.open(server))),
+    // Only lock modules have the field `env`, and no complete strategies.
+    load: async () =>
+      (file !== null && env !== undefined ? await loadLockModule(file, true) : null) ?? moduleOfDesign(strategy),
   });
-  const habits = await player.prepare();
+  const opened = { kind: 'opened', known: await player.prepare(known), clients: clientVersions() } as const;
   // Nothing outlives its story, but V8 would create some objects as old ones. Setting this earlier would slow down imports.
   setFlagsFromString('--no-allocation-site-pretenuring');
-  return { kind: 'opened', facts: { ...habits, clients: clientVersions() } };
+  return opened;
 }
 
 function clientVersions(): Readonly<Record<string, string>> {
@@ -90,16 +71,15 @@ function clientVersions(): Readonly<Record<string, string>> {
   return Object.fromEntries(packages.map(({ name, version }) => [name, version]));
 }
 
-async function search(first: number, count: number): Promise<PlayerAnswer> {
-  let refusedWrites = 0;
-  let refusedIn: number | null = null;
-  for (let played = 0; played < count; played += 1) {
-    const story = await player!.play({ number: first + played }, false);
-    refusedWrites += story.refusedWrites ?? 0;
-    if (story.refusedWrites !== undefined) refusedIn ??= story.number;
-    if (story.mistake !== null) return { kind: 'searched', played: played + 1, refusedWrites, refusedIn, found: story };
+async function play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<PlayerAnswer> {
+  const outcomes: Outcome[] = [];
+  for (const story of stories) {
+    outcomes.push(await player!.play(story, isImpatient || outcomes.some(({ names }) => names.some(needsLongWait))));
+    const bytes = process.memoryUsage.rss();
+    if (player!.isSpoiled || bytes > (firstBytes ??= bytes) + mostGrowth)
+      return { kind: 'played', outcomes, isFull: true };
   }
-  return { kind: 'searched', played: count, refusedWrites, refusedIn, found: null };
+  return { kind: 'played', outcomes, isFull: false };
 }
 
 process.on('unhandledRejection', (error) => void player?.crashed(error, false));
@@ -108,16 +88,12 @@ async function answer(request: PlayerRequest): Promise<PlayerAnswer> {
   switch (request.kind) {
     case 'open':
       return open(request.setup);
-    case 'search':
-      return search(request.first, request.count);
-    case 'shorten':
-      return { kind: 'shortened', request: await shorten(player!, request.number) };
+    case 'play':
+      return play(request.stories, request.isImpatient);
     case 'tell':
-      return { kind: 'told', story: await player!.play(request.request, true) };
+      return { kind: 'told', telling: await player!.tell(request.story) };
     case 'pay':
       return { kind: 'paid', story: await player!.pay(request.choice) };
-    case 'count':
-      return { kind: 'counted', commands: links.reduce((sum, { executed }) => sum + executed, 0) };
   }
 }
 

@@ -1,67 +1,65 @@
 /** Plays stories in this process. Must be the only user of the process, because it replaces the clocks of Node.js. */
-import { hideSecrets } from '../base/passwords.js';
-import {
-  isBreak,
-  LockbenchError,
-  type LockModule,
-  type ModuleLock,
-  type PaymentChoice,
-  type PaymentStory,
-  type Simulation,
-  type Story,
-  type StoryMistake,
-  type Trouble,
-} from '../contract/index.js';
 import { seededRandom } from '../base/random.js';
-import { CronJob } from './cron-job.js';
-import { LockState } from './lock-state.js';
-import type { ServerLink } from './server-link.js';
+import { isMistakeName } from '../contract/finding-names.js';
+import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
+import { Director } from '../stories/director.js';
+import { firstGuess, learn, listedAfterMs, probeStory, type Learned, type Probe } from '../stories/facts.js';
+import { requestsOf, type History, type LockFacts } from '../stories/history.js';
+import type { StrictRules } from '../stories/judge.js';
+import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
+import type { StoredKey } from '../stories/stage.js';
+import { lockNames, type StoryPlan } from '../stories/story.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
-import { SingleJob } from './single-job.js';
-import { PlayedStory, wholeStory, type StoredLock, type StoryShape } from './story.js';
+import type { ServerLink } from './server-link.js';
+import { VirtualStage } from './virtual-stage.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, World } from './world.js';
 
 export interface PlayerOptions {
+  readonly strategy: StrategyPlan;
   readonly servers: readonly ServerLink[];
-  /** True if all servers except the first one are its replicas. */
-  readonly hasReplicas: boolean;
-  /** Each story has the next trouble in this list. */
-  readonly troubles: readonly Trouble[];
+  readonly strict: StrictRules;
   /** Loads the lock again, because processes share no modules. */
-  load(random: () => number): Promise<LockModule>;
-  /** Returns the line of the user's file in a stack trace. Null if there is none. */
-  lineOf(error: Error): number | null;
+  load(): Promise<LockModule>;
 }
 
-const seeds = 2 ** 32;
-
-export interface StoryRequest {
-  readonly number: number;
-  /** Default: the whole story */
-  readonly shape?: StoryShape;
+/** Everything that a player has found out about a lock. A later player need not find it out again. */
+export interface Knowledge extends Learned {
+  /** True if each story needs new copies of the lock file, because the file keeps something, such as a client in a variable. */
+  readonly isStateful: boolean;
+  /** The Redis database of the lock. */
+  readonly database: string;
+  readonly usedServers: readonly number[];
 }
 
-/** Facts about the lock that the player finds out before the first story. */
-export type LockHabits = Pick<Simulation, 'runsCronJobsTwice' | 'staysAfterFailedJob'>;
+/** Limits for the work of one story: in general, while clients wait for a lock that nobody uses, and in a hurry. */
+const mostWork = { usual: 30_000, waiting: 80_000, impatient: 3_000 } as const;
+const eventsPerCommand = 3;
+/** Loading a small file takes as long as this number of commands. */
+const workOfLoading = 20;
 
-type Processes = readonly [SimProcess, SimProcess];
+interface Played {
+  readonly history: History;
+  readonly stage: VirtualStage;
+  readonly work: number;
+}
 
-interface Playable {
-  readonly isOver: boolean;
-  begin(): void;
+interface PlayOptions {
+  readonly isTold?: boolean;
+  readonly isImpatient?: boolean;
+  /** Receives the director of a probe before its story begins. */
+  readonly onProbe?: (director: Director) => void;
 }
 
 export class StoryPlayer {
   readonly #world: World;
   /** One copy of the lock file for each process, by its number. The next story loads the missing ones. */
   readonly #modules = new Map<number, LockModule>();
-  /** True if each story needs new copies, because the file keeps something, such as a client in a variable of its module. */
   #isStateful = false;
-  /** Minor mistakes that a new copy of the lock file has confirmed. Later stories with them are not played twice. */
-  readonly #knownNotes = new Set<StoryMistake>();
-  #stored: StoredLock = { lockKey: null, leaseMs: 0, isReleased: false, renews: false };
+  #facts!: LockFacts;
+  /** True if a dead process may have left something in a package. All processes of all stories share the packages. */
+  isSpoiled = false;
 
   constructor(private readonly options: PlayerOptions) {
     this.#world = new World(options.servers);
@@ -73,149 +71,146 @@ export class StoryPlayer {
   }
 
   /** Finds out how the lock works. Throws if it does not work at all. Call this method before all others. */
-  async prepare(): Promise<LockHabits> {
-    const first = await this.#playCronJob();
-    if (first.runs === 0) throw this.#neverGranted(first.error);
-    const isSame = ({ runs, senders }: CronJob): boolean => runs === first.runs && senders.size === first.senders.size;
-    this.#isStateful ||= !isSame(await this.#playCronJob());
-    if (this.#isStateful && !isSame(await this.#playCronJob()))
+  async prepare(known: Knowledge | null): Promise<Knowledge> {
+    const knowledge = known ?? (await this.#learn());
+    this.#facts = knowledge.facts;
+    this.#isStateful = knowledge.isStateful;
+    for (const link of this.options.servers) link.watchedDatabase = knowledge.database;
+    return knowledge;
+  }
+
+  async #learn(): Promise<Knowledge> {
+    const { topology, claims } = this.options.strategy;
+    const guess = firstGuess({ servers: topology.nodes, mayBeDown: 0, canExtend: false, runsJobs: false });
+    const twoJobs = probeStory(guess.ttlMs, {}, { atMs: 300, once: true });
+    const play = (): Promise<Played> => this.#play(twoJobs, guess, { onProbe() {} });
+    const first = await play();
+    const countsOf = ({ history: { jobs, requests } }: Played): string =>
+      [jobs.length, ...[1, 2].map((process) => requests.filter((one) => one.process === process).length)].join();
+    this.#isStateful ||= countsOf(await play()) !== countsOf(first);
+    const isUsed = (played: Played): string => countsOf(played).replaceAll(/,[1-9]\d*/g, ',some');
+    if (this.#isStateful && isUsed(await play()) !== isUsed(first))
       throw notSimulated('a lock that keeps its Redis client in a global variable or in a package');
-    const { lockKey, leaseMs, isReleased } = first;
-    const { hasKeptLease: renews } = await this.#playSingleJob(lockKey, 1.5 * leaseMs, false);
-    const { hasLeftLock } = await this.#playSingleJob(lockKey, 0, true);
-    this.#stored = { lockKey, leaseMs, isReleased, renews };
-    return { runsCronJobsTwice: first.runs > 1, staysAfterFailedJob: isReleased && hasLeftLock };
-  }
-
-  async #playSingleJob(lockKey: string | null, durationMs: number, fails: boolean): Promise<SingleJob> {
-    const [process] = await this.#begin(0, wholeStory);
-    const { time, servers } = this.#world;
-    const state = new LockState(time, this.options.hasReplicas ? servers.slice(0, 1) : servers, lockKey);
-    const job = new SingleJob({ time, state, process, durationMs, fails, open: (one) => this.#open(one) });
-    this.#world.onCrash = () => {};
-    await this.#playToEnd(job);
-    this.#modules.delete(process.number);
-    return job;
-  }
-
-  #neverGranted(error: unknown): LockbenchError {
-    const line = error instanceof Error ? this.options.lineOf(error) : null;
-    const cause = `: ${hideSecrets(String(error))}${line === null ? '' : ` (line ${line})`}`;
-    return new LockbenchError(
-      'BAD_PLUGIN',
-      `no client got the lock in virtual time, although it was free${error === null ? '' : cause}`,
-      'acquire must return the lock, or withLock must run its job. If the lock needs more servers, add --nodes or --topology.',
+    const lock = first.stage.lockOf(1);
+    const usedServers = [...first.stage.used].toSorted((a, b) => a - b);
+    const isQuorum = topology.kind === 'quorum' && usedServers.length === topology.nodes;
+    const database = this.options.servers[0]!.database;
+    for (const link of this.options.servers) link.watchedDatabase = database;
+    const learned = await learn(
+      { isVirtual: true, probe: (story, facts) => this.#probe(story, facts) },
+      {
+        servers: topology.nodes,
+        mayBeDown: isQuorum ? claims.toleratesDown : 0,
+        runsJobs: lock !== undefined && 'withLock' in lock,
+        canExtend: lock !== undefined && !('withLock' in lock) && lock.extend !== undefined,
+      },
     );
+    return { ...learned, isStateful: this.#isStateful, database, usedServers };
   }
 
-  async #playCronJob(): Promise<CronJob> {
-    const processes = await this.#begin(0, wholeStory);
+  async #probe(story: StoryPlan, facts: LockFacts): Promise<Probe> {
+    const world = this.#world;
+    const keys: Record<'held' | 'left', readonly (readonly StoredKey[])[]> = { held: [], left: [] };
+    const { history } = await this.#play(story, facts, {
+      onProbe(director) {
+        director.onFirstJob = (moment) =>
+          void world.time.schedule(listedAfterMs[moment], null, () => {
+            keys[moment] = world.servers.slice(0, facts.servers).map((server) => server.keys());
+          });
+      },
+    });
+    return { history, name: lockNames[0], ...keys };
+  }
+
+  async play(story: StoryPlan, isImpatient: boolean): Promise<Outcome> {
+    const play = async (): Promise<Outcome> => {
+      const { history, work } = await this.#play(story, this.#facts, { isImpatient });
+      const outcome = outcomeOf(story, history, this.options.strict, work);
+      if (outcome.names.some(isMistakeName)) this.#modules.clear();
+      return outcome;
+    };
+    const hasOldModules = !this.#isStateful && this.#modules.size > 0;
+    const outcome = await play();
+    if (!hasOldModules || !outcome.names.some(isMistakeName)) return outcome;
+    // An earlier story may have caused the mistake.
+    const again = await play();
+    if (again.names[0] !== outcome.names[0]) this.#isStateful = true;
+    return again;
+  }
+
+  async tell(story: StoryPlan): Promise<Telling> {
+    this.#modules.clear();
+    const { history } = await this.#play(story, this.#facts, { isTold: true });
+    this.#modules.clear();
+    return tellingOf(story, history, this.options.strict, this.options.strategy.file);
+  }
+
+  async #play(
+    story: StoryPlan,
+    facts: LockFacts,
+    { isTold = false, isImpatient = false, onProbe }: PlayOptions,
+  ): Promise<Played> {
+    const world = this.#world;
+    world.reset(seededRandom(story.seed, 'network'));
+    if (this.#isStateful) this.#modules.clear();
+    let loads = 0;
+    const load = async (process: SimProcess): Promise<LockModule> => {
+      // Only a file that keeps something counts, because others are loaded at different times in different searches.
+      loads += Number(this.#isStateful);
+      return this.#modules.get(process.number) ?? this.#load(process);
+    };
+    const stage = new VirtualStage({ world, story, deciding: facts.servers, keys: facts.keys, isTold, load });
+    const director = new Director(story, facts, stage, onProbe !== undefined);
+    const work = (): number => Math.round(world.time.steps / eventsPerCommand) + loads * workOfLoading;
+    const limit = isImpatient ? mostWork.impatient : mostWork.usual;
+    const isTooLong = (): boolean =>
+      work() > limit &&
+      (director.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
+    stage.listen(director);
+    onProbe?.(director);
+    director.begin();
+    await world.run(() => director.isOver || isTooLong());
+    director.end(true);
+    await world.end();
+    const { history } = director;
+    // A call that has not returned can leave something in the module, such as an entry in a list of held locks.
+    for (const { process, returnedMs } of history.calls) if (returnedMs === Infinity) this.#modules.delete(process);
+    for (const { process } of history.deaths) this.#modules.delete(process);
+    this.isSpoiled ||=
+      history.deaths.length > 0 &&
+      history.waiters.some(({ call, sinceMs }) => requestsOf(history, call.process, sinceMs, Infinity).length === 0);
+    return { history, stage, work: work() };
+  }
+
+  async #load(process: SimProcess): Promise<LockModule> {
     const { time, servers } = this.#world;
-    const job = new CronJob(time, servers, processes, (process) => this.#open(process));
-    this.#world.onCrash = (_, error) => void (job.error ??= error);
-    await this.#playToEnd(job);
-    return job;
+    const module = await this.options.load();
+    const hasSocket = servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
+    if (hasSocket || time.hasEventsOf(process)) this.#isStateful = true;
+    else this.#modules.set(process.number, module);
+    return module;
   }
 
   async pay(choice: PaymentChoice): Promise<PaymentStory> {
-    const processes = await this.#begin(0, wholeStory);
-    const { time, servers } = this.#world;
+    const world = this.#world;
+    const hasReplicas = world.servers.length > this.#facts.servers;
+    world.reset(seededRandom(0, 'story'));
+    const { time, servers } = world;
+    if (hasReplicas) servers[0]!.replicas = servers.length - 1;
+    const module = await this.options.load();
     const payment = new Payment({
       choice,
       time,
       servers,
-      hasReplicas: this.options.hasReplicas,
-      processes,
-      lockKey: this.#stored.lockKey,
-      random: () => this.#world.random(),
-      open: (process) => this.#open(process),
-    });
-    await this.#playToEnd(payment);
-    return { paid: payment.paid, hasRefusal: payment.hasRefusal, scene: payment.scene.scene() };
-  }
-
-  /** `isTold`: whether the result has the events of the story. */
-  async play(request: StoryRequest, isTold: boolean): Promise<Story> {
-    if (isTold) this.#modules.clear();
-    const hasNewModules = this.#isStateful || this.#modules.size === 0;
-    const story = await this.#play(request, isTold);
-    if (story.mistake === null || hasNewModules || this.#knownNotes.has(story.mistake)) return story;
-    // An earlier story may have caused the mistake.
-    const again = await this.#play(request, isTold);
-    if (again.mistake !== story.mistake) this.#isStateful = true;
-    else if (!isBreak(story)) this.#knownNotes.add(story.mistake);
-    return again;
-  }
-
-  async #play({ number, shape = wholeStory }: StoryRequest, isTold: boolean): Promise<Story> {
-    const { troubles, lineOf, hasReplicas } = this.options;
-    const trouble = troubles[number % troubles.length]!;
-    const processes = await this.#begin(number, shape);
-    const { time, servers } = this.#world;
-    const story = new PlayedStory({
-      shape,
-      time,
-      servers,
       hasReplicas,
-      trouble,
-      processes,
-      random: () => this.#world.random(),
-      open: (process) => this.#open(process),
-      ...this.#stored,
-      lineOf,
-      isTold,
+      processes: [new SimProcess(1), new SimProcess(2)],
+      lockKey: this.#facts.keys[0] ?? null,
+      random: () => world.random(),
+      open: () => module({ urls: virtualUrls(servers.length) }),
     });
-    this.#world.onCrash = (process, error) => story.crashed(process, error);
-    await this.#playToEnd(story, () => story.end());
-    const { mistake, narrator } = story;
-    const { refusedWrites } = story.holders;
-    // A call that has not returned can leave something in the module, such as an entry in a list of held locks.
-    for (const process of processes)
-      if (mistake !== null || !story.hasFinished(process)) this.#modules.delete(process.number);
-    return {
-      number,
-      trouble,
-      mistake,
-      ...(refusedWrites === 0 ? {} : { refusedWrites }),
-      ...(mistake === 'overlap' && narrator?.cause != null ? { cause: narrator.cause } : {}),
-      events: narrator?.events ?? [],
-      ...(narrator === null ? {} : { drawing: narrator.drawing }),
-    };
-  }
-
-  async #begin(number: number, { variant }: StoryShape): Promise<Processes> {
-    const world = this.#world;
-    const processes = [new SimProcess(1), new SimProcess(2)] as const;
-    world.reset(seededRandom(0, 'load'));
-    if (this.options.hasReplicas) world.servers[0]!.replicas = world.servers.length - 1;
-    if (this.#isStateful) this.#modules.clear();
-    for (const process of processes) if (!this.#modules.has(process.number)) await this.#loadModule(process);
-    // The random numbers have a seed of 32 bits.
-    world.seed(
-      seededRandom(number % seeds, `story${Math.floor(number / seeds) || ''}${variant === 0 ? '' : `/${variant}`}`),
-    );
-    return processes;
-  }
-
-  async #playToEnd(story: Playable, judge = (): void => {}): Promise<void> {
-    story.begin();
-    await this.#world.run(() => story.isOver);
-    judge();
-    await this.#world.end();
-  }
-
-  async #loadModule(process: SimProcess): Promise<void> {
-    const world = this.#world;
-    world.onCrash = () => {};
-    // Loading has its own random numbers, so that a story is the same with new and with old copies of the lock file.
-    world.seed(seededRandom(process.number, 'load'));
-    // Time passes if the file waits for its connection while it is loaded.
-    const loading = world.time.runIn(process, () => this.options.load(() => world.random()));
-    this.#modules.set(process.number, await world.settled(loading));
-    if (!world.time.isIdle || world.servers.some(({ sockets }) => sockets.size > 0)) this.#isStateful = true;
-  }
-
-  #open(process: SimProcess): ModuleLock | Promise<ModuleLock> {
-    return this.#modules.get(process.number)!({ urls: virtualUrls(this.options.servers.length) });
+    payment.begin();
+    await world.run(() => payment.isOver);
+    await world.end();
+    return { paid: payment.paid, hasRefusal: payment.hasRefusal, scene: payment.scene.scene() };
   }
 }

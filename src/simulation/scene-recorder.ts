@@ -47,23 +47,17 @@ export class SceneRecorder {
     if (untilMs > nowMs) this.#stored.set(server, this.begin('stored', lane, untilMs, by));
   }
 
-  /** Returns whether the lock that the server had at the last look has not expired yet. */
-  isStoredOn(server: Network): boolean {
-    return (this.#stored.get(server)?.untilMs ?? 0) > this.time.nowMs + 1;
-  }
-
   /** Returns the number of servers that know that this client has the lock. */
   countStoredBy(lane: number): number {
     return [...this.#stored.values()].filter(({ of, untilMs }) => of === lane && untilMs > this.time.nowMs).length;
   }
 
   scene(): Scene {
-    return { ...this.drawing(), steps: this.#steps.map((step) => ({ ...step, atMs: Math.round(step.atMs) })) };
+    return { ...this.#drawing(), steps: this.#steps.map((step) => ({ ...step, atMs: Math.round(step.atMs) })) };
   }
 
-  /** `afterMs`: how long the drawing shows what comes next, because a story can end with its most important event. */
-  drawing(afterMs = 0): Omit<Scene, 'steps'> {
-    const endMs = Math.round(this.time.nowMs + afterMs);
+  #drawing(): Omit<Scene, 'steps'> {
+    const endMs = Math.round(this.time.nowMs);
     return {
       endMs,
       lanes: this.lanes,

@@ -3,6 +3,7 @@ import { closeSync, openSync } from 'node:fs';
 import { socketName } from '../backends/redis/redis-process.js';
 import { frozenClock } from '../backends/shared/preload/clock.js';
 import { LockbenchError } from '../contract/errors.js';
+import type { StoredKey } from '../stories/stage.js';
 import { kindOf } from './command-kinds.js';
 import { KnownScripts } from './known-scripts.js';
 import { notSimulated } from './refusal.js';
@@ -23,14 +24,15 @@ const mostStored = 200;
 const fixedFields = /^((redis|valkey)_version|(redis|server)_mode|loading|role|maxmemory_policy|cluster_enabled):/;
 
 /** Returns whether a new connection always gets the same answer to a command. */
-function isGreeting([name = '', first = '']: readonly string[]): boolean {
+function hasFixedAnswer([name = '', first = '']: readonly string[]): boolean {
   return /^(HELLO|PING|ECHO|COMMAND)$/i.test(name) || /^(CLIENT (SET|MAINT)|SCRIPT LOAD)/i.test(`${name} ${first}`);
 }
 
-export interface StoredKey {
-  readonly name: string;
-  /** Null if the key never expires. */
-  readonly expiresInMs: number | null;
+interface KeyContent {
+  /** Null if there is no such key. */
+  readonly value: string | null;
+  /** Time in ms until the key expires: 0 if it does not exist, and Infinity if it never expires. */
+  readonly leftMs: number;
 }
 
 /** Reads the answer of the script `listKeys`. */
@@ -48,12 +50,14 @@ export class ServerLink {
   readonly #used = new Set<ServerConnection>();
   /** Connections on which answers can arrive at any time, for example after SUBSCRIBE. */
   readonly #listening = new Set<ServerConnection>();
-  /** The key of the last call of `leftMs`. */
-  #lockKey: string | null = null;
-  /** Asks for the expiry of `#lockKey`. Empty if there is no such key. */
-  #expiryRequest = '';
-  /** The expiry of `#lockKey`, in the time of the server. Null if a command may have changed the key. */
-  #lockEndMs: number | null = null;
+  /** The keys that stories ask for after each command, and the request that does this. */
+  #watched: readonly string[] = [];
+  #question = '';
+  /** The answer to `#question`. Null if a command may have changed the keys. */
+  #contents: readonly KeyContent[] | null = null;
+  /** The database of the last command of a client, and that of the watched keys. */
+  database = '0';
+  watchedDatabase = '0';
   /** Answers of the real server to greetings, by the settings of the connection and the request. */
   readonly #greetings = new Map<string, readonly string[]>();
   #scripts = new KnownScripts();
@@ -61,9 +65,7 @@ export class ServerLink {
   #hasOldKeys = false;
   /** The lines of `INFO` that are the same in every run. */
   info: readonly string[] = [];
-  /** Number of commands of clients that the server has executed, without greetings. */
-  executed = 0;
-  #database = '0';
+  #selected = '0';
   #epochMs = 0;
   #setMs = -1;
 
@@ -120,20 +122,20 @@ export class ServerLink {
 
   /** `epochMs`: the time of the server for the next commands, in ms since 1970. */
   setTime(epochMs: number): void {
-    // The time is rounded to microseconds, so that the server and `leftMs` agree on the millisecond.
+    // The time is rounded to microseconds, so that the server and `statesOf` agree on the millisecond.
     this.#epochMs = Math.round(epochMs * 1000) / 1000;
   }
 
   /** Chooses the database for the commands that belong to no client. */
-  select(database: string): void {
-    if (database !== this.#database) this.call('SELECT', database);
-    this.#database = database;
+  #select(database: string): void {
+    if (database !== this.#selected) this.call('SELECT', database);
+    this.#selected = database;
   }
 
   #write(connection: ServerConnection, bytes: string): void {
     if (this.#epochMs !== this.#setMs) this.#setClock(this.#epochMs);
     this.#setMs = this.#epochMs;
-    this.#lockEndMs = null;
+    this.#contents = null;
     if (this.#hasOldKeys) connection.defer(request('FLUSHALL'));
     this.#hasOldKeys = false;
     connection.write(bytes);
@@ -145,21 +147,31 @@ export class ServerLink {
   }
 
   keys(): readonly StoredKey[] {
+    this.#select(this.watchedDatabase);
     return keysIn(this.call('EVAL', listKeys, 0));
   }
 
-  /** Returns the time in ms until a key expires: 0 if it does not exist, and Infinity if it never expires. */
-  leftMs(key: string): number {
-    if (key !== this.#lockKey || this.#lockEndMs === null) this.#noteExpiry(this.call('PTTL', key));
-    if (key !== this.#lockKey) this.#expiryRequest = request('PTTL', key);
-    this.#lockKey = key;
-    return Math.max(0, this.#lockEndMs! - Math.floor(this.#epochMs));
+  /** Asks for these keys together with each command of a client, which saves a round trip in `statesOf`. */
+  watch(keys: readonly string[]): void {
+    if (keys.join() === this.#watched.join()) return;
+    this.#watched = keys;
+    this.#question = keys.map((key) => request('PTTL', key) + request('DUMP', key)).join('');
+    this.#contents = null;
   }
 
-  /** `answer`: the answer to `PTTL`. */
-  #noteExpiry(answer: string): void {
-    const ms = numberAt(answer, 0);
-    this.#lockEndMs = ms === -1 || ms > yearMs ? Infinity : Math.floor(this.#epochMs) + ms;
+  statesOf(keys: readonly string[]): readonly KeyContent[] {
+    this.watch(keys);
+    if (this.#contents !== null && this.#epochMs === this.#setMs) return this.#contents;
+    this.#select(this.watchedDatabase);
+    this.#write(this.control, this.#question);
+    return this.#readContents(this.control);
+  }
+
+  #readContents(connection: ServerConnection): readonly KeyContent[] {
+    return (this.#contents = this.#watched.map(() => {
+      const [ms, value] = [numberAt(connection.read(), 0), connection.read()];
+      return ms === -2 ? { value: null, leftMs: 0 } : { value, leftMs: ms === -1 || ms > yearMs ? Infinity : ms };
+    }));
   }
 
   take(): ServerConnection {
@@ -192,9 +204,8 @@ export class ServerLink {
     const translated = commands.map((words) => this.#scripts.translate(words));
     const isSame = original !== null && translated.every((words, at) => words === commands[at]);
     const bytes = isSame ? original : translated.map((words) => request(...words)).join('');
-    if (connection.settings !== null && commands.every(isGreeting)) return this.#greet(connection, bytes, commands);
+    if (connection.settings !== null && commands.every(hasFixedAnswer)) return this.#greet(connection, bytes, commands);
     connection.settings = null;
-    this.executed += commands.length;
     return this.#send(connection, bytes, commands);
   }
 
@@ -216,12 +227,11 @@ export class ServerLink {
       connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
     const isListening = this.#listening.has(connection);
-    // Stories often ask for the expiry of the lock after a command. Asking in the same request saves a round trip.
-    const question = connection.isPlain && !isListening ? this.#expiryRequest : '';
+    const question = connection.isPlain && !isListening && this.watchedDatabase === '0' ? this.#question : '';
     this.#write(connection, bytes + question);
     if (isListening) return [this.#answersSoFar(connection)];
     const answers = commands.map(() => connection.read());
-    if (question !== '') this.#noteExpiry(connection.read());
+    if (question !== '') this.#readContents(connection);
     return answers;
   }
 
@@ -243,9 +253,8 @@ export class ServerLink {
   /** Prepares the server for the next story. */
   reset(): void {
     for (const connection of this.#used) this.giveBack(connection);
-    this.select('0');
+    this.watch([]);
     this.#hasOldKeys = true;
-    this.#lockEndMs = null;
     this.forgetScripts();
     if (this.#scripts.loadedCount + this.#greetings.size < mostStored) return;
     this.call('SCRIPT', 'FLUSH');

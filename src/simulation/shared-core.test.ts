@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
-import { coresIn, onSharedCore } from './shared-core.js';
+import { coresIn, shareCore } from './shared-core.js';
 
 const isPossible = availableParallelism() > 1 && spawnSync('taskset', ['--version']).status === 0;
 
@@ -22,7 +22,7 @@ it('reads a list of cores', () => {
 
 it.runIf(isPossible)('gives each search a core of its own (needs taskset and two cores)', async () => {
   const [player, server, other] = [startProcess(), startProcess(), startProcess()];
-  await onSharedCore([player, server], () => onSharedCore([other], () => Promise.resolve()));
+  for (const pids of [[player, server], [other]]) onTestFinished(await shareCore(pids));
   expect(coresOf(player)).toHaveLength(1);
   expect(coresOf(server)).toEqual(coresOf(player));
   expect(coresOf(other)).toHaveLength(1);

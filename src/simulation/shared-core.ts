@@ -29,17 +29,13 @@ function freeCore(pid: number): number | undefined {
   }
 }
 
-/** Moves the main threads of the processes to one core, and then runs `work`. */
-export async function onSharedCore<T>(pids: readonly number[], work: () => Promise<T>): Promise<T> {
+/** Moves the main threads of the processes to one core. Returns a function that lets another search have this core. */
+export async function shareCore(pids: readonly number[]): Promise<() => void> {
   const core = freeCore(pids[0]!);
-  if (core === undefined) return work();
+  if (core === undefined) return () => {};
   taken.add(core);
-  try {
-    const move = (pid: number): Promise<unknown> =>
-      new Promise((done) => execFile('taskset', ['-pc', String(core), String(pid)], done));
-    await Promise.allSettled(pids.map(move));
-    return await work();
-  } finally {
-    taken.delete(core);
-  }
+  const move = (pid: number): Promise<unknown> =>
+    new Promise((done) => execFile('taskset', ['-pc', String(core), String(pid)], done));
+  await Promise.allSettled(pids.map(move));
+  return () => void taken.delete(core);
 }

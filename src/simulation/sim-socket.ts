@@ -1,15 +1,10 @@
 /** The connection of a Redis client in virtual time. It replaces `net.Socket`. */
 import type { OnReadOpts } from 'node:net';
 import { Duplex } from 'node:stream';
+import type { Sender } from '../stories/history.js';
 import type { ServerConnection } from './server-connection.js';
 import type { ServerLink } from './server-link.js';
 import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
-
-/** Names the client that has sent a command, and the line of the user's file. Null if unknown. */
-export interface Sender {
-  readonly client: string | null;
-  readonly line: number | null;
-}
 
 /** The part of `Network` that a socket needs. */
 export interface SocketNetwork {
@@ -20,9 +15,11 @@ export interface SocketNetwork {
   readonly refused: ReadonlySet<SimProcess>;
   readonly downUntilMs: number;
   readonly silentUntilMs: number;
+  accepts(process: SimProcess): boolean;
   delayMs(): number;
   senderOf(): Sender;
   receive(socket: SimSocket, bytes: string, sender: Sender): void;
+  swallow(socket: SimSocket, bytes: string): void;
 }
 
 type Chunk = Buffer | string;
@@ -48,6 +45,10 @@ export class SimSocket extends Duplex {
   isSilent = false;
   /** True if the connection is broken. A paused process learns this only when it continues. */
   isBroken = false;
+  /** True between `MULTI` and `EXEC`. */
+  isInTransaction = false;
+  /** The requests that are on their way behind a late one. Null if none is late. */
+  held: (() => void)[] | null = null;
   #connection: ServerConnection | null = null;
   /** Stays the same if a replica takes over. */
   #link: ServerLink | null = null;
@@ -63,7 +64,7 @@ export class SimSocket extends Duplex {
     network.sockets.add(this);
     time.schedule(network.delayMs(), this.owner, () => {
       if (this.destroyed) return;
-      if (time.nowMs < network.downUntilMs || network.refused.has(this.owner))
+      if (time.nowMs < network.downUntilMs || network.refused.has(this.owner) || !network.accepts(this.owner))
         return this.fail(`connect ECONNREFUSED 127.0.0.1:${network.port}`, 'ECONNREFUSED');
       this.connecting = false;
       this.emit('connect');
@@ -102,6 +103,29 @@ export class SimSocket extends Duplex {
   blockUntil(ms: number): void {
     this.#sentMs = Math.max(this.#sentMs, ms);
     this.#answeredMs = Math.max(this.#answeredMs, ms);
+  }
+
+  /** Lets a request arrive only at the given time, and all later ones after it. */
+  hold(untilMs: number, arrive: () => void): void {
+    const held = (this.held = [arrive]);
+    this.#sentMs = Math.max(this.#sentMs, untilMs);
+    this.network.time.scheduleAt(untilMs, null, () => {
+      this.held = null;
+      for (const next of held) next();
+    });
+  }
+
+  holdAnswers(untilMs: number): void {
+    this.#answeredMs = Math.max(this.#answeredMs, untilMs);
+  }
+
+  /** Lets the connection lose everything, until the system notices that it is dead. */
+  goSilent(untilMs: number): void {
+    this.isSilent = true;
+    this.network.time.scheduleAt(untilMs, null, () => {
+      this.isSilent = false;
+      this.fail('read ETIMEDOUT', 'ETIMEDOUT');
+    });
   }
 
   /** Closes the side of the server, after all answers. */
@@ -206,7 +230,8 @@ export class SimSocket extends Duplex {
     this.#touch();
     this.#sentMs = Math.max(this.#sentMs, time.nowMs + network.delayMs());
     // The message belongs to nobody: it arrives even if its sender has died or has closed the connection.
-    if (!this.isSilent)
+    if (this.isSilent) network.swallow(this, bytes);
+    else
       time.scheduleAt(this.#sentMs, null, () => {
         if (this.network.sockets.has(this)) network.receive(this, bytes, sender);
       });

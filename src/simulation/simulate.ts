@@ -1,123 +1,104 @@
 /**
- * Looks for a story in which a user's lock breaks. The lock runs in virtual time against a real Redis server, so the same
- * story always ends in the same way.
+ * Searches for the mistakes of a lock in virtual time. The lock runs against real Redis servers whose clocks belong to the
+ * story, so the same story always ends in the same way.
  */
-import {
-  isBreak,
-  LockbenchError,
-  troubles,
-  type Simulation,
-  type Story,
-  type StrategyPlan,
-  type Trouble,
-} from '../contract/index.js';
-import type { StoryRequest } from './player.js';
-import type { LockFacts } from './player-main.js';
-import { realTimeHint, withWayOut } from './refusal.js';
-import { Stage, type Player } from './stage.js';
+import { availableParallelism } from 'node:os';
+import { nowMs } from '../base/clock.js';
+import { LockbenchError, type LockTest, type Simulation, type StrategyPlan, type Trouble } from '../contract/index.js';
+import { lockTestOf } from '../stories/lock-test.js';
+import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
+import type { StoryPlan } from '../stories/story.js';
+import { lockWords, realTimeHint, withWayOut } from './refusal.js';
+import { VirtualPlayer } from './virtual-player.js';
 
-/** Hands out the numbers of the next stories. Several searches can share a supply. */
-export class StorySupply {
-  #next: number;
-  #end: number;
-
-  constructor(first: number, count: number) {
-    this.#next = first;
-    this.#end = first + count;
-  }
-
-  take(most: number): { readonly first: number; readonly count: number } | null {
-    const first = this.#next;
-    const count = Math.min(most, this.#end - first);
-    this.#next += count;
-    return count === 0 ? null : { first, count };
-  }
-
-  /** Ends the search after the groups that are already playing. */
-  close(): void {
-    this.#end = this.#next;
-  }
-}
-
-export interface SimulationRequest {
+export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'stories' | 'pairs' | 'seed' | 'isUnread'> {
   readonly strategy: StrategyPlan;
-  readonly supply: StorySupply;
-  /** Troubles of the stories. Each story has the next one. Default: all troubles that a lock should survive */
-  readonly troubles?: readonly Trouble[];
+  /** The troubles that the user has chosen with `--fault`. Only what they cause is reported. Default: null */
+  readonly asked?: readonly Trouble[] | null;
+  /** Plays only this story. */
+  readonly story?: StoryPlan;
+  /** Searches for this time in ms on all cores. The time begins with the first stories, because loading can take long. */
+  readonly forMs?: number;
   readonly signal: AbortSignal;
-  /** Set to also return a story in which the storage refuses a late write. Default: false */
-  readonly explainsRefusals?: boolean;
-  /** Set if nobody reads the story of a mistake. It is then not made shorter, which saves time. Default: false */
-  readonly isUnread?: boolean;
-  /** Receives the number of stories that were played so far. */
-  onProgress(played: number): void;
+  /** Receives the number of stories that were played so far, and the time in ms that is left. */
+  onProgress?(played: number, leftMs: number): void;
 }
 
-/** Stories are played in groups, so that the progress can be shown. */
-const storiesPerGroup = 50;
-/** A process plays at most this number of stories, because Node.js never frees the copies of a lock file. */
-const storiesPerProcess = 20_000;
+export interface Simulated {
+  readonly simulation: Simulation;
+  /** Null if the search was interrupted before it knew the lock. */
+  readonly test: LockTest | null;
+}
 
-export async function simulate(request: SimulationRequest): Promise<Simulation> {
-  const { strategy, supply, signal, onProgress, troubles: asked = troubles, explainsRefusals = false } = request;
-  checkSimulation(strategy, asked);
-  const stage = await Stage.open(strategy, asked);
-  let played = 0;
-  let refusedWrites = 0;
-  let refusedIn: number | null = null;
-  let refusal: Story | null = null;
-  let found: Story | null = null;
-  let facts: LockFacts = { clients: {} };
-  /** The stories that were taken from the supply, but not played yet. */
-  let group = supply.take(storiesPerGroup);
-  const findSuspect = async (player: Player): Promise<Story | null> => {
-    ({ facts } = player);
-    const limit = played + storiesPerProcess;
-    while (group !== null && played < limit) {
-      const answer = await player.search(group.first, group.count);
-      played += answer.played;
-      refusedWrites += answer.refusedWrites;
-      refusedIn ??= answer.refusedIn;
-      const rest = { first: group.first + answer.played, count: group.count - answer.played };
-      group = rest.count > 0 ? rest : supply.take(storiesPerGroup);
-      onProgress(played);
-      // Only the first note is told.
-      if (isBreak(answer.found) || (answer.found !== null && found === null)) return answer.found;
-    }
-    return null;
+/** Limit for the effort of a search whose size nobody has chosen, in about as many commands. */
+const usualWork = 150_000;
+
+export async function simulate(request: SimulationRequest): Promise<Simulated> {
+  const { strategy, signal, troubles = [], forMs, pairs } = request;
+  checkSimulation(strategy, troubles);
+  const strict = {
+    lateGrants: troubles.includes('pause-acquire'),
+    lateWrites: troubles.includes('pause-before-write'),
   };
-  // An earlier story can leave something behind in the modules of the lock. Only a new process proves the finding.
-  const confirm = async (number: number, isWanted: (story: Story) => boolean): Promise<Story | null> => {
-    const candidates: StoryRequest[] = [{ number }];
-    if (request.isUnread !== true) {
-      const shortest = await stage.withPlayer(signal, (player) => player.shorten(number));
-      if (shortest === null) return null;
-      candidates.unshift(shortest);
-    }
-    for (const candidate of candidates) {
-      const story = await stage.withPlayer(signal, (player) => player.tell(candidate));
-      if (isWanted(story)) return story;
-    }
-    return null;
-  };
+  const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : 1;
+  let player: VirtualPlayer | null = null;
+  let search: Search | null = null;
   try {
-    while (group !== null && !isBreak(found)) {
-      const suspect = await stage.withPlayer(signal, findSuspect);
-      if (suspect !== null)
-        found = (await confirm(suspect.number, ({ mistake }) => mistake === suspect.mistake)) ?? found;
-    }
-    if (found === null && refusedIn !== null && explainsRefusals)
-      refusal = await confirm(refusedIn, (story) => story.refusedWrites !== undefined);
+    player = await VirtualPlayer.open({ strategy, signal, strict, cores });
+    search = new Search(player, optionsOf(request));
+    await (request.story === undefined ? search.run() : search.playOne(request.story));
   } catch (error) {
     // An interrupted search keeps what it has found.
     if (!signal.aborted) throw withWayOut(error, strategy);
   } finally {
-    await stage.close();
+    await player?.close();
   }
-  const { clients, ...known } = facts;
-  const versions = { node: process.version.slice(1), ...clients, redis: stage.redisVersion };
-  const refused = { ...(refusedWrites === 0 ? {} : { refusedWrites }), ...(refusal === null ? {} : { refusal }) };
-  return { schemaVersion: 1, strategy: strategy.label, stories: played, found, ...known, ...refused, versions };
+  return simulatedOf(request, player, search?.result() ?? nothingPlayed);
+}
+
+function optionsOf(request: SimulationRequest): SearchOptions {
+  const { forMs, stories, pairs } = request;
+  const untilMs = nowMs() + (forMs ?? Infinity);
+  return {
+    ...request,
+    isOnlyFaults: request.asked != null,
+    ...(forMs === undefined ? {} : { stories: Infinity }),
+    ...((forMs ?? stories ?? pairs) === undefined ? { work: usualWork } : {}),
+    isOver: () => nowMs() > untilMs,
+    onProgress: (played) => request.onProgress?.(played, untilMs - nowMs()),
+  };
+}
+
+function simulatedOf(request: SimulationRequest, player: VirtualPlayer | null, result: SearchResult): Simulated {
+  const { strategy, asked = null } = request;
+  const { refusedWrites, refusal, stories } = result;
+  const test =
+    player &&
+    lockTestOf({
+      strategy,
+      result,
+      learned: player.known,
+      usedServers: player.known.usedServers,
+      lockWords: lockWords(strategy),
+      asked,
+    });
+  const findings = test?.findings ?? [];
+  const found = findings.find(({ story, isAccepted }) => story?.mistake != null && isAccepted !== true)?.story;
+  const simulation: Simulation = {
+    schemaVersion: 1,
+    strategy: strategy.label,
+    stories,
+    found: (found ?? null) as Simulation['found'],
+    findings,
+    coverage: test?.coverage ?? result.coverage,
+    isDecided: stories > 0 && !result.crashesEarly && result.isConclusive,
+    ...(player === null ? {} : { runsCronJobsTwice: player.facts.keptMs === 0 }),
+    staysAfterFailedJob: findings.some(({ name }) => name === 'kept-after-failure'),
+    ...(refusedWrites === 0 ? {} : { refusedWrites }),
+    ...(refusal === null ? {} : { refusal }),
+    versions: { node: process.version.slice(1), ...player?.versions },
+  };
+  return { simulation, test };
 }
 
 /** Throws an error with the reason if the lock cannot run in virtual time, or cannot have one of the troubles. */

@@ -1,14 +1,13 @@
 /** Plays stories with locks as people write them. The same lock must always break in the same story, or never. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import { clockShimAvailable } from '../backends/shared/preload/clock.js';
-import { planSimulation } from '../cli/simulate-options.js';
+import { firstMistake } from '../cli/locks.testing.js';
 import { simulateLock, type SimulatedLock, type SimulateOptions } from '../cli/simulate-lock.js';
-import { simulate, StorySupply } from './simulate.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-stories-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -49,12 +48,16 @@ ${top === undefined ? '' : `${connect} ${top}`}
 export default () => { ${top === undefined ? connect : ''} return { ${body} }; };`;
 }
 
-const stories = 330;
+const stories = 100;
 let files = 0;
-function play(file: LockFile | string, options: SimulateOptions = {}): Promise<SimulatedLock> {
+function written(file: LockFile | string): string {
   const path = join(folder, `lock-${(files += 1)}.mjs`);
   writeFileSync(path, typeof file === 'string' ? file : lockFile(file));
-  return simulateLock(path, { env: 'REDIS_URL', stories, ...options });
+  return path;
+}
+
+function play(file: LockFile | string, options: SimulateOptions = {}): Promise<SimulatedLock> {
+  return simulateLock(written(file), { env: 'REDIS_URL', stories, ...options });
 }
 
 /** Returns a correct lock that runs `code` before each attempt. */
@@ -409,9 +412,8 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
     ] as const,
     'finds %s in a lock with %s',
     async (mistake, _, file) => {
-      const { found, message } = await play(file);
-      expect(found?.mistake, message).toBe(mistake);
-      expect(message).toMatch(/ --env REDIS_URL --story \d+$/);
+      const { story, text } = await firstMistake(written(file), { env: 'REDIS_URL' });
+      expect(story?.mistake, text).toBe(mistake);
     },
   );
 
@@ -525,8 +527,8 @@ export default async () => {
     'tells the keys of a holder from those of failed attempts, if a lock on three servers %s',
     async (_, isRenewed, otherwise, mistake) => {
       const file = sequentialRedlock(isRenewed, otherwise);
-      const { found, message } = await play(file, { env: [], nodes: 3, stories: 110 });
-      expect(found?.mistake, message).toBe(mistake);
+      const { story, text } = await firstMistake(written(file), { nodes: '3', stories: '110' });
+      expect(story?.mistake, text).toBe(mistake);
     },
   );
 
@@ -542,20 +544,13 @@ export default async () => {
       const file = fileURLToPath(new URL(`../checks/mutants/${design}.js`, import.meta.url));
       const first = await simulateLock(file, { stories });
       expect(first.found?.mistake, first.message).toBe(mistake);
-      const again = await simulateLock(file, { story: first.found!.number });
+      const again = await simulateLock(file, { story: first.found!.text! });
       expect(again.found).toEqual(first.found);
     },
   );
 
   it('tells how the storage refuses a late write', { tags: ['slow'] }, async () => {
-    const { refusal } = await simulate({
-      strategy: (await planSimulation('single-fenced', {})).strategy,
-      supply: new StorySupply(1, 3),
-      troubles: ['pause-before-write'],
-      signal: new AbortController().signal,
-      explainsRefusals: true,
-      onProgress: () => {},
-    });
+    const { refusal } = await simulateLock('single-fenced', { fault: 'pause-before-write', stories: 33 });
     const told = refusal!.events.filter(({ kind }) => kind === 'refusal').map(({ text }) => text);
     expect(told[0]).toMatch(/^The storage refuses the write of [ABC], because token \d+ is older than token \d+$/);
   });
@@ -578,8 +573,9 @@ export default async () => {
       release: 'redis.del(key)',
     };
     const first = await play(file);
-    const again = await play(file, { story: first.found!.number });
+    const again = await play(file, { story: first.found!.text! });
     expect(again.found).toEqual(first.found);
+    expect(first.message).toContain(` --env REDIS_URL --story ${first.found!.text}`);
     expect(first.message).toMatch(/This deletes the lock of [ABC]|[ABC] gets the lock, but its key is already gone/);
   });
 
@@ -614,7 +610,7 @@ export default async () => {
     0,
     [
       ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'await job()'],
-      ['not-refused', `${take}; await job();`, 'the lock was still taken'],
+      ['not-refused', `${take}; await job();`, 'its commands had not taken the lock'],
     ] as const,
     'names the cause %s of an overlap',
     async (cause, withLock, words) => {
@@ -626,6 +622,36 @@ export default async () => {
 
   it('does not pass a lock that nobody gets', { tags: ['slow'] }, async () => {
     await expect(play(before('redis.sett()'))).rejects.toThrow(/no client got the lock .* not a function \(line 5\)/);
+  });
+
+  it('tells all different mistakes, except for the accepted ones', { tags: ['slow'] }, async () => {
+    const acquire = `try { return ${take} && { key, token }; } catch { return { key, token }; }`;
+    const file = { acquire, release: 'redis.del(key)' };
+    const mistakes = ({ findings }: SimulatedLock): unknown =>
+      findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
+    expect(mistakes(await play(file))).toEqual(expect.arrayContaining(['late-release', 'fails-open']));
+    expect(mistakes(await play(file, { accept: 'fails-open' }))).not.toContain('fails-open');
+    const accepted = await play({ acquire }, { accept: 'fails-open' });
+    expect(accepted.isBroken, accepted.message).toBe(false);
+    expect(accepted.message).toContain('accepted: fails-open');
+    await expect(play(file, { accept: 'fail-open' })).rejects.toThrow('fails-open');
+  });
+
+  it('does not pass a lock whose processes crash before any fault', { tags: ['slow'] }, async () => {
+    const file = before("setTimeout(() => { throw new Error('late'); }, 300)");
+    await expect(play(file)).rejects.toThrow(/not decided/);
+  });
+
+  it('finds the packages of an app whose tsconfig.json has a baseUrl', { tags: ['slow'] }, async () => {
+    const app = join(folder, 'app');
+    mkdirSync(join(app, 'node_modules', 'settings'), { recursive: true });
+    writeFileSync(join(app, 'node_modules', 'settings', 'index.js'), 'exports.prefix = "shop:";');
+    writeFileSync(join(app, 'package.json'), '{ "type": "module" }');
+    writeFileSync(join(app, 'tsconfig.json'), '{ "compilerOptions": { "baseUrl": "." } }');
+    writeFileSync(join(app, 'lock.ts'), `import { prefix } from 'settings'; ${lockFile(before('key = prefix + key'))}`);
+    expect(await simulateLock(join(app, 'lock.ts'), { env: 'REDIS_URL', stories: 11 })).toMatchObject({
+      isBroken: false,
+    });
   });
 
   it('lets no dead process connect again', { tags: ['slow'] }, async () => {

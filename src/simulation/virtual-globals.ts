@@ -5,9 +5,10 @@
 import { Socket, type OnReadOpts } from 'node:net';
 import { addressIn } from '../base/connections.js';
 import { epochMs } from './network.js';
-import { builtin, type Functions, type Replacements } from './replacements.js';
+import { builtin, type Replacements } from './replacements.js';
 import type { SimSocket } from './sim-socket.js';
-import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
+import { installTimers } from './virtual-timers.js';
+import type { VirtualTime } from './virtual-time.js';
 
 /** Greater than all process IDs of Linux, so that a lock cannot send a signal to a real process. */
 const firstPid = 5_000_000;
@@ -31,65 +32,6 @@ export interface VirtualWorld {
 }
 
 type Callback = (...args: unknown[]) => void;
-
-/** Timers that were converted to a number, because `clearTimeout` accepts this number, too. */
-const numberedTimers = new Map<number, VirtualTimer>();
-
-class VirtualTimer {
-  readonly #id: number;
-
-  constructor(
-    private readonly time: VirtualTime,
-    private readonly owner: SimProcess | null,
-    private readonly delayMs: number,
-    private readonly run: () => void,
-    private readonly isRepeated: boolean,
-  ) {
-    this.event = this.#start();
-    this.#id = this.event.order;
-  }
-
-  private event: TimedEvent;
-
-  #start(): TimedEvent {
-    return this.time.schedule(this.delayMs, this.owner, () => {
-      if (this.isRepeated) this.event = this.#start();
-      this.run();
-    });
-  }
-
-  ref(): this {
-    return this;
-  }
-
-  unref(): this {
-    return this;
-  }
-
-  hasRef(): boolean {
-    return true;
-  }
-
-  refresh(): this {
-    this.event.isCancelled = true;
-    this.event = this.#start();
-    return this;
-  }
-
-  close(): this {
-    this.event.isCancelled = true;
-    return this;
-  }
-
-  [Symbol.toPrimitive](): number {
-    numberedTimers.set(this.#id, this);
-    return this.#id;
-  }
-
-  [Symbol.dispose](): void {
-    this.event.isCancelled = true;
-  }
-}
 
 export function installVirtualGlobals(globals: Replacements, world: VirtualWorld): void {
   const { time } = world;
@@ -119,64 +61,6 @@ function installIdentity(globals: Replacements, time: VirtualTime): void {
     },
   });
   globals.replace(builtin('node:os'), { hostname: () => `app-${time.current?.number ?? 0}` });
-}
-
-function installTimers(globals: Replacements, time: VirtualTime): void {
-  const start =
-    (isRepeated: boolean) =>
-    (fn: Callback, ms: unknown = 1, ...args: unknown[]): VirtualTimer => {
-      const call = (): void => fn(...args);
-      const run = time.wrapTimer?.(call, false) ?? call;
-      return new VirtualTimer(time, time.current, Math.max(1, Math.trunc(Number(ms)) || 1), run, isRepeated);
-    };
-  // Some packages, such as bluebird, run the callbacks of all processes in one `setImmediate`. It must therefore run also if
-  // the process that has started it is paused or dead.
-  const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
-    const { current } = time;
-    const call = (): void => time.runIn(current, () => fn(...args));
-    const run = time.wrapTimer?.(call, true) ?? call;
-    return new VirtualTimer(time, null, 0, run, false);
-  };
-  const clear = (timer: unknown): void => {
-    (timer instanceof VirtualTimer ? timer : numberedTimers.get(Number(timer)))?.close();
-  };
-  const wait = (ms: number, value?: unknown, { signal }: { signal?: AbortSignal } = {}): Promise<unknown> =>
-    new Promise((resolve, reject) => {
-      if (signal?.aborted === true) return reject(signal.reason as Error);
-      const timer = start(false)(() => resolve(value), ms);
-      signal?.addEventListener('abort', () => {
-        timer.close();
-        reject(signal.reason as Error);
-      });
-    });
-  const custom = Symbol.for('nodejs.util.promisify.custom');
-  const all: Functions = {
-    setTimeout: Object.assign(start(false), { [custom]: wait }),
-    setInterval: start(true),
-    setImmediate: Object.assign(immediate, { [custom]: (value: unknown) => wait(0, value) }),
-    clearTimeout: clear,
-    clearInterval: clear,
-    clearImmediate: clear,
-  };
-  globals.replace(builtin('node:timers'), all);
-  globals.replace(globalThis, all);
-  globals.replace(builtin('node:timers/promises'), {
-    setTimeout: wait,
-    setImmediate: (value: unknown) => wait(0, value),
-    setInterval: async function* (ms: number, value?: unknown, options?: { signal?: AbortSignal }) {
-      for (;;) yield await wait(ms, value, options);
-    },
-    scheduler: {
-      wait: (ms: number, options?: { signal?: AbortSignal }) => wait(ms, undefined, options),
-      yield: () => wait(0),
-    },
-  });
-  const timeout = (ms: number): AbortSignal => {
-    const controller = new AbortController();
-    start(false)(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), ms);
-    return controller.signal;
-  };
-  globals.replace(AbortSignal, { timeout });
 }
 
 function installClocks(globals: Replacements, time: VirtualTime): void {

@@ -22,7 +22,7 @@ import { connect, type Connection } from '../worker/connection.js';
 import type { FromWorker, Port, WorkerReport, WorkerTask } from '../worker/protocol.js';
 import { WorkerRound } from '../worker/work.js';
 import type { Conditions } from './conditions.testing.js';
-import { keysOn } from './lock-state.js';
+import { keysOn } from './network.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
 
@@ -198,7 +198,7 @@ export class VirtualRun {
     for (const [index, server] of servers.entries()) {
       server.delays = { ...server.delays, ...delays };
       server.clockRate = clockRates[index % clockRates.length]!;
-      server.interfere = (process) => this.#interfere(process);
+      server.interfere = (process) => ({ fate: this.#interfere(process) });
     }
     for (const { server, kind, atMs, forMs } of serverFaults)
       this.#later(atMs, () => {

@@ -10,6 +10,8 @@ export class SimProcess {
   isDead = false;
   /** How much the clock of this process is ahead of the true time, in ms. */
   clockAheadMs = 0;
+  /** The random numbers of this process. Default: those of the world */
+  random: { readonly usual: () => number; readonly tokens: () => number } | null = null;
 
   constructor(readonly number: number) {}
 
@@ -38,8 +40,10 @@ export class VirtualTime {
   nowMs = 0;
   /** The process whose code has run last. */
   latest: SimProcess | null = null;
-  /** Receives the callback of each new timer, and returns the function that runs in its place. Default: none */
-  wrapTimer: ((run: () => void, isImmediate: boolean) => () => void) | null = null;
+  /** Number of events that have happened. */
+  steps = 0;
+  /** Receives the callback of each `setImmediate`, and returns the function that runs in its place. Default: none */
+  wrapImmediate: ((run: () => void) => () => void) | null = null;
   /** Knows the process of a callback also if something real, such as an import, happened in between. */
   readonly #context = new AsyncLocalStorage<SimProcess | null>();
   #order = 0;
@@ -64,7 +68,8 @@ export class VirtualTime {
   reset(): void {
     this.nowMs = 0;
     this.latest = null;
-    this.wrapTimer = null;
+    this.steps = 0;
+    this.wrapImmediate = null;
     this.#order = 0;
     this.#events = [];
   }
@@ -87,6 +92,10 @@ export class VirtualTime {
     return event;
   }
 
+  hasEventsOf(process: SimProcess): boolean {
+    return this.#events.some(({ owner, isCancelled }) => owner === process && !isCancelled);
+  }
+
   /** True if an event happens before any more time passes. */
   get isAnyDue(): boolean {
     return (this.#next()?.atMs ?? Infinity) <= this.nowMs;
@@ -98,6 +107,7 @@ export class VirtualTime {
     if (event === undefined) return false;
     this.#pop();
     this.nowMs = event.atMs;
+    this.steps += 1;
     this.runIn(event.owner, event.run);
     return true;
   }

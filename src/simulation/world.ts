@@ -47,8 +47,8 @@ export class World {
   constructor(private readonly links: readonly ServerLink[]) {
     installVirtualGlobals(this.#globals, {
       time: this.time,
-      random: () => this.random(),
-      tokenRandom: () => this.#tokenRandom(),
+      random: () => (this.time.current?.random?.usual ?? this.random)(),
+      tokenRandom: () => (this.time.current?.random?.tokens ?? this.#tokenRandom)(),
       connect: (address) => this.#connect(address),
     });
     refuseRealWork(

@@ -1,3 +1,4 @@
+import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import { standstillEvidence } from '../assumptions.js';
 import type {
   Check,
@@ -5,7 +6,6 @@ import type {
   Evidence,
   FaultRecord,
   Harm,
-  LockFindingName,
   History,
   CheckResult,
   Plan,
@@ -159,26 +159,13 @@ export function isExclusion({ check }: Pick<Verdict, 'check'>): boolean {
   return check === 'mutual-exclusion' || check === 'mutual-exclusion-recheck';
 }
 
-/** Mistakes of a user's own lock that do not let two clients work at the same time. */
-const withoutOverlap: ReadonlySet<LockFindingName> = new Set([
-  'never-expires',
-  'wrong-unit',
-  'extended-by-others',
-  'never-granted',
-  'never-released',
-  'renewal-goes-on',
-  'fence-not-growing',
-  'fence-expires',
-]);
-
 /** Returns whether two clients worked at the same time in the test of a user's own lock. */
 function letsJobsOverlap({ evidence }: Verdict): boolean {
   return evidence.some((one) => {
     if (one.kind !== 'lock-finding') return false;
     const { name, story } = one.finding;
-    return story === undefined
-      ? !withoutOverlap.has(name)
-      : story.mistake === 'overlap' || story.mistake === 'renewal-stops';
+    const rule = isMistakeName(name) ? mistakeRules[name] : story?.mistake;
+    return rule === 'overlap' || rule === 'renewal-stops' || rule === 'renewal-too-rare';
   });
 }
 

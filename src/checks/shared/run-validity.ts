@@ -88,7 +88,7 @@ const minMeasuredMs = 1000;
 const minHoldsPerMeasurement = 3;
 
 function wasTooShort({ durationMs, holdMs, unknown, errors, refused, lockTest }: RunResult): boolean {
-  const keptMs = lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const keptMs = lockTest?.handOverMs ?? lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
   const hasFailed = unknown !== 0 || (refused.unreachable ?? 0) > 0 || Object.values(errors).some((count) => count > 0);
   return !hasFailed && durationMs < Math.max(minMeasuredMs, minHoldsPerMeasurement * (holdMs + keptMs));
 }

@@ -1,4 +1,4 @@
-import type { Result, RunResult, StoredHistograms, Verdict } from '../../contract/index.js';
+import type { Result, RunResult, Story, StoredHistograms, Verdict } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -22,6 +22,7 @@ import { answerOf, safetyAnswer } from './answer.js';
 import { behaviourFindings } from './behaviour.js';
 import { checkedGrants, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
 import { differenceFindings } from './differences.js';
+import { storyBlock } from '../simulation/page.js';
 import { doubtFindings, partialText } from './doubts.js';
 import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
 import { faultFacts, faultFindings } from './faults.js';
@@ -81,6 +82,15 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   return { ...runPage(result, histograms), answer: safetyAnswer(result), blocks: [checks, ...findingsBlock(findings)] };
 }
 
+/** Returns the stories in which a user's lock broke. The summary has one only if no command can play it again. */
+function storiesOf({ strategy, lockTest }: RunResult): readonly Block[] {
+  return (lockTest?.findings ?? []).flatMap(({ name, isMistake, story, lockWords }, at) =>
+    isMistake && story?.events !== undefined
+      ? storyBlock(story as Story, `What happened to ${strategy}: ${name}`, at > 0 || lockWords !== undefined)
+      : [],
+  );
+}
+
 function blocksOf(result: Result): readonly Block[] {
   const { runs } = result;
   if (runs.length === 0) return findingsOf(result);
@@ -109,6 +119,7 @@ function blocksOf(result: Result): readonly Block[] {
         ]),
     ...facts('Arrival rate', rateFacts(result)),
     ...findingsOf(result),
+    ...runs.flatMap(storiesOf),
     ...facts('Thresholds', thresholdFacts(result)).map((block) => ({ ...block, isDetail: false })),
     ...facts('Faults', faultFacts(result)),
     ...facts('Ran on', setupFacts(result)),

@@ -1,3 +1,4 @@
+import { withFullStop } from '../../base/command-line.js';
 import { claimNamesWithEarlierNames } from '../../base/earlier-names.js';
 import { sentinelCount, type Topology } from '../../contract/index.js';
 import {
@@ -183,7 +184,7 @@ function lockFileAnswer(result: ContestantResult): string[] {
           ...limits,
           ...(undecided.length === 0 ? [] : [`not decided: ${inWords(undecided.map((one) => one.case))}`]),
         ];
-  return texts.map((text) => `${result.strategy}: ${text}.`);
+  return texts.map((text) => withFullStop(`${result.strategy}: ${text}`));
 }
 
 function answerOf(result: ContestantResult): string[] {

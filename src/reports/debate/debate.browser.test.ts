@@ -8,6 +8,7 @@ import { billDollars, exitCodes, type DebateStories, type Simulation } from '../
 import html from '../html.js';
 import { findChromium, openBrowser } from '../html/browser.testing.js';
 import { printed } from '../shared/testing.js';
+import { nothingPlayed } from '../../stories/search.js';
 import { simulationPage } from '../simulation/page.js';
 import { benchUntilHit } from '../../faults/missed.testing.js';
 
@@ -118,8 +119,19 @@ describe('docs/debate.html', { timeout: 180_000 }, () => {
     const { scene } = stories['single.none.clock.all']!;
     const { steps, ...drawing } = scene;
     const events = steps.map(({ atMs, text }) => ({ kind: 'client', atMs, text, line: null }) as const);
-    const found = { number: 1, trouble: 'clock-jump', mistake: 'overlap', events, drawing } as const;
-    const simulation: Simulation = { schemaVersion: 1, strategy: 'single', stories: 1, found, versions: {} };
+    const found = { number: 1, text: '', trouble: 'clock-jump', mistake: 'overlap', events, drawing } as const;
+    const findings = [{ name: 'server-lost-lock', isMistake: true, story: found }] as const;
+    const { coverage } = nothingPlayed;
+    const simulation: Simulation = {
+      schemaVersion: 1,
+      strategy: 'single',
+      stories: 1,
+      found,
+      findings,
+      coverage,
+      isDecided: true,
+      versions: {},
+    };
     browser ??= await openBrowser(executable!);
     const tab = await browser.newPage();
     await tab.setContent(printed(html, simulationPage(simulation, exitCodes.violation, '')));

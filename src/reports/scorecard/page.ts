@@ -8,7 +8,7 @@ import { formatCount, formatMs, formatUs, noFigure } from '../../base/units.js';
 import { mistakesOf, type Scorecard, type ScorecardRow } from '../../run/scorecard.js';
 import type { ScorecardCell } from '../../run/scorecard-cell.js';
 import { situations, type Situation } from '../../run/scorecard-tests.js';
-import { lockFindingText, lockNotes } from '../shared/lock-findings.js';
+import { mistakeText, lockNotes } from '../shared/lock-findings.js';
 import { numberCell, type Block, type Cell, type Fact, type Page, type TestCase } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 
@@ -26,7 +26,7 @@ export function scorecardPage(card: Scorecard, exitCode: number, environment: st
     outcome: exitCode === exitCodes.ok ? 'passed' : 'failed',
     answer: [
       ...rows.flatMap(({ strategy, lockTest }) =>
-        mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${lockFindingText(one)}`)),
+        mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),
       ),
       ...recommendation(rows),
       ...rows.flatMap(({ strategy, lockTest, hasMistake }) =>
@@ -253,7 +253,16 @@ function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
 const mostNamed = 3;
 
 /** Findings of a user's own lock that are no mistakes, but prevent a recommendation. */
-const unwanted: ReadonlySet<LockFindingName> = new Set(['other-servers', 'kept-after-failure', 'story']);
+const unwanted: ReadonlySet<LockFindingName> = new Set([
+  'other-servers',
+  'kept-after-failure',
+  'story',
+  'crashes',
+  'stuck',
+  'blocks-itself',
+  'never-reconnects',
+  'release-fails',
+]);
 
 /**
  * A user's own lock is recommended only if its test was complete and found no mistake, and if no fault broke it that

@@ -1,71 +1,110 @@
-/** Puts the findings about a user's own lock into words. */
-import type { LockFinding, LockTest, LockTestPart } from '../../contract/index.js';
+/** Puts the findings about a lock into words. A sentence gives a cure only if the cause is certain. */
+import type {
+  Coverage,
+  LockFinding,
+  LockFindingName,
+  LockTest,
+  LockTestPart,
+  StoryEvent,
+} from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { formatMs } from '../../base/units.js';
+import { formatCount, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../base/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { storyText } from './story-text.js';
-import { inWords } from './text.js';
+import { inWords, plural } from './text.js';
 
-/** Returns what was found and what to do about it, without the name of the lock. */
+const twice = 'two clients worked at the same time';
+const ownOnly =
+  'A release must do nothing unless its own call still has the lock. Let the server check this in the same step, with a new token for each call';
+
+/** Returns what was found, without the name of the lock. */
 export function lockFindingText(finding: LockFinding): string {
-  const { name, ms = 0, story, lockWords = ['FILE'], reason } = finding;
-  const time = formatMs(ms);
-  switch (name) {
-    case 'overlap':
-      return `two clients worked at the same time. The second one got the lock after ${time}, although the lease of the first one had not ended`;
-    case 'job-not-awaited':
-      return 'the lock is released while its job is still running, because `withLock` does not wait for the job. Write `await job()`';
-    case 'released-early':
-      return `the lock is released after ${time}, although its job is still running. The next client then works at the same time. Keep the lock until the job has ended`;
-    case 'short-lease':
-      return `two clients worked at the same time, because the lock expires after ${time}, long before the end of its TTL. Check the unit of the expiry`;
-    case 'renewal-stops':
-      return `two clients worked at the same time. The lock extends its lease, but not until the job ends: after ${time}, another client got it`;
-    case 'renewal-too-rare':
-      return `a job that takes longer than the TTL loses the lock, because the lease is extended only every ${time}. Extend it several times per TTL, such as every third of the TTL`;
-    case 'renewal-missing-after-wait':
-      return `if a client had to wait for the lock, its lease is not extended in time. Another client got the lock ${time} after the job had begun, and both worked at the same time`;
-    case 'late-release':
-      return 'a client that finishes after the end of its lease releases the lock of the next client, and a third client gets it. A release must delete only the lock of its own client, so each lock needs a new token';
-    case 'never-expires':
-      return 'the lock never expires, so nobody gets it again if its client dies. Set the expiry in the command that takes the lock: SET key token NX PX 10000';
-    case 'wrong-unit':
-      return `the lock of a dead client stays for ${time}, because the TTL is in milliseconds, but the lock uses it as seconds. In Redis, use PX and not EX`;
-    case 'release-without-effect':
-      return 'the release has no effect. The lock is free only when its TTL ends. Check that the release deletes the key that the lock has set';
-    case 'never-granted':
-      return `a waiting client did not get the lock within ${time} after the job of its holder had ended`;
-    case 'never-released':
-      return 'if a job fails, its lock is never released, so no other client gets it again. Release the lock, and stop extending it, in a `finally` block';
-    case 'renewal-goes-on':
-      return 'some time after a release, nobody gets the lock any more, because the client still extends it. Stop the timer that extends the lease when the job ends';
-    case 'extended-by-others':
-      return 'the lock of a dead client never expires as long as other clients try to get it, because each attempt extends its expiry. Set the expiry only together with the lock: SET key token NX PX 10000';
-    case 'fence-not-growing':
-      return 'the fencing tokens do not grow, so the storage cannot know which client is the newest. Each lock needs a larger token than all locks before it';
-    case 'fence-expires':
-      return `the fencing tokens begin again after a pause of ${time}, because their counter expires. The storage then refuses the new client. A counter of fencing tokens must never expire`;
-    case 'story':
-      return `${storyText(story!)} To see what happens: ${commandLine(`simulate ${lockWords.map(shellQuoted).join(' ')} --story ${story!.number}`)}`;
-    case 'no-stories':
-      return `lockbench did not look for mistakes that need a certain moment: ${reason}`;
-    case 'no-renewal':
-      return 'a job that takes longer than the TTL loses the lock, because this lock does not extend its lease. Use a TTL that is longer than each job, extend the lease while the job is running, or let the storage check fencing tokens';
-    case 'fixed-renewal':
-      return `the lock extends its lease every ${time}, whatever the TTL is. Use it only with a TTL that is several times as long`;
-    case 'fixed-lease':
-      return `the lock ignores the TTL. It expires after ${time}`;
-    case 'kept-after-job':
-      return `after a job has ended, the lock stays for another ${time}`;
-    case 'kept-after-failure':
-      return `if a job fails, its lock stays for ${time}, and other clients must wait. Release it in a \`finally\` block`;
-    case 'kept-after-death':
-      return `if a client dies, its lock is free again after ${time}`;
-    case 'other-servers':
-    case 'unused-servers':
-      return serverUseText(finding)!;
-  }
+  const { ms, command, place, error, story, reason } = finding;
+  const time = formatMs(ms ?? 0);
+  const sent = [place, command].filter((one) => one !== undefined).join(': ');
+  /** The command that has caused the finding, in brackets. */
+  const by = sent === '' ? '' : ` (${sent})`;
+  const thrown = error === undefined ? '' : `: ${error}${place === undefined ? '' : ` (${place})`}`;
+  const long = ms === undefined ? 'minutes' : time;
+  const isPlainSet = /^p?set(ex)? /i.test(command ?? '') && !/ [nx]x |;/i.test(command!);
+  const name = finding.name === 'story' ? (story?.mistake ?? 'overlap') : finding.name;
+  const texts: Readonly<Record<Exclude<LockFindingName, 'story'>, string>> = {
+    overlap: `${twice}, although the lease of the first one had not ended`,
+    'fails-open': `${twice}, because a client began its job although Redis had failed or not answered${by}. Run the job only if Redis has confirmed the lock. If you want this behaviour, add --accept fails-open`,
+    'no-command': `${twice}, because a client began its job without asking Redis, although its process did not have the lock`,
+    'not-refused': `${twice}, because a client began its job${(ms ?? 0) > 500 ? ` after waiting for ${time}` : ''}, although its commands had not taken the lock${by}`,
+    'shared-token': `${twice}, because both had the same token, so the second one passed as the holder${by}. Use a new random token for each call`,
+    'no-majority': `${twice}, because a client began its job with the lock on only a minority of the servers. It needs more than half of all servers, also if some do not answer`,
+    'job-not-awaited': `${twice}, because the lock is released as soon as its job has begun${by}. Wait for the end of the job: await job()`,
+    'released-early': `${twice}, because the lock is released after ${time}, although its job is still running${by}. Keep the lock until the job has ended`,
+    'late-release': `${twice}, because a late release deleted the lock of the next holder${by}. ${ownOnly}`,
+    'repeated-release': `${twice}, because a command ran twice after its answer was lost, and deleted the lock of the next holder${by}. ${ownOnly}`,
+    'deletes-lock': `${twice}, because a client removed or shortened a lock that another client had${by}`,
+    'overwrites-lock': `${twice}, because a command took the lock although another client had it${by}${isPlainSet ? '. Test and take the lock in one step: SET key token NX PX 10000' : ''}`,
+    'short-lease': `${twice}, because a command let the key live for only ${time}, which is less than the TTL${by}`,
+    'false-extension': `${twice}, because extend reported success, although its client did not have the lock for another TTL`,
+    'client-clocks': `${twice}, because the clocks of the app servers differ. Let Redis decide when a lock expires, and not the clocks of the clients`,
+    'server-lost-lock': `${twice}, because a server forgot the lock before its lease had ended. Only fencing tokens protect the data then`,
+    'granted-late':
+      'a client got the lock, although its lease had already ended. Read the clock again when the answer arrives, and give the lock back if too little time is left',
+    'late-write':
+      'a client wrote its result after the next client had got the lock. No lock can prevent this. Let the storage check fencing tokens',
+    'renewal-stops': `the lock stopped extending its lease while the job was running${command === undefined ? ', although Redis answered' : `, after one renewal had failed${by}. Go on after an error`}`,
+    'renewal-missing-after-wait': 'after a client had waited for the lock, its lease was not extended in time',
+    'renewal-without-effect': `a job lost its lock, because the renewal has no effect${by}`,
+    'renewal-too-rare': `a job that takes longer than the TTL loses the lock, because the lease is extended only every ${long}. Extend it several times per TTL, such as every third of the TTL`,
+    'fence-not-growing':
+      'a fencing token was not larger than the one before, so the storage cannot know which client is the newest',
+    'fence-expires': `the fencing tokens began again after a pause of ${time}. The storage then refuses the new client. A counter of fencing tokens must never expire`,
+    'never-expires': `the lock never expires, so nobody gets it again if its client does not release it${by === '' ? '' : `. This command left the key without an expiry${by}`}. Set the expiry in the command that takes the lock: SET key token NX PX 10000`,
+    'lease-grows': `each renewal makes the lease longer${by}. After a long job, the lock of a dead client stays for ${time}. Set the time that is left to one TTL`,
+    'wrong-unit': `the lock of a dead client stays for ${long}, because the TTL is in milliseconds, but the lock uses it as seconds${by}. In Redis, use PX and PEXPIRE, and not EX and EXPIRE`,
+    'renewal-goes-on': `the lock is still extended although nobody works, so nobody else gets it again${by}`,
+    'never-released': `after a job has failed, its lock is extended for ever${by}. Stop the renewal and release the lock in a finally block`,
+    'extended-by-others': `a lock that nobody releases never expires as long as clients ask for it, because each refused attempt extends it${by}. Only the attempt that gets the lock may set its expiry`,
+    'never-granted': `a client waited for ${long} without asking again, although nobody had the lock`,
+    'locked-out': `a client was refused for ${long}, although nobody had the lock${by}. Something that an earlier call has left behind blocks it, such as a place in a queue or a flag`,
+    'needs-all-servers': 'nobody gets the lock while a minority of the servers is down',
+    'lost-script': `nobody gets the lock any more after Redis has forgotten its scripts, which happens at each restart${by}. If EVALSHA fails with NOSCRIPT, send the script with EVAL`,
+    crashes: `an error that nobody handles ends the program${thrown}`,
+    stuck: 'a call never ends if its connection dies. Set a timeout, such as commandTimeout of ioredis',
+    'blocks-itself': 'keys of refused attempts block the lock until they expire. Release them after each attempt',
+    'never-reconnects': 'after a connection has broken, its process never gets the lock again',
+    'release-fails': `after a fault is over, the release still fails, so locks stay until they expire${by}`,
+    'release-without-effect': 'the release has no effect. The lock is free only when its TTL ends',
+    'kept-after-job': `after a job has ended, the lock stays for another ${time}${by}`,
+    'kept-after-failure': `if a job fails, its lock stays for ${time}. Release it in a finally block`,
+    'kept-after-death': `if a client dies, its lock is free again after ${time}`,
+    'lost-wake-up': `a waiting client missed the message about a release, and slept for ${time}`,
+    'slow-recovery': `after a fault, clients were refused for ${time}, although nobody had the lock`,
+    'unusual-name': 'nobody gets a lock whose name is long and has blanks, quotes and line breaks',
+    'no-renewal': 'a job that takes longer than the TTL loses the lock, because the lease is not extended',
+    'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is. Use a TTL that is several times as long`,
+    'fixed-lease': `the lock ignores the TTL. It expires after ${time}`,
+    'no-stories': `tested in real time, with fewer stories, because ${reason}`,
+    'other-servers': serverUseText(finding) ?? '',
+    'unused-servers': serverUseText(finding) ?? '',
+  };
+  return texts[name];
+}
+
+/** Returns the command that plays the story of a finding again. Null if there is none. */
+export function replayOf({ story, lockWords }: LockFinding): string | null {
+  if (story === undefined || lockWords === undefined) return null;
+  return commandLine(
+    `simulate ${[...lockWords, '--story', story.text ?? String(story.number)].map(shellQuoted).join(' ')}`,
+  );
+}
+
+/** Returns a mistake with its name, and with the way to its story. */
+export function mistakeText(finding: LockFinding): string {
+  const replay = replayOf(finding);
+  const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
+  return replay === null ? text : `${text}. To see what happens: ${replay}`;
+}
+
+export function eventText({ atMs, text, line, file }: StoryEvent): string {
+  return `${(atMs / 1000).toFixed(3)} s  ${text}${line === null ? '' : `  (${file === undefined ? 'line ' : `${file}:`}${line})`}`;
 }
 
 const parts: Readonly<Record<LockTestPart, string>> = {
@@ -74,31 +113,69 @@ const parts: Readonly<Record<LockTestPart, string>> = {
   'dead-client': 'clients that die',
   'failed-jobs': 'jobs that fail',
   waiting: 'clients that wait',
+  faults: 'faults, because the processes of the lock crash early, or its stories cannot be repeated',
 };
-
-/** Returns the mistakes of a lock. If there are none, returns its limits and what could not be tested. */
-export function lockTestSentences({ findings, untested, ttlMs }: LockTest): readonly string[] {
-  const mistakes = findings.filter(({ isMistake }) => isMistake);
-  // With every lease, the lock of a dead client stays until its TTL ends.
-  const notes = findings.filter(({ name, ms = 0 }) => name !== 'kept-after-death' || ms > 2 * ttlMs);
-  const texts = (mistakes.length > 0 ? mistakes : notes).map(lockFindingText);
-  return [...texts, ...(untested.length > 0 && mistakes.length === 0 ? [untestedText(untested)] : [])];
-}
 
 export function untestedText(untested: readonly LockTestPart[]): string {
   return `not decided: ${inWords(untested.map((part) => parts[part]))}`;
 }
 
-/**
- * Returns what users should know about their own lock, although it is no mistake, and what could not be tested. Leaves
- * out that the lock of a dead client stays until its TTL ends, because this is so with every lease.
- */
-export function lockNotes(strategy: string, { findings, untested, ttlMs }: LockTest): readonly string[] {
-  const notes = findings.filter(
-    ({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > 2 * ttlMs),
-  );
-  return [
-    ...notes.map((one) => withFullStop(`${strategy}: ${lockFindingText(one)}`)),
-    ...(untested.length === 0 ? [] : [`${strategy}: ${untestedText(untested)}.`]),
+const topologies: Readonly<Record<string, string>> = {
+  sentinel: 'a failover (run with --topology sentinel --fault kill:primary@1s)',
+  'redis-cluster': 'a Redis Cluster (--topology redis-cluster)',
+};
+
+/** Returns what a search has tried, and what it has not. */
+export function coverageText(coverage: Coverage, hasMistake: boolean): string {
+  const { steps, faults, singles, pairs, randomStories, undecided, time } = coverage;
+  const leftOut = coverage.leftOut.filter((name) => !(name in topologies));
+  const all = `${faults} ${plural(faults, 'fault')} at each of ${formatCount(steps)} steps`;
+  const isWhole = singles[0] === singles[1];
+  const tried = [
+    isWhole ? all : `${formatCount(singles[0])} of the ${formatCount(singles[1])} stories with ${all}`,
+    ...(pairs[0] === 0
+      ? []
+      : [
+          `${pairs[0] >= pairs[1] ? 'all' : formatCount(pairs[0])} ${pairs[0] >= pairs[1] ? '' : 'of '}${formatCount(pairs[1])} pairs of faults`,
+        ]),
+    ...(randomStories === 0 ? [] : [`${formatCount(randomStories)} random stories`]),
   ];
+  const missing = [
+    ...(pairs[0] === 0 ? ['pairs of faults'] : []),
+    ...(leftOut.length > 4 ? [...leftOut.slice(0, 3), `${leftOut.length - 3} other plots and faults`] : leftOut),
+    ...coverage.leftOut.flatMap((name) => topologies[name] ?? []),
+  ];
+  return [
+    `tried ${inWords(tried)} in ${time} time: ${hasMistake ? 'no other mistake' : 'no mistake'}`,
+    ...(undecided === 0 ? [] : [`${formatCount(undecided)} ${plural(undecided, 'story', 'stories')} had no result`]),
+    ...(missing.length === 0 ? [] : [`Not tried: ${inWords(missing)}`]),
+  ].join('. ');
+}
+
+/** Returns one line for each note. With every lease, the lock of a dead client stays until its TTL ends, so that is no note. */
+export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly string[] {
+  return findings
+    .filter(({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > 2 * ttlMs))
+    .flatMap((one) =>
+      one.isAccepted !== true ? lockFindingText(one) : one.story?.mistake == null ? [] : `accepted: ${one.name}`,
+    );
+}
+
+/** Returns the mistakes of a lock. If there are none, returns what was tried, its notes, and what could not be tested. */
+export function lockTestSentences(test: LockTest): readonly string[] {
+  const { findings, untested, coverage } = test;
+  const mistakes = findings.filter(({ isMistake }) => isMistake);
+  if (mistakes.length > 0) return mistakes.map(mistakeText);
+  return [
+    ...(untested.length > 0 ? [untestedText(untested)] : []),
+    ...(coverage === undefined ? [] : [coverageText(coverage, false)]),
+    ...noteTexts(test),
+  ];
+}
+
+/** Returns what users should know about their own lock besides its mistakes. */
+export function lockNotes(strategy: string, test: LockTest): readonly string[] {
+  const hasMistake = test.findings.some(({ isMistake }) => isMistake);
+  const texts = hasMistake ? test.findings.flatMap((one) => serverUseText(one) ?? []) : lockTestSentences(test);
+  return texts.map((text) => withFullStop(`${strategy}: ${text}`));
 }

@@ -1,0 +1,90 @@
+/** The lock files in `src/stories/locks/`. Their first lines say what is right or wrong with them. These labels were made by a model. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { LockFinding, LockFindingName } from '../contract/index.js';
+import type { RawOptions } from '../plan/options.js';
+import { eventText, lockFindingText } from '../reports/shared/lock-findings.js';
+import { simulate } from '../simulation/simulate.js';
+import { planSimulation } from './simulate-options.js';
+
+export interface LockFile {
+  /** Such as `broken/fails-open`. */
+  readonly name: string;
+  readonly path: string;
+  /** The mistake or the note that names what is wrong. Null if a search on one server must find no mistake. */
+  readonly expected: LockFindingName | null;
+  readonly options: { readonly env?: string; readonly nodes?: string };
+}
+
+const expected: Readonly<Record<string, LockFindingName | null>> = {
+  'abandoned-attempt-renews': 'renewal-goes-on',
+  'del-if-my-clock-says-valid': 'late-release',
+  'error-in-job-leaves-lock': 'kept-after-failure',
+  'expiry-by-client-clock': 'client-clocks',
+  'extend-takes-over': 'false-extension',
+  'fails-open': 'fails-open',
+  'fence-counter-expires': 'fence-expires',
+  'gives-up-and-works-anyway': 'not-refused',
+  'heartbeat-after-lock': 'overwrites-lock',
+  'job-timeout-frees-lock': 'released-early',
+  'leader-never-steps-down': 'no-command',
+  'no-timeout': 'stuck',
+  'noscript-swallowed': 'release-fails',
+  // Only a failover shows this mistake.
+  'old-primary': null,
+  'one-timer': 'renewal-stops',
+  'permit-returned-twice': 'overwrites-lock',
+  'plain-del-without-script': 'late-release',
+  'prefix-hides-missing-expiry': 'never-expires',
+  'queue-keeps-dead-waiter': 'locked-out',
+  'quorum-of-reachable': 'no-majority',
+  'random-fence': 'fence-not-growing',
+  'reentrant-count-resent': 'renewal-goes-on',
+  'renewal-adds-up': 'lease-grows',
+  'renewal-passes-seconds': 'short-lease',
+  'renewal-too-rare': 'renewal-too-rare',
+  'setnx-then-expire': 'never-expires',
+  'short-lease': 'short-lease',
+  'stale-renewal-entry': 'renewal-stops',
+  'start-clears-locks': 'deletes-lock',
+  'timestamp-as-owner': 'shared-token',
+  'token-per-process': 'late-release',
+  'two-clear-expired-lock': 'deletes-lock',
+  // Only a Redis Cluster shows this mistake.
+  'two-keys-in-cluster': null,
+  'waiters-prolong-dead-lock': 'extended-by-others',
+  'watch-without-multi': 'late-release',
+  'watchdog-30s': 'renewal-stops',
+};
+
+const folder = new URL('../../../src/stories/locks/', import.meta.url);
+
+export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
+  return readdirSync(new URL(kind, folder)).map((file) => {
+    const path = fileURLToPath(new URL(`${kind}/${file}`, folder));
+    const source = readFileSync(path, 'utf8');
+    const [, nodes] = /--nodes (\d)/.exec(source) ?? [];
+    const options = {
+      ...(source.includes('REDIS_URL') ? { env: 'REDIS_URL' } : {}),
+      ...(nodes === undefined ? {} : { nodes }),
+    };
+    const name = file.replace('.mjs', '');
+    if (kind === 'broken' && !(name in expected)) throw new Error(`nobody has said which finding ${file} must get`);
+    return { name: `${kind}/${name}`, path, options, expected: kind === 'broken' ? expected[name]! : null };
+  });
+}
+
+/** Searches until the first mistake, which takes much less time than a whole search. */
+export async function firstMistake(
+  lock: string,
+  options: RawOptions,
+): Promise<Partial<LockFinding> & { readonly text: string }> {
+  const plan = await planSimulation(lock, options);
+  const { simulation } = await simulate({ ...plan, isUnread: true, signal: new AbortController().signal });
+  const found = simulation.findings?.find(({ isMistake }) => isMistake);
+  if (found === undefined) return { text: `no mistake in ${simulation.stories} stories` };
+  return {
+    ...found,
+    text: [lockFindingText(found), found.story?.text, ...(found.story?.events?.map(eventText) ?? [])].join('\n'),
+  };
+}

@@ -1,0 +1,45 @@
+/** The verdicts about the lock files in `src/stories/locks/`. `npm run bench:mistakes` gives them to whole searches. */
+import { describe, expect } from 'vitest';
+import { clockShimAvailable } from '../backends/shared/preload/clock.js';
+import { eachCase } from '../base/slow.testing.js';
+import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
+import { firstMistake, lockFiles } from './locks.testing.js';
+import { simulateLock } from './simulate-lock.js';
+
+const shim = clockShimAvailable();
+const why = shim.available ? '' : ` (skipped: ${shim.reason})`;
+const broken = lockFiles('broken');
+
+describe.runIf(shim.available)(`the test locks${why}`, { timeout: 180_000 }, () => {
+  const mistakes = broken.flatMap((lock) =>
+    lock.expected !== null && isMistakeName(lock.expected)
+      ? [[lock.name, lock, mistakeRules[lock.expected]] as const]
+      : [],
+  );
+  eachCase(0, mistakes, '%s has a mistake', async (_, { path, options }, rule) => {
+    const { story, text } = await firstMistake(path, options);
+    expect(story?.mistake, text).toBe(rule);
+  });
+
+  const notes = broken.filter(({ expected }) => expected !== null && !isMistakeName(expected));
+  eachCase(
+    0,
+    notes.map((lock) => [lock.name, lock] as const),
+    '%s gets a note',
+    async (_, { path, options, expected }) => {
+      const { findings, isBroken, message } = await simulateLock(path, { env: options.env ?? [], stories: 300 });
+      expect(findings.map(({ name }) => name)).toContain(expected);
+      expect(isBroken, message).toBe(false);
+    },
+  );
+
+  eachCase(
+    1,
+    lockFiles('correct').map((lock) => [lock.name, lock] as const),
+    '%s is not blamed',
+    async (_, { path, options }) => {
+      const { name, text } = await firstMistake(path, { ...options, stories: '80' });
+      expect(name, text).toBeUndefined();
+    },
+  );
+});

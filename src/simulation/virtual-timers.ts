@@ -1,0 +1,171 @@
+/** Replaces the timers of Node.js by timers in virtual time. */
+import { AsyncResource } from 'node:async_hooks';
+import { builtin, type Functions, type Replacements } from './replacements.js';
+import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
+
+type Callback = (...args: unknown[]) => void;
+
+interface WaitOptions {
+  readonly signal?: AbortSignal;
+}
+
+/** Timers that were converted to a number, because `clearTimeout` accepts this number, too. */
+const numberedTimers = new Map<number, VirtualTimer>();
+/** Node runs a timer with a longer delay after 1 ms. */
+const longestDelayMs = 2 ** 31 - 1;
+
+class VirtualTimer {
+  readonly #id: number;
+  /** Keeps the stores of all `AsyncLocalStorage`s for the callback. */
+  readonly #scope = new AsyncResource('Timeout');
+  #event: TimedEvent;
+
+  constructor(
+    private readonly time: VirtualTime,
+    private readonly owner: SimProcess | null,
+    private readonly delayMs: number,
+    private readonly run: () => void,
+    private readonly isRepeated: boolean,
+  ) {
+    this.#event = this.#start();
+    this.#id = this.#event.order;
+  }
+
+  #start(): TimedEvent {
+    return this.time.schedule(this.delayMs, this.owner, () => {
+      if (this.isRepeated) this.#event = this.#start();
+      this.#scope.runInAsyncScope(this.run);
+    });
+  }
+
+  ref(): this {
+    return this;
+  }
+
+  unref(): this {
+    return this;
+  }
+
+  hasRef(): boolean {
+    return true;
+  }
+
+  refresh(): this {
+    this.#event.isCancelled = true;
+    this.#event = this.#start();
+    return this;
+  }
+
+  close(): this {
+    this.#event.isCancelled = true;
+    return this;
+  }
+
+  [Symbol.toPrimitive](): number {
+    numberedTimers.set(this.#id, this);
+    return this.#id;
+  }
+
+  [Symbol.dispose](): void {
+    this.#event.isCancelled = true;
+  }
+}
+
+/** The error with which Node ends a timer. The reason of the signal is only its cause. */
+class AbortError extends Error {
+  override readonly name = 'AbortError';
+  readonly code = 'ABORT_ERR';
+
+  constructor({ reason }: AbortSignal) {
+    super('The operation was aborted', { cause: reason });
+  }
+}
+
+export function installTimers(globals: Replacements, time: VirtualTime): void {
+  const start =
+    (isRepeated: boolean) =>
+    (fn: Callback, ms: unknown = 1, ...args: unknown[]): VirtualTimer => {
+      const delayMs = Math.trunc(Number(ms));
+      const timer: VirtualTimer = new VirtualTimer(
+        time,
+        time.current,
+        delayMs >= 1 && delayMs <= longestDelayMs ? delayMs : 1,
+        () => fn.apply(timer, args),
+        isRepeated,
+      );
+      return timer;
+    };
+  // Some packages, such as bluebird, run the callbacks of all processes in one `setImmediate`. It must therefore run also if
+  // the process that has started it is paused or dead.
+  const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
+    const { current } = time;
+    const call = (): void => time.runIn(current, () => fn(...args));
+    return new VirtualTimer(time, null, 0, time.wrapImmediate?.(call) ?? call, false);
+  };
+  const clear = (timer: unknown): void => {
+    (timer instanceof VirtualTimer ? timer : numberedTimers.get(Number(timer)))?.close();
+  };
+  const wait = (ms: number, value?: unknown, { signal }: WaitOptions = {}): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      if (signal?.aborted === true) return reject(new AbortError(signal));
+      const abort = (): void => {
+        timer.close();
+        reject(new AbortError(signal!));
+      };
+      const timer = start(false)(() => {
+        signal?.removeEventListener('abort', abort);
+        resolve(value);
+      }, ms);
+      signal?.addEventListener('abort', abort, { once: true });
+    });
+  /** Like in Node, the ticks go on while the loop is busy, and the loop gets the missed ones at once. */
+  async function* ticks(ms: number, value?: unknown, { signal }: WaitOptions = {}): AsyncGenerator {
+    let missed = 0;
+    let wake = (): void => {};
+    const onAbort = (): void => {
+      timer.close();
+      wake();
+    };
+    const timer = start(true)(() => {
+      missed += 1;
+      wake();
+    }, ms);
+    signal?.addEventListener('abort', onAbort, { once: true });
+    try {
+      while (signal?.aborted !== true) {
+        if (missed === 0) await new Promise<void>((resolve) => (wake = resolve));
+        for (; missed > 0; missed -= 1) yield value;
+      }
+      throw new AbortError(signal);
+    } finally {
+      timer.close();
+      signal?.removeEventListener('abort', onAbort);
+    }
+  }
+  const custom = Symbol.for('nodejs.util.promisify.custom');
+  const all: Functions = {
+    setTimeout: Object.assign(start(false), { [custom]: wait }),
+    setInterval: start(true),
+    setImmediate: Object.assign(immediate, { [custom]: (value: unknown) => wait(0, value) }),
+    clearTimeout: clear,
+    clearInterval: clear,
+    clearImmediate: clear,
+  };
+  globals.replace(builtin('node:timers'), all);
+  globals.replace(globalThis, all);
+  globals.replace(builtin('node:timers/promises'), {
+    setTimeout: wait,
+    setImmediate: (value: unknown, options?: WaitOptions) => wait(0, value, options),
+    setInterval: ticks,
+    scheduler: { wait: (ms: number, options?: WaitOptions) => wait(ms, undefined, options), yield: () => wait(0) },
+  });
+  const timeout = (ms: number): AbortSignal => {
+    const controller = new AbortController();
+    start(false)(
+      () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+      ms,
+    );
+    return controller.signal;
+  };
+  globals.replace(AbortSignal, { timeout });
+}

@@ -1,0 +1,95 @@
+/** Writes requests and the states of keys into a history. */
+import { createHash } from 'node:crypto';
+import { freeMsOf, type History, type KeyState, type Request } from './history.js';
+
+/** The hashes of scripts by their text, because a story sends the same few scripts hundreds of times. */
+const hashes = new Map<string, string>();
+const mostHashes = 1000;
+const scripts = new Map<string, string>();
+
+export function hashOf(script: string): string {
+  let hash = hashes.get(script);
+  if (hash !== undefined) return hash;
+  if (hashes.size > mostHashes) for (const known of [hashes, scripts]) known.clear();
+  hash = createHash('sha1').update(script, 'latin1').digest('hex');
+  hashes.set(script, hash);
+  scripts.set(hash, script);
+  return hash;
+}
+
+/** Returns the name of a command, or the hash of its script. */
+function nameOf([name = '', first = '', second = '']: readonly string[]): string {
+  const upper = name.toUpperCase();
+  if (upper === 'SCRIPT' && second !== '') hashOf(second);
+  if (!upper.startsWith('EVAL')) return upper;
+  return upper.startsWith('EVALSHA') ? first.toLowerCase() : hashOf(first);
+}
+
+export function signatureOf(commands: Request['commands']): string {
+  return commands.length === 1 ? nameOf(commands[0]!) : commands.map(nameOf).join(' ');
+}
+
+/** Returns the names of the commands of a request, and the texts of its scripts as far as they are known. */
+export function codeOf({ signature }: Request): string {
+  return signature.replace(/[\da-f]{40}/g, (hash) => scripts.get(hash) ?? '');
+}
+
+export class KeyRecorder {
+  /** The last state and value of each lock on each server. */
+  readonly #last: { state: KeyState | null; value: string | null }[][];
+
+  constructor(private readonly history: History) {
+    const { keys, servers } = history.facts;
+    this.#last = keys.map(() => Array.from({ length: servers }, () => ({ state: null, value: null })));
+  }
+
+  /** Returns when the servers let the next client get the lock. */
+  freeMs(lock: number): number {
+    return freeMsOf(this.#last[lock]?.map(({ state }) => state?.endMs ?? -Infinity) ?? [-Infinity]);
+  }
+
+  /** Returns the process whose key is on a server. Null if there is no key, or if its process is unknown. */
+  owner(lock: number, server: number, atMs: number): number | null {
+    const state = this.#last[lock]?.[server]?.state;
+    return state != null && state.endMs > atMs ? state.owner : null;
+  }
+
+  /** Returns the new state. Null if the key has not changed, or does not show the lease. */
+  saw(
+    atMs: number,
+    lock: number,
+    server: number,
+    value: string | null,
+    endMs: number,
+    request: Request | null,
+  ): KeyState | null {
+    const last = this.#last[lock]![server]!;
+    const { state: before, value: oldValue } = last;
+    // The server counts in whole milliseconds. In real time, its answer takes some time, too.
+    const toleranceMs = this.history.isVirtual ? 1.5 : 80;
+    const leftMs = (before?.endMs ?? -Infinity) - atMs;
+    const isSame =
+      value === oldValue && (endMs === before?.endMs || Math.abs(endMs - (before?.endMs ?? 0)) <= toleranceMs);
+    if (value === null ? leftMs <= toleranceMs : isSame) return null;
+    const hasExisted = leftMs > (value === oldValue ? 0 : toleranceMs);
+    const isOwnValue =
+      value === oldValue || (request !== null && request.process === before?.owner && endMs > before.endMs);
+    const change =
+      value === null
+        ? 'deleted'
+        : !hasExisted
+          ? 'taken'
+          : !isOwnValue
+            ? 'overwritten'
+            : endMs > before!.endMs
+              ? 'extended'
+              : 'shortened';
+    const owner = change === 'taken' || change === 'overwritten' ? (request?.process ?? null) : before!.owner;
+    last.value = value;
+    last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner };
+    this.history.writes.push(last.state);
+    if (!this.history.facts.showsLease) return null;
+    this.history.keys.push(last.state);
+    return last.state;
+  }
+}

@@ -1,0 +1,100 @@
+/** The rule of the judge for a lock that extends its own lease: while the server answers, the job keeps the lock. */
+import { explainOverlap } from './explain.js';
+import type { Finding, Leases } from './finding.js';
+import {
+  hasError,
+  hasFailed,
+  impairmentsOf,
+  latest,
+  majorityOf,
+  requestsOf,
+  type History,
+  type Job,
+} from './history.js';
+import { isValidAt, type Lease } from './lease.js';
+
+/** A renewal can wait for a timeout, or pause after an error. After this time in ms, it has stopped. */
+const stoppedMs = 15_000;
+/** Time in ms in which a command can be on its way. */
+const marginMs = 10;
+
+/** Returns when the keys of a job have expired. Infinity if somebody has removed them before, or if that is unknown. */
+function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }: Lease): number {
+  const ends = lasts.map((last) => {
+    const next = keys.find((one) => one.lock === call.lock && one.server === last?.server && one.atMs > last.atMs);
+    return last === null
+      ? -Infinity
+      : next !== undefined && next.atMs < last.endMs && next.change !== 'taken'
+        ? Infinity
+        : last.endMs;
+  });
+  const endMs = ends.toSorted((a, b) => b - a)[majorityOf(facts.servers) - 1] ?? -Infinity;
+  return endMs > enteredMs ? endMs + 2 : Infinity;
+}
+
+/** Finds a renewal that stops trying, comes too late, or has no effect. */
+export function lostRenewal(history: History, job: Job, leases: Leases): Finding | null {
+  const { facts, isVirtual } = history;
+  const { call, enteredMs } = job;
+  if (facts.renewal === null) return null;
+  const { everyMs, requests: signatures } = facts.renewal;
+  const lease = leases.get(job)!;
+  const leftMs = Math.min(job.leftMs, history.endMs);
+  const next = history.jobs.find(
+    (one) =>
+      one.call.lock === call.lock &&
+      one.enteredMs > enteredMs &&
+      one.enteredMs < leftMs &&
+      isValidAt(leases.get(one)!, one.enteredMs),
+  );
+  const expiredMs = expiryOf(history, job, lease);
+  const lostMs = Math.min(expiredMs, next?.enteredMs ?? Infinity);
+  // A lock may give up if it tells its caller.
+  if (lostMs >= leftMs || (call.returnedMs <= lostMs && call.error !== null)) return null;
+  const renewedMs = Math.min(...lease.lasts.flatMap((last) => last?.atMs ?? []));
+  const isRenewed = renewedMs > enteredMs && renewedMs < Infinity;
+  const sinceMs = isRenewed ? renewedMs - marginMs : Math.min(renewedMs, call.calledMs);
+  const impairments = impairmentsOf(history, call.process, sinceMs - (isVirtual ? 0 : facts.leaseMs), lostMs);
+  const requests = requestsOf(history, call.process, (isRenewed ? renewedMs : enteredMs) + 1, leftMs);
+  // The first error after a fault can be its last effect, such as a missing script.
+  const healthyMs =
+    impairments.length === 0
+      ? -Infinity
+      : latest([...impairments.map(({ untilMs }) => untilMs), requests.find(hasError)?.atMs ?? 0]);
+  const attempts = requests.filter(
+    ({ signature, atMs }) => atMs > healthyMs + marginMs && signatures.includes(signature),
+  );
+  const isAlone = !history.calls.some(
+    (one) => one !== call && one.process === call.process && one.calledMs < lostMs && one.returnedMs > sinceMs,
+  );
+  const inVain =
+    isAlone && lostMs === expiredMs
+      ? attempts.find(({ atMs }) => atMs < lostMs - marginMs && atMs > renewedMs + everyMs / 2)
+      : undefined;
+  if (impairments.length > 0) {
+    const hadChance = lostMs === expiredMs && lostMs - healthyMs > 1.1 * everyMs + 2 * marginMs;
+    // A command without an answer can keep a renewal waiting.
+    const hasStopped =
+      attempts.length === 0 &&
+      leftMs > lostMs + stoppedMs &&
+      requests.every(({ fate }) => !/^(lose|go)-/.test(fate ?? ''));
+    if (!hadChance || !(hasStopped || inVain !== undefined)) return null;
+  }
+  if (lostMs < expiredMs && lease.lasts.length > 0)
+    return {
+      atMs: lostMs,
+      clients: [next!.call.client, call.client],
+      ...explainOverlap(history, leases, job, next!, lostMs),
+    };
+  const found = { atMs: Math.min(next?.enteredMs ?? lostMs, lostMs + facts.leaseMs), clients: [call.client] };
+  if (inVain !== undefined) return { ...found, name: 'renewal-without-effect', request: inVain };
+  if (everyMs > 0.95 * facts.leaseMs && signatures.length > 0)
+    return { ...found, name: 'renewal-too-rare', ms: everyMs };
+  const hasWaited = enteredMs - call.calledMs > everyMs && !isRenewed && lease.lasts.length > 0;
+  if (hasWaited && impairments.length === 0 && isAlone) return { ...found, name: 'renewal-missing-after-wait' };
+  return {
+    ...found,
+    name: 'renewal-stops',
+    request: requests.findLast((one) => hasFailed(one) && signatures.includes(one.signature)),
+  };
+}
