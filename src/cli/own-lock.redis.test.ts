@@ -128,7 +128,7 @@ describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () =
   eachCase(
     1,
     [
-      [['--strategy', './own.mjs'], 'testing with real jobs', 'before anything was measured'],
+      [['--strategy', './own.mjs'], 'looking for mistakes', 'before anything was measured'],
       [['conform', '--strategy', './own.mjs'], 'running', 'The run was interrupted'],
     ] as const,
     'ends %j without an error',

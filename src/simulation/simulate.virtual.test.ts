@@ -473,7 +473,7 @@ export default async () => {
   });
 
   it('blames a missing timeout on the client, and not on the lock', async () => {
-    const { found, isBroken, message } = await play({ options: '{}' }, { stories: 11 });
+    const { found, isBroken, message } = await play({ options: '{}' }, { stories: 40 });
     expect(found?.mistake, message).toBe('stuck');
     expect(isBroken).toBe(false);
   });

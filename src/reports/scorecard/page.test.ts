@@ -71,7 +71,7 @@ it('says how often a lock broke, and what was predicted', () => {
 
 it('a lock with a mistake comes first, and is not recommended', () => {
   const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
-  expect(first).toContain('./own.mjs: a client that finishes after the end of its lease releases the lock of the next');
+  expect(first).toContain('./own.mjs: two clients worked at the same time, because a late release deleted the lock');
   expect(others.join('\n')).toContain('use single');
   expect(others.join('\n')).not.toContain('./own.mjs');
 });
@@ -100,5 +100,5 @@ it.each<[string, Parameters<typeof answerFor>]>([
   const [first, ...others] = answerFor(...given);
   expect(first).toContain('use single');
   expect(others.join('\n')).not.toContain('did as well');
-  expect(others.join('\n')).toMatch(/not decided|waits for the lock for at least five minutes/);
+  expect(others.join('\n')).toMatch(/not decided|a call never ends/);
 });
