@@ -51,6 +51,7 @@ const longest = [
   'strategies/conform.redis',
   'faults/faults.redis',
   'simulation/simulate.virtual',
+  'cli/test-locks.virtual',
   'simulation/soundness.virtual',
   'src/package',
   'cli/track-record.redis',

@@ -11,6 +11,7 @@ import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { studyOf } from './reports/study/testing.js';
 import { lostFields, releasedDocument } from './released/fields.testing.js';
 import { eachCase } from './base/slow.testing.js';
+import { minSamplesAbove } from './record/histogram.js';
 import { whyDisturbed } from './run/compare/noise.testing.js';
 
 const folder = fileURLToPath(new URL('../../results/schema/', import.meta.url));
@@ -187,10 +188,9 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
       const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
       expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
       const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
-      expect([totals!.baseline.cycleP50Us, pairs[0].baseline.loopDelayMs]).toEqual([
-        expect.any(Number),
-        expect.any(Number),
-      ]);
+      // On a busy machine, the undisturbed windows can have too few locks for a median.
+      expect(totals!.baseline.cycleP50Us === null).toBe(totals!.baseline.cycles < 2 * minSamplesAbove);
+      expect(pairs[0].baseline.loopDelayMs).toEqual(expect.any(Number));
       const stored = join(room, 'results', 'calibration.json');
       expect(document.verdict).not.toBe('regression');
       expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });

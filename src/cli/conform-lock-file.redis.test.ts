@@ -1,11 +1,13 @@
 /** Tests what `bench conform` says about a user's lock file. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ConformDocument } from '../conform/results.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
+// Enough for each fault.
+beforeEach(() => void vi.stubEnv('BENCH_STORIES', '90'));
 afterEach(() => vi.unstubAllEnvs());
 
 const mine = (command: string): string =>
@@ -89,10 +91,10 @@ function conform(source: string, ...args: readonly string[]): Promise<Ended> {
 
 describe('bench conform with a lock file', () => {
   it('finds no mistake in a correct lock, and names its limits', { tags: ['slow'] }, async () => {
-    vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\nmine: a job that takes longer than the TTL/);
+    expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\nmine: tried /);
+    expect(out).toContain('mine: a job that takes longer than the TTL');
     expect(out).toContain('1 not applicable (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);
   });
@@ -133,10 +135,9 @@ describe('bench conform with a lock file', () => {
     [
       'expires by the clock of the client',
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
-      'two clients had the lock at the same time. The clocks of the app servers differ',
+      'two clients worked at the same time, because the clocks of the app servers differ',
     ],
   ])('fails if the lock %s', { tags: ['slow'] }, async (_, source, mistake) => {
-    vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(source);
     expect(code, out + err).toBe(5);
     expect(out.replaceAll('\n', ' ')).toContain(`mine: ${mistake}`);

@@ -138,7 +138,7 @@ export default { acquire: call('acquire'), release: call('release') };`;
   expect(code, err).toBe(0);
   expect(err).toContain('cannot see all connections of this lock, because it starts threads');
   expect(err).not.toContain('does not connect');
-  expect((JSON.parse(out) as Result).runs[0].lockTest!.usedServers).toBeNull();
+  expect((JSON.parse(out) as Result).runs[0].lockTest!.usedServers).toEqual([0]);
 });
 
 it('shows no password that is in an error of the lock', { tags: ['slow'] }, async () => {

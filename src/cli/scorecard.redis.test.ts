@@ -40,7 +40,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     const ended = await bench(['scorecard', './del-lock.mjs', '--strategy', 'single', '--quiet'], { room }).ended;
     expect(ended.code, ended.err).toBe(5);
     expect(ended.out.replace(/\s+/g, ' ')).toMatch(
-      /^\.\/del-lock\.mjs: a client that finishes after the end of its lease/,
+      /^\.\/del-lock\.mjs: two clients worked at the same time, because a late release/,
     );
     expect(ended.out).toContain('use single');
   });

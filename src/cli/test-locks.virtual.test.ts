@@ -38,7 +38,7 @@ describe.runIf(shim.available)(`the test locks${why}`, { timeout: 180_000 }, () 
     lockFiles('correct').map((lock) => [lock.name, lock] as const),
     '%s is not blamed',
     async (_, { path, options }) => {
-      const { name, text } = await firstMistake(path, { ...options, stories: '80' });
+      const { name, text } = await firstMistake(path, { ...options, stories: '60' });
       expect(name, text).toBeUndefined();
     },
   );

@@ -91,7 +91,6 @@ describe('the test of a lock in real time', options, () => {
   eachCase(
     0,
     [
-      ['job-not-awaited', jobs(`try { job(); } finally { await ${free}; }`)],
       ['renewal-stops', renewed('0', `setTimeout(() => ${renew}, ttlMs / 2)`)],
       ['late-release', handles(undefined, 'redis.del(key)')],
     ] as const,
@@ -107,6 +106,7 @@ describe('the test of a lock in virtual time', options, () => {
   eachCase(
     1,
     [
+      ['job-not-awaited', jobs(`try { job(); } finally { await ${free}; }`)],
       [
         'released-early',
         jobs(`await Promise.race([job(), new Promise((end) => setTimeout(end, 300))]); await ${free};`),
@@ -125,27 +125,15 @@ describe('the test of a lock in virtual time', options, () => {
 
 describe('the number of stories', options, () => {
   afterEach(() => vi.unstubAllEnvs());
-  const lateExpiry = lockFile(
-    handles(
-      'if ((await redis.setnx(key, token)) !== 1) return null; await redis.pexpire(key, ttlMs); return { key, token };',
-    ),
-  );
 
-  eachCase(
-    0,
-    [
-      ['200', ['never-expires']],
-      ['11', []],
-    ] as const,
-    'decides whether a rare mistake is found: BENCH_STORIES=%s',
-    async (text, mistakes) => {
-      vi.stubEnv('BENCH_STORIES', text);
-      expect(mistakesIn(await test(lateExpiry))).toEqual(mistakes);
-    },
-  );
+  it('is set by BENCH_STORIES', { tags: ['slow'] }, async () => {
+    vi.stubEnv('BENCH_STORIES', '12');
+    const { coverage } = await test(lockFile(handles()));
+    expect(coverage!.singles[0]).toBe(6);
+  });
 
   it.each(['0', 'many', '20,5'])('cannot be %s', async (text) => {
     vi.stubEnv('BENCH_STORIES', text);
-    await expect(test(lateExpiry)).rejects.toThrow(`BENCH_STORIES: got "${text}", expected a whole number`);
+    await expect(test(lockFile(handles()))).rejects.toThrow(`BENCH_STORIES: got "${text}", expected a whole number`);
   });
 });

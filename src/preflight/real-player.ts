@@ -3,7 +3,7 @@ import { delay, nowMs, watchStalls } from '../base/clock.js';
 import { addressOf } from '../base/connections.js';
 import type { LockbenchError } from '../contract/index.js';
 import { Director, processesOf } from '../stories/director.js';
-import { learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
+import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
 import { faultKinds } from '../stories/faults.js';
 import type { History, LockFacts } from '../stories/history.js';
 import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
@@ -74,7 +74,15 @@ export class RealPlayer implements Player {
     const servers = topology.kind === 'quorum' ? topology.nodes : 1;
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
     const prober = { isVirtual: false, probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts) };
-    this.learned = await learn(prober, { servers, mayBeDown, runsJobs, canExtend });
+    const isProgram = this.setup.strategy.file!.startsWith('exec:');
+    const learned = await learn(prober, { servers, mayBeDown, runsJobs, canExtend: canExtend && !isProgram });
+    this.learned = learned;
+    if (isProgram && (await knowsExtend(prober, learned)))
+      this.learned = {
+        ...learned,
+        facts: { ...learned.facts, canExtend: true },
+        notes: learned.notes.filter(({ name }) => name !== 'no-renewal'),
+      };
   }
 
   get facts(): LockFacts {

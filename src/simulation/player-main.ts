@@ -74,9 +74,10 @@ function clientVersions(): Readonly<Record<string, string>> {
 async function play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<PlayerAnswer> {
   const outcomes: Outcome[] = [];
   for (const story of stories) {
-    outcomes.push(await player!.play(story, isImpatient || outcomes.some(({ names }) => names.some(needsLongWait))));
+    const outcome = await player!.play(story, isImpatient || outcomes.some(({ names }) => names.some(needsLongWait)));
+    if (outcome !== null) outcomes.push(outcome);
     const bytes = process.memoryUsage.rss();
-    if (player!.isSpoiled || bytes > (firstBytes ??= bytes) + mostGrowth)
+    if (outcome === null || bytes > (firstBytes ??= bytes) + mostGrowth)
       return { kind: 'played', outcomes, isFull: true };
   }
   return { kind: 'played', outcomes, isFull: false };

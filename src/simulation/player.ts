@@ -4,7 +4,7 @@ import { isMistakeName } from '../contract/finding-names.js';
 import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
 import { Director } from '../stories/director.js';
 import { firstGuess, learn, listedAfterMs, probeStory, type Learned, type Probe } from '../stories/facts.js';
-import { requestsOf, type History, type LockFacts } from '../stories/history.js';
+import { requestsOf, type History, type LockFacts, type Waiter } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
 import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
 import type { StoredKey } from '../stories/stage.js';
@@ -58,8 +58,8 @@ export class StoryPlayer {
   readonly #modules = new Map<number, LockModule>();
   #isStateful = false;
   #facts!: LockFacts;
-  /** True if a dead process may have left something in a package. All processes of all stories share the packages. */
-  isSpoiled = false;
+  /** True if a process has ended in the middle of a call. It may have left something in a package, which all stories share. */
+  #hasLeftovers = false;
 
   constructor(private readonly options: PlayerOptions) {
     this.#world = new World(options.servers);
@@ -122,19 +122,24 @@ export class StoryPlayer {
     return { history, name: lockNames[0], ...keys };
   }
 
-  async play(story: StoryPlan, isImpatient: boolean): Promise<Outcome> {
-    const play = async (): Promise<Outcome> => {
+  /** Returns null if an earlier story may have disturbed this one. A new process must then play it. */
+  async play(story: StoryPlan, isImpatient: boolean): Promise<Outcome | null> {
+    const hasLeftovers = this.#hasLeftovers;
+    const play = async (): Promise<Outcome | null> => {
       const { history, work } = await this.#play(story, this.#facts, { isImpatient });
+      const isMute = ({ call, sinceMs }: Waiter): boolean =>
+        requestsOf(history, call.process, sinceMs, Infinity).length === 0;
+      if (hasLeftovers && history.waiters.some(isMute)) return null;
       const outcome = outcomeOf(story, history, this.options.strict, work);
       if (outcome.names.some(isMistakeName)) this.#modules.clear();
       return outcome;
     };
     const hasOldModules = !this.#isStateful && this.#modules.size > 0;
     const outcome = await play();
-    if (!hasOldModules || !outcome.names.some(isMistakeName)) return outcome;
+    if (!hasOldModules || outcome?.names.some(isMistakeName) !== true) return outcome;
     // An earlier story may have caused the mistake.
     const again = await play();
-    if (again.names[0] !== outcome.names[0]) this.#isStateful = true;
+    if (again?.names[0] !== outcome.names[0]) this.#isStateful = true;
     return again;
   }
 
@@ -176,9 +181,7 @@ export class StoryPlayer {
     // A call that has not returned can leave something in the module, such as an entry in a list of held locks.
     for (const { process, returnedMs } of history.calls) if (returnedMs === Infinity) this.#modules.delete(process);
     for (const { process } of history.deaths) this.#modules.delete(process);
-    this.isSpoiled ||=
-      history.deaths.length > 0 &&
-      history.waiters.some(({ call, sinceMs }) => requestsOf(history, call.process, sinceMs, Infinity).length === 0);
+    this.#hasLeftovers ||= history.calls.some(({ returnedMs }) => returnedMs === Infinity);
     return { history, stage, work: work() };
   }
 

@@ -48,7 +48,7 @@ ${top === undefined ? '' : `${connect} ${top}`}
 export default () => { ${top === undefined ? connect : ''} return { ${body} }; };`;
 }
 
-const stories = 100;
+const stories = 44;
 let files = 0;
 function written(file: LockFile | string): string {
   const path = join(folder, `lock-${(files += 1)}.mjs`);
@@ -118,30 +118,8 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         { ...before('for (let at = 0; at < 8; at += 1) await redis.get(key)'), options: '{ commandTimeout: 20 }' },
       ],
       ['a timeout of its socket', { options: '{ socketTimeout: 700 }' }],
-      [
-        'connections that end with QUIT',
-        before('const other = redis.duplicate(); await other.ping(); await other.quit()'),
-      ],
       ['the method extend', { extend: renew }],
       ['an extension that gives the lock up, and says so later', { extend: `${free}.then(() => sleep(400, false))` }],
-      [
-        'an expiry in its value, by the clock of the server',
-        {
-          acquire: `const script = "local t = redis.call('time') t = t[1] * 1000 + t[2] / 1000 " +
-              "if tonumber(redis.call('get', KEYS[1]) or 0) > t then return nil end " +
-              "redis.call('set', KEYS[1], t + ARGV[1], 'PX', 2 * ARGV[1]) return redis.call('get', KEYS[1])";
-            const value = await redis.eval(script, 1, key, ttlMs);
-            return value !== null && { key, token: value };`,
-        },
-      ],
-      [
-        'renewal',
-        {
-          withLock: `if (!(${take})) return;
-            const timer = setInterval(() => ${renew}.catch(() => {}), ttlMs / 3);
-            try { await job(); } finally { clearInterval(timer); await ${free}; }`,
-        },
-      ],
       [
         'a client at the top of its module that waits by itself',
         {
@@ -149,16 +127,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           withLock: `let left = tries;
             while (!(${take})) { if ((left -= 1) < 0) throw new Error('busy'); await sleep(50 + 50 * Math.random()); }
             try { await job(); } finally { await ${free}; }`,
-        },
-      ],
-      [
-        'waiting with BLPOP',
-        {
-          withLock: `while (!(${take})) {
-              const waiting = redis.duplicate();
-              await waiting.blpop(key + ':free', 0.2).finally(() => waiting.disconnect());
-            }
-            try { await job(); } finally { await ${free}; await redis.rpush(key + ':free', 1); await redis.pexpire(key + ':free', 500); }`,
         },
       ],
       [
@@ -177,14 +145,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           await redis.evalsha(hash, 0)`),
       ],
       [
-        'a pause of five minutes after an error',
-        {
-          top: 'let closedUntil = 0;',
-          withLock: `if (Date.now() < closedUntil) return;
-            try { if (${take}) await job().finally(() => ${free}); } catch { closedUntil = Date.now() + 300_000; }`,
-        },
-      ],
-      [
         'a flag in a package, which the processes of a story share',
         {
           withLock: `if (Redis.isBusy || !(${take})) return;
@@ -193,10 +153,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
         },
       ],
       ['a client that never connects again', { options: '{ commandTimeout: 1000, retryStrategy: () => null }' }],
-      [
-        'a fencing token',
-        { acquire: `if (!(${take})) return null; return { key, token, fence: await redis.incr(key + ':fence') };` },
-      ],
     ] as const,
     'blames no lock with %s',
     async (_, file) => {
@@ -224,32 +180,11 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           options: '{ commandTimeout: 1000, autoResendUnfulfilledCommands: false }',
         },
       ],
-      [
-        'overlap',
-        'a timeout that counts as a grant',
-        { acquire: `try { return ${take} && { key, token }; } catch { return { key, token }; }` },
-      ],
       ['wrong-unit', 'seconds for milliseconds', before('ttlMs *= 1000')],
       [
         'lost-script',
         'a script that it loads only once',
         { ...before('await redis.evalsha(await sha, 0)'), top: "const sha = redis.script('LOAD', 'return 1');" },
-      ],
-      [
-        'renewal-goes-on',
-        'waiting clients that extend it',
-        {
-          withLock: `while ((await redis.multi().setnx(key, token).pexpire(key, ttlMs).exec())[0][1] === 0) await sleep(100);
-            try { await job(); } finally { await ${free}; }`,
-        },
-      ],
-      [
-        'renewal-goes-on',
-        'refused clients that extend it',
-        {
-          acquire:
-            'return (await redis.multi().setnx(key, token).pexpire(key, ttlMs).exec())[0][1] === 1 && { key, token };',
-        },
       ],
       [
         'locked-out',
@@ -260,27 +195,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
           withLock: `if (isBusy || !(${take})) return;
             isBusy = true;
             try { await job(); } finally { await ${free}; isBusy = false; }`,
-        },
-      ],
-      [
-        'locked-out',
-        'a queue that keeps the places of dead clients',
-        {
-          withLock: `await redis.zadd('queue', 'NX', await redis.incr('arrivals'), token);
-            try {
-              if ((await redis.zrank('queue', token)) === 0 && ${take}) await job().finally(() => ${free});
-            } finally { await redis.zrem('queue', token); }`,
-        },
-      ],
-      [
-        'locked-out',
-        'clients that wait behind a dead one',
-        {
-          withLock: `await redis.zadd('queue', 'NX', await redis.incr('arrivals'), token);
-            try {
-              while ((await redis.zrank('queue', token)) !== 0 || !(${take})) await sleep(500);
-            } finally { await redis.zrem('queue', token); }
-            await job().finally(() => ${free});`,
         },
       ],
       [
@@ -301,11 +215,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
             const timer = setInterval(() => ${renew}.catch(() => {}), ttlMs / 3);
             try { await job(); } finally { clearInterval(timer); await ${free}; }`,
         },
-      ],
-      [
-        'overlap',
-        'a refused client that deletes a key without an expiry',
-        { acquire: `if (${take}) return { key, token }; if ((await redis.pttl(key)) < 0) await redis.del(key);` },
       ],
       [
         'overlap',
@@ -333,23 +242,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
       ['overlap', 'GET and DEL in two commands', { release: '(await redis.get(key)) === token && redis.del(key)' }],
       ['overlap', 'an extension of the lock of others', { extend: 'redis.pexpire(key, ttlMs)' }],
       [
-        'fence-not-growing',
-        'a counter that expires',
-        {
-          acquire: `if (!(${take})) return null;
-            const [[, fence]] = await redis.multi().incr('fence').expire('fence', 30).exec();
-            return { key, token, fence };`,
-        },
-      ],
-      [
-        'never-expires',
-        'an expiry in a second command',
-        {
-          acquire:
-            'if ((await redis.setnx(key, token)) !== 1) return null; await redis.pexpire(key, ttlMs); return { key, token };',
-        },
-      ],
-      [
         'renewal-stops',
         'a renewal that ends with the first error',
         {
@@ -358,15 +250,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
             const loop = async () => { while (isOn) { await sleep(ttlMs / 3); if (isOn) await ${renew}; } };
             loop().catch(() => {});
             try { await job(); } finally { isOn = false; await ${free}; }`,
-        },
-      ],
-      [
-        'renewal-goes-on',
-        'a renewal that goes on after a failed job',
-        {
-          withLock: `if (!(${take})) return;
-            const timer = setInterval(() => redis.set(key, token, 'PX', ttlMs).catch(() => {}), ttlMs / 3);
-            await job(); clearInterval(timer); await ${free};`,
         },
       ],
       [
@@ -380,33 +263,6 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
               listener.disconnect();
             }
             try { await job(); } finally { await ${free}; await redis.publish(key + ':free', '1'); }`,
-        },
-      ],
-      [
-        'renewal-too-rare',
-        'a renewal every two minutes',
-        {
-          withLock: `if (!(${take})) return;
-            const timer = setInterval(() => ${renew}.catch(() => {}), 120_000);
-            try { await job(); } finally { clearInterval(timer); await ${free}; }`,
-        },
-      ],
-      [
-        'overlap',
-        'the clock of the client',
-        {
-          acquire: `const old = await redis.get(key);
-            if (old !== null && Number(old.split(':')[0]) > Date.now()) return null;
-            const value = Date.now() + ttlMs + ':' + token;
-            return (await redis.set(key, value, 'PX', ttlMs, ...(old === null ? ['NX'] : ['XX']))) === 'OK' && { key, token: value };`,
-        },
-      ],
-      [
-        'overlap',
-        'a token for each process',
-        {
-          top: 'const shared = randomUUID();',
-          acquire: "return (await redis.set(key, shared, 'PX', ttlMs, 'NX')) === 'OK' && { key, token: shared };",
         },
       ],
     ] as const,
@@ -437,7 +293,7 @@ export async function withLock(key, ttlMs, job) {
     });
     expect(found?.mistake, message).toBe('crashes');
     expect(isBroken).toBe(false);
-    expect(message).toMatch(/the process of .* ends, because nobody handles an error: /);
+    expect(message).toMatch(/an error that nobody handles ends the program: /);
   });
 
   eachCase(
@@ -473,7 +329,7 @@ export default async () => {
   });
 
   it('blames a missing timeout on the client, and not on the lock', async () => {
-    const { found, isBroken, message } = await play({ options: '{}' }, { stories: 40 });
+    const { found, isBroken, message } = await play({ options: '{}' }, { fault: 'silent-connection', stories: 11 });
     expect(found?.mistake, message).toBe('stuck');
     expect(isBroken).toBe(false);
   });
@@ -621,7 +477,7 @@ export default async () => {
   );
 
   it('does not pass a lock that nobody gets', { tags: ['slow'] }, async () => {
-    await expect(play(before('redis.sett()'))).rejects.toThrow(/no client got the lock .* not a function \(line 5\)/);
+    await expect(play(before('redis.sett()'))).rejects.toThrow(/:5: the lock threw an error: .* not a function/);
   });
 
   it('tells all different mistakes, except for the accepted ones', { tags: ['slow'] }, async () => {

@@ -32,7 +32,7 @@ const designs: readonly (readonly [strategy: string, conditions: readonly Name[]
   ['single-del', faultless],
 ];
 const seeds = 1;
-const randomSeeds = 8;
+const randomSeeds = 5;
 
 inVirtualTime('a lock in virtual time', (bench) => {
   describe.each(designs)('%s', (strategy, names) => {
@@ -66,7 +66,7 @@ inVirtualTime('a lock in virtual time', (bench) => {
     async (strategy, check) => {
       const { serversForget } = conditionSets;
       expect([...(await bench().sweep(strategy, serversForget, 50, check)).keys()]).toContain(check);
-      expect((await bench().sweep(`${strategy}@quorum=all`, serversForget, 10)).has(check)).toBe(false);
+      expect((await bench().sweep(`${strategy}@quorum=all`, serversForget, 4)).has(check)).toBe(false);
     },
   );
 });

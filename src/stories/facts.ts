@@ -1,7 +1,7 @@
 /** Learns how a lock behaves when nothing goes wrong, so that the times of all stories can follow its own lease. */
 import { LockbenchError, type LockFinding, type LockTest } from '../contract/index.js';
 import { longMs } from './faults.js';
-import { latest, majorityOf, requestsOf, type History, type LockFacts, type Request } from './history.js';
+import { latest, majorityOf, requestsOf, type History, type Job, type LockFacts, type Request } from './history.js';
 import { longTtlMs } from './plots.js';
 import { codeOf } from './recorder.js';
 import type { StoredKey } from './stage.js';
@@ -130,6 +130,15 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
     .jobs;
   const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
   return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs };
+}
+
+/** Returns whether a program answers the request `extend` by using its servers. Many programs ignore the request. */
+export async function knowsExtend(prober: Prober, { facts }: Learned): Promise<boolean> {
+  const story = probeStory(facts.ttlMs, { jobMs: Math.round(0.6 * facts.ttlMs), extends: 'early' });
+  const { history } = await prober.probe(story, { ...facts, canExtend: true });
+  const isSent = ({ calledMs, returnedMs }: Job['extensions'][number]): boolean =>
+    requestsOf(history, 1, calledMs, returnedMs).length > 0 || history.keys.some(({ change }) => change === 'extended');
+  return history.jobs[0]?.extensions.some(isSent) ?? false;
 }
 
 function refuseUnusable({ calls, jobs, deaths, facts }: History): void {

@@ -166,7 +166,8 @@ export function execModule(
       },
       async extend(held, ttlMs) {
         const { process, key, lock } = held as Held;
-        return (await process.ask({ do: 'extend', key, lock, ttlMs })).lost !== true;
+        const { lost, busy } = await process.ask({ do: 'extend', key, lock, ttlMs });
+        return lost !== true && busy !== true;
       },
       signal: (signal) => all.forEach((one) => one.signal(signal)),
       close: () => all.forEach((one) => one.close()),

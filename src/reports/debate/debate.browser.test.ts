@@ -157,8 +157,8 @@ describe('the debate', { timeout: 300_000 }, () => {
   const commands = new Map(Object.values(stories).map(({ verdict: { command }, paid }) => [command, paid]));
   it.each([...commands])('is shown by npx lockbench %s', { tags: ['slow'] }, async (command, paid) => {
     const isSimulated = command.startsWith('simulate');
-    // Shorter than for people: a part of the stories is enough to see that a lock holds.
-    const more = !isSimulated ? ['--duration', '4s'] : paid === billDollars ? ['--stories', '20'] : [];
+    // Shorter than for people: the first stories are enough to see whether a lock holds.
+    const more = isSimulated ? ['--stories', '14'] : ['--duration', '4s'];
     const { code, out, err } = await benchUntilHit([...command.split(' '), ...more]);
     expect(code, err).toBe(paid === paidTwice ? exitCodes.violation : exitCodes.ok);
     if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage refused a late/);
