@@ -42,6 +42,9 @@ function isOwnSocket(address: string): boolean {
   }
 }
 
+/** Connections that lockbench has opened beside those of a user's lock. */
+export const socketsOfLockbench = new WeakSet<object>();
+
 type Connect = (this: Socket, ...args: unknown[]) => Socket;
 
 /**

@@ -5,6 +5,7 @@ import { createRequire, register } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from './packages.js';
+import { tsconfigInRevision } from './revision-folder.js';
 import { encodingOf } from './small-file.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
@@ -97,12 +98,15 @@ async function registerTypeScript(file: string): Promise<boolean> {
       continue;
     }
     hasTypeScript = true;
+    // With the tsconfig.json of the work tree, its `paths` would lead out of the revision.
+    const tsconfig = tsconfigInRevision(file);
+    if (tsconfig !== null) process.env['TSX_TSCONFIG_PATH'] = tsconfig;
     // The first one is for `import`, and the second one for `require`.
     for (const path of ['dist/esm/api/index.mjs', 'dist/cjs/api/index.mjs']) {
       const { register: start } = (await import(new URL(path, pathToFileURL(manifest)).href)) as {
-        register(): unknown;
+        register(options?: { tsconfig: string }): unknown;
       };
-      start();
+      start(tsconfig === null ? undefined : { tsconfig });
     }
     return true;
   }

@@ -29,6 +29,12 @@ export function placeIn(error: unknown): Place | null {
   return null;
 }
 
+/** Returns the names of the packages in a stack trace, the innermost one first. */
+export function packagesIn({ stack = '' }: Error): readonly string[] {
+  const lines = stack.split('\n').filter((line) => !line.includes(ownCode));
+  return [...new Set(lines.flatMap((line) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(line)?.[1] ?? []))];
+}
+
 export function errorOf(error: unknown): LockError {
   return { text: hideSecrets(error instanceof LockbenchError ? error.message : String(error)), place: placeIn(error) };
 }

@@ -12,7 +12,7 @@ import { clientsOf } from '../plan/resolve-client.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { topologiesByOption } from '../plan/resolve-strategies.js';
 import type { StrategyDescription } from '../plan/strategy-file.js';
-import { isPath, parseStrategies, type StrategyText } from '../plan/strategy-text.js';
+import { fileKey, isPath, parseStrategies, type StrategyText } from '../plan/strategy-text.js';
 import { parsedOption, textOption, type Args } from './args.js';
 import { externalServers, givenOptions } from './make-plan.js';
 
@@ -101,8 +101,8 @@ function textsOf(kind: 'compare' | 'calibrate', args: Args, given: RawOptions): 
   if (texts.every((text) => typeof text === 'string')) return [texts[0] as string, texts[1] as string];
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    'lockbench compare needs one --baseline and one --candidate',
-    `Example: ${commandLine('compare --baseline redlock@git=main --candidate redlock')}`,
+    'lockbench compare needs one --baseline and one --candidate, or a lock and --against',
+    `Examples: ${commandLine('compare ./our-lock.mjs --against main')}, or ${commandLine('compare --baseline single --candidate redlock')}`,
   );
 }
 
@@ -124,7 +124,7 @@ async function resolveSide(text: string, resolving: Resolving): Promise<{ plan: 
   const options = { ...(await applicable(raw, resolvedText, resolving.other)), strategy: resolvedText };
   const plan = resolvePlan(options, await openCatalogue(options), seed, external);
   const [strategy] = plan.strategies;
-  return { plan, side: { ...strategy, label: labelOf(text, parsed, strategy.label), commit } };
+  return { plan, side: { ...strategy, label: labelOf(text, parsed, strategy.label), commit: commit ?? strategy.revision?.commit ?? null } };
 }
 
 function oneStrategy(text: string): StrategyText {
@@ -139,7 +139,7 @@ function oneStrategy(text: string): StrategyText {
 
 /**
  * For text such as `redlock@git=main~3`, builds the lock from that git revision and returns the path of the built file.
- * Returns other text unchanged.
+ * Returns other text unchanged, also that of a user's file.
  */
 async function atRevision(
   text: string,
@@ -147,13 +147,7 @@ async function atRevision(
   { revisions, onPhase }: Resolving,
 ): Promise<{ readonly resolvedText: string; readonly commit: string | null }> {
   const revision = settings.find(([key]) => key === 'git')?.[1];
-  if (revision === undefined) return { resolvedText: text, commit: null };
-  if (isPath(name))
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      `${text}: git= works only with strategies that are part of lockbench, not with your own files`,
-      'To compare two versions of your file, save the old version under another name and use it as --baseline.',
-    );
+  if (revision === undefined || isPath(name)) return { resolvedText: text, commit: null };
   onPhase(`building ${name} from the git revision ${revision}`);
   const { file, commit } = await revisions.strategyFile(revision, name);
   const others = settings.filter(([key]) => key !== 'git').map(([key, value]) => `${key}=${value}`);
@@ -179,9 +173,10 @@ async function applicable(raw: RawOptions, strategy: string, other: string): Pro
 }
 
 async function designOf(strategy: string, { env }: RawOptions): Promise<StrategyDescription | null> {
-  const [{ name }] = parseStrategies([strategy]);
+  const [text] = parseStrategies([strategy]);
+  const { name } = text;
   const { files, strategies } = await catalogueFor({ strategy, env });
-  return files.get(name)?.strategy ?? strategies.find((one) => one.name === name) ?? null;
+  return files.get(fileKey(text))?.strategy ?? strategies.find((one) => one.name === name) ?? null;
 }
 
 /**

@@ -2,6 +2,8 @@
  * `bench compare` measures whether one lock is faster than another. `bench calibrate` measures the smallest difference
  * in speed that this machine can detect.
  */
+import { LockbenchError } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { holdText } from '../base/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import type { CompareDocument } from '../run/compare/document.js';
@@ -18,7 +20,10 @@ import { chooseComparison, type Comparison } from './compare-options.js';
 import type { Interruption, PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 
-export const prepareComparison: PrepareCommand = (args, onPhase) => prepare('compare', args, onPhase);
+export const prepareComparison: PrepareCommand = async (args, onPhase) =>
+  args['against'] === undefined && args._[1] === undefined
+    ? prepare('compare', args, onPhase)
+    : (await import('./compare-against.js')).prepareAgainst(args, onPhase);
 export const prepareCalibration: PrepareCommand = (args, onPhase) => prepare('calibrate', args, onPhase);
 
 async function prepare(
@@ -26,6 +31,13 @@ async function prepare(
   args: Args,
   onPhase: Parameters<PrepareCommand>[1],
 ): ReturnType<PrepareCommand> {
+  const misplaced = ['build', 'threshold', 'accept'].find((option) => args[option] !== undefined);
+  if (misplaced !== undefined || (kind === 'calibrate' && args['against'] !== undefined))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `lockbench ${kind} does not support --${misplaced ?? 'against'} in this form`,
+      `It belongs to the comparison with a git revision: ${commandLine('compare ./our-lock.mjs --against main')}`,
+    );
   const reports = await chooseReports(args, false);
   const revisions = new Revisions();
   try {

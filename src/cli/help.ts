@@ -46,9 +46,10 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     ],
   },
   compare: {
-    words: 'compare',
-    help: 'find out whether a new version of a lock is slower or faster',
+    words: 'compare [FILE]',
+    help: 'find out whether a new version of a lock is slower or less safe',
     examples: [
+      ['compare ./our-lock.mjs --against main', 'compare your own lock with its version on the git branch main'],
       [
         'compare --baseline redlock@git=main --candidate redlock',
         'compare redlock in your current code with redlock on the git branch main',

@@ -63,7 +63,7 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
   const taken =
     command === 'report'
       ? Infinity
-      : ['check', 'list', 'init', 'debate', 'scorecard', 'simulate'].includes(command)
+      : ['check', 'list', 'init', 'debate', 'scorecard', 'simulate', 'compare'].includes(command)
         ? 1
         : 0;
   if (rest.length > taken)

@@ -6,9 +6,11 @@ import { shellQuoted } from '../base/shell-text.js';
 import { readHistograms, readResult, readStored, unreadable } from '../record/stored-run.js';
 import { runPage } from '../reports/benchmark/page.js';
 import { severalRunsPage, type StoredRun } from '../reports/benchmark/several.js';
+import { againstPage } from '../reports/comparison/against-page.js';
 import { comparisonPage } from '../reports/comparison/page.js';
 import type { Page } from '../reports/shared/page.js';
 import { studyPage } from '../reports/study/page.js';
+import { againstFile, type AgainstDocument } from '../run/compare/against-document.js';
 import { compareSchemaVersion, type CompareDocument } from '../run/compare/document.js';
 import { currentComparison } from '../run/compare/stored.js';
 import { parseStudy, studyFile } from '../run/study.js';
@@ -37,13 +39,18 @@ function isStudy(folder: string): boolean {
 }
 
 function isComparison(folder: string): boolean {
-  return existsSync(join(folder, 'compare.json'));
+  return ['compare.json', againstFile].some((file) => existsSync(join(folder, file)));
 }
 
 /** Returns the report of a stored run, comparison or study. */
 export function pageOf(folder: string): Page {
   if (isStudy(folder)) return studyPage({ ...readStored(join(folder, studyFile), parseStudy), folder });
   if (!isComparison(folder)) return runPage(readResult(folder), () => readHistograms(folder));
+  if (existsSync(join(folder, againstFile))) {
+    const against = readStored(join(folder, againstFile), JSON.parse) as AgainstDocument;
+    if (against.schemaVersion !== 1) throw unreadable(folder, against.schemaVersion, 1);
+    return againstPage({ ...against, folder });
+  }
   const stored = readStored(join(folder, 'compare.json'), JSON.parse) as CompareDocument;
   const document = currentComparison(stored);
   if (document === null) throw unreadable(folder, stored.schemaVersion, compareSchemaVersion);

@@ -3,6 +3,7 @@ import { answerRequests } from '../base/child-process.js';
 import { LockbenchError } from '../contract/index.js';
 import { nearest } from '../base/plugins.js';
 import { simulationText } from '../reports/simulation/page.js';
+import { removeCheckouts } from '../revisions/checkout.js';
 import { simulate } from '../simulation/simulate.js';
 import { planSimulation, simulateCommand } from './simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate-lock.js';
@@ -34,8 +35,10 @@ function refuseUnknown(options: object): void {
 
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
-  const plan = await planSimulation(lock, { ...options });
-  const { simulation } = await simulate({ ...plan, signal: new AbortController().signal });
+  const { simulation } = await planSimulation(lock, { ...options })
+    .then((plan) => simulate({ ...plan, signal: new AbortController().signal }))
+    // The parent kills this process after the answer.
+    .finally(removeCheckouts);
   const message = simulationText(simulation, simulateCommand(lock, { ...options }));
   const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
   // A test that checks only `isBroken` must not pass without a result.

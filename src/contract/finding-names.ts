@@ -55,6 +55,7 @@ export const noteNames = [
   'kept-after-death',
   'lost-wake-up',
   'slow-recovery',
+  'leak',
   'unusual-name',
   'no-renewal',
   'fixed-renewal',

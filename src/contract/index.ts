@@ -7,6 +7,7 @@ export type * from './library.js';
 export type * from './lock-module.js';
 export type * from './lock-test.js';
 export type * from './options.js';
+export * from './costs.js';
 export * from './design.js';
 export * from './strategy.js';
 export * from './errors.js';

@@ -1,4 +1,5 @@
 /** Results of the search for mistakes in a lock. All commands that test a user's own lock report them. */
+import type { Costs, Leak } from './costs.js';
 import type { LockFindingName } from './finding-names.js';
 import type { Story } from './simulation.js';
 
@@ -19,6 +20,10 @@ export interface LockFinding {
   readonly command?: string;
   /** The place in the user's code that has sent this command, such as "lock.mjs:14". Missing if unknown. */
   readonly place?: string;
+  /** The path of the file of `place`, from the current folder. */
+  readonly file?: string;
+  /** What grows with the number of jobs, for `leak`. */
+  readonly leak?: Leak;
   /** An error of the lock. Missing if there is none. */
   readonly error?: string;
   /** Addresses of servers, for `other-servers` and `unused-servers`. */
@@ -60,6 +65,8 @@ export interface LockTest {
   readonly untested: readonly LockTestPart[];
   /** Missing in results of older versions. */
   readonly coverage?: Coverage;
+  /** Missing if nobody has asked for them, or if the lock needs real time. */
+  readonly costs?: Costs;
   /** Time in ms from the end of a job until a waiting client has the lock. Missing in results of older versions. */
   readonly handOverMs?: number;
   /** True if the lock extends its own lease while a job is running. */

@@ -59,6 +59,8 @@ export interface StrategyPlan {
   readonly name: string;
   /** Path of the file with the lock, if the user has written the lock. Null for locks that come with lockbench. */
   readonly file: string | null;
+  /** Set if `file` is a temporary copy from a git revision. Its `file` is the path in the work tree. */
+  readonly revision?: { readonly name: string; readonly commit: string; readonly file: string };
   /**
    * Environment variables that get the addresses of the servers before the file is loaded. Missing if `file` is not a
    * lock module.

@@ -1,17 +1,22 @@
-import { resolve } from 'node:path';
-import type { Fault, LoadShape, LockStrategy, Workload } from '../contract/index.js';
+import { dirname, resolve } from 'node:path';
+import { LockbenchError, type Fault, type LoadShape, type LockStrategy, type StrategyPlan, type Workload } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { RawOptions } from './options.js';
 import { describeStrategyFile, type StrategyDescription } from './strategy-file.js';
-import { isCommand, isPath, parseStrategies } from './strategy-text.js';
+import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyText } from './strategy-text.js';
+
+interface OwnFile extends Pick<StrategyPlan, 'revision'> {
+  readonly file: string;
+  readonly strategy: StrategyDescription;
+}
 
 export interface Catalogue {
   readonly strategies: readonly LockStrategy[];
-  /** Locks from the user's own files. The key is the path as the user typed it. */
-  readonly files: ReadonlyMap<string, { readonly file: string; readonly strategy: StrategyDescription }>;
+  /** Locks from the user's own files. See `fileKey` for the key. */
+  readonly files: ReadonlyMap<string, OwnFile>;
   readonly workloads: readonly Workload[];
   readonly shapes: readonly LoadShape[];
   readonly faults: readonly Fault[];
@@ -49,15 +54,11 @@ async function loadCatalogue(
   options: GivenOptions,
   plugins: <T extends Named>(kind: PluginKind) => Promise<T[]>,
 ): Promise<Catalogue> {
-  const files = new Map<string, { file: string; strategy: StrategyDescription }>();
+  const files = new Map<string, OwnFile>();
   const texts = parseStrategies(options.strategy ?? []).filter(({ name }) => isPath(name));
-  for (const path of new Set(texts.map(({ name }) => name))) {
-    const file = isCommand(path) ? path : resolve(path);
-    const textsOfPath = texts.filter(({ name }) => name === path);
-    files.set(path, {
-      file,
-      strategy: await describeStrategyFile({ path, file, texts: textsOfPath, given: options }),
-    });
+  for (const key of new Set(texts.map(fileKey))) {
+    const same = texts.filter((text) => fileKey(text) === key);
+    files.set(key, await describe(same, options));
   }
   const [strategies, workloads, shapes, faults] = await Promise.all([
     plugins<LockStrategy>('strategy'),
@@ -66,4 +67,23 @@ async function loadCatalogue(
     plugins<Fault>('fault'),
   ]);
   return { strategies, files, workloads, shapes, faults };
+}
+
+/** `texts`: all locks that come from the same version of a file. */
+async function describe(texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
+  const path = texts[0].name;
+  const own = isCommand(path) ? path : resolve(path);
+  const name = revisionOf(texts[0]);
+  if (name === undefined) return { file: own, strategy: await describeStrategyFile({ path, file: own, texts, given }) };
+  const { buildAdvice, checkOut, fileIn } = await import('../revisions/checkout.js');
+  const checkout = await checkOut(dirname(own), name);
+  const file = await fileIn(checkout, own);
+  if (file === null)
+    throw new LockbenchError('BAD_ARGUMENT', `the git revision ${name} has no file ${path}`, 'Choose a later revision.');
+  const strategy = await describeStrategyFile({ path, file, texts, given }).catch((error: unknown) => {
+    if (!(error instanceof LockbenchError)) throw error;
+    const message = `on ${name}, ${error.message.replaceAll(checkout.tree, checkout.root)}`;
+    throw new LockbenchError(error.code, message, /Cannot find/.test(message) ? buildAdvice : error.hint, { cause: error });
+  });
+  return { file, strategy, revision: { name, commit: checkout.commit, file: own } };
 }

@@ -12,7 +12,7 @@ export function optionsOf(command: Command): Readonly<Record<string, Option>> {
   );
 }
 
-/** Returns the default of an option for help texts. Empty if the user must set the option. */
+/** Returns the default of an option for help texts. */
 export function defaultOf(option: Option): string {
-  return option.defaultText ?? (showDefault(option) || (option.isRequired ? '' : 'none'));
+  return option.defaultText ?? (showDefault(option) || 'none');
 }

@@ -46,7 +46,6 @@ function sectionSchema(section: ConfigSection): Schema {
   return {
     type: 'object',
     additionalProperties: false,
-    required: fields.flatMap(([name, { isRequired }]) => (isRequired ? name : [])),
     properties: {
       name: { type: 'string', pattern: '\\S', description: 'name of this step in the output' },
       ...Object.fromEntries(fields.map(([name, field]) => [name, optionSchema(section, field)])),

@@ -64,8 +64,6 @@ type Entry = (OptionField | TextField) & {
   readonly severalValues?: 'commas' | 'repeated';
   /** A word that the option accepts instead of a number. */
   readonly keyword?: string;
-  /** Set if the commands do not work without this option. */
-  readonly isRequired?: boolean;
   /** False for options that depend on who starts the command, and who reads its output. Default: true */
   readonly isInConfigFile?: boolean;
   /** Set if the option can be combined with `--plan`, because it does not change what is measured. */
@@ -132,7 +130,7 @@ const table = {
       default: '',
       separator: /[\s,]+/,
       help: 'names of findings that do not count for your own lock, such as fails-open. Reports show the name of a mistake in brackets',
-      commands: ['run', 'scorecard', 'simulate', 'conform'],
+      commands: ['run', 'scorecard', 'simulate', 'conform', 'compare'],
     },
     topology: {
       kind: 'choice',
@@ -446,6 +444,8 @@ const table = {
       default: '',
       separator: /\n/,
       help: "condition for the results, such as 'acquire.p99<5ms' or 'redlock:violations==0'. If it is not met, the exit code is 4. Can be used several times",
+      commands: ['run', 'compare'],
+      byCommand: { compare: { help: "with --against: limit for a cost, such as 'cost.roundTrips<=1'. Can be used several times" } },
       isNeverIgnored: true,
     },
     'abort-on-fail': {
@@ -521,23 +521,37 @@ export const runOptions: Readonly<Record<string, Option>> = table;
 export const configFile = 'bench.config.json';
 
 export const comparisonOptions: Readonly<Record<string, Option>> = group('Comparing two locks', {
+  against: {
+    ...text,
+    help: 'git revision with which your own lock is compared, such as main. lockbench uses all files and packages of this revision',
+    commands: ['compare'],
+  },
+  build: {
+    ...text,
+    help: "with --against: command that builds your app in the copy of the revision, such as 'npm run build'",
+    commands: ['compare'],
+  },
   baseline: {
     ...text,
     help: 'the lock that you use now. Example: redlock@git=main is the version of redlock on the git branch main',
     commands: ['compare'],
-    isRequired: true,
   },
   candidate: {
     ...text,
     help: 'the new lock that you want to compare with the baseline, such as redlock or ./my-lock.js',
     commands: ['compare'],
-    isRequired: true,
   },
   budget: {
     ...duration,
     default: 75_000,
-    minMs: 1,
+    minMs: 0,
     help: 'how long the whole measurement may take',
+    byCommand: {
+      compare: {
+        help: 'how long the measurement in real time may take. With --against, 0 leaves it out',
+        defaultText: '75s, or 30s with --against',
+      },
+    },
     commands: ['compare', 'calibrate'],
   },
   inconclusive: {

@@ -1,5 +1,6 @@
 import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import {
+  costNames,
   LockbenchError,
   sentinelCount,
   type Addresses,
@@ -19,7 +20,7 @@ import type { Problems } from './problems.js';
 import { clientFor, clientsOf } from './resolve-client.js';
 import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
-import { isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
+import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
 
 const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
@@ -58,7 +59,7 @@ export function resolveStrategies(
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
       problems.add('--env', name, 'only the name of an environment variable, such as REDIS_URL');
-  const findings: readonly string[] = [...Object.keys(mistakeRules), ...noteNames];
+  const findings: readonly string[] = [...Object.keys(mistakeRules), ...noteNames, ...costNames, 'real-time'];
   for (const name of given.accept ?? [])
     if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);
   const labels = plans.map((plan) => plan.label);
@@ -116,7 +117,7 @@ function resolveStrategy(
   catalogue: Catalogue,
   problems: Problems,
 ): StrategyPlan | null {
-  const found = isPath(text.name) ? catalogue.files.get(text.name) : undefined;
+  const found = isPath(text.name) ? catalogue.files.get(fileKey(text)) : undefined;
   const strategy = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
   if (strategy === undefined) return null;
   const missing = found === undefined ? missingLibrary(strategy) : null;
@@ -141,6 +142,7 @@ function resolveStrategy(
     label,
     name: strategy.name,
     file: found?.file ?? null,
+    ...(found?.revision === undefined ? {} : { revision: found.revision }),
     ...(strategy.isModule === true ? { env: given.env ?? defaultValues.env } : {}),
     ...(given.accept === undefined ? {} : { accepted: given.accept }),
     options,
@@ -171,6 +173,7 @@ export function settingsOf(
   const own: Record<string, string> = {};
   const chosen: Record<string, string> = {};
   for (const [key, value] of text.settings) {
+    if (key === 'git' && isPath(text.name)) continue;
     if (Object.hasOwn(chosen, key) || Object.hasOwn(own, key))
       problems.refuse(nameOf(key), value, 'this option is set twice');
     if (Object.hasOwn(strategy.options, key)) chosen[key] = value;

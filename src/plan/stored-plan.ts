@@ -163,9 +163,12 @@ function thresholdsOf(stored: Plan): Plan['thresholds'] {
 const portable: readonly string[] = ['single', 'quorum', 'replicated', 'sentinel', 'redis-cluster'];
 
 /** Returns text for the option `--strategy`, such as `redlock@quorum=all,client=ioredis`. */
-function strategyText({ name, file, options, client, topology, retry, fencing }: StrategyPlan): string {
+function strategyText(strategy: StrategyPlan): string {
+  const { name, revision, options, client, topology, retry, fencing } = strategy;
+  const file = revision?.file ?? strategy.file;
   const times = retry?.kind === 'fixed' ? `${retry.minMs}ms` : `${retry?.minMs}ms-${retry?.maxMs}ms`;
   const settings = [
+    ...(revision === undefined ? [] : [`git=${revision.commit}`]),
     ...Object.entries(options ?? {}).map(([key, value]) => `${key}=${value}`),
     ...(client == null ? [] : [`client=${client}`]),
     ...(topologiesByOption.nodes.includes(topology?.kind) ? [`nodes=${topology.nodes}`] : []),
@@ -183,7 +186,8 @@ function withoutClaims({ strategies, measurements, ...plan }: Plan): Record<stri
   return {
     ...plan,
     ...(measurements.length > 0 ? { measurements } : {}),
-    strategies: strategies.map((one) => omit(one, 'claims', 'redisKeys', 'library', 'leastTtlMs')),
+    strategies: strategies.map((one) =>
+ omit(one, 'claims', 'redisKeys', 'library', 'leastTtlMs', ...(one.revision ? (['file', 'revision'] as const) : []))),
   };
 }
 

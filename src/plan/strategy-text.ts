@@ -25,6 +25,17 @@ export function strategyText({ name, settings }: StrategyText): string {
   return settings.length === 0 ? name : `${name}@${settings.map(([key, value]) => `${key}=${value}`).join(',')}`;
 }
 
+/** Returns the git revision in a text such as `./our-lock.mjs@git=main`. */
+export function revisionOf({ settings }: StrategyText): string | undefined {
+  return settings.find(([key]) => key === 'git')?.[1];
+}
+
+/** Returns the same text for all locks that come from the same version of a file. */
+export function fileKey(text: StrategyText): string {
+  const revision = revisionOf(text);
+  return revision === undefined ? text.name : `${text.name}@git=${revision}`;
+}
+
 export function parseStrategies(texts: readonly string[]): readonly StrategyText[] {
   return texts.flatMap((text) => parseText(text));
 }

@@ -14,11 +14,13 @@ export const lockTestMs = 5_000;
 const realStories = 70;
 
 export interface LockTestRequest extends RealSetup {
+  /** Set to count what the lock costs, too. Default: false */
+  readonly hasCosts?: boolean;
   onPhase?(text: string): void;
 }
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
-  const { strategy, signal, onPhase } = request;
+  const { strategy, signal, hasCosts = false, onPhase } = request;
   const stories = storiesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = strategy.file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
@@ -27,7 +29,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
   if (reason === null)
     try {
       onPhase?.('looking for mistakes in virtual time');
-      const { test } = await simulate({ strategy, signal, ...(stories === null ? {} : { stories }) });
+      const { test } = await simulate({ strategy, signal, hasCosts, ...(stories === null ? {} : { stories }) });
       signal.throwIfAborted();
       return withServerNotes(test!, request, []);
     } catch (error) {

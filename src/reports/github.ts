@@ -2,6 +2,7 @@
  * Prints messages that GitHub Actions shows as annotations of a job. Special characters are escaped as in @actions/core
  * (packages/core/src/command.ts). GitHub shows only ten annotations of each level.
  */
+import { relative } from 'node:path';
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Reporter, TestCase } from './shared/page.js';
@@ -14,8 +15,8 @@ export default {
       suites.flatMap((suite) =>
         suite.cases
           .filter((one) => one.outcome === outcome)
-          .map(({ name, message, evidence = [] }) =>
-            annotation(level, `${suite.name}: ${name}`, [message, ...linesOf(evidence)].join('\n')),
+          .map(({ name, message, evidence = [], place }) =>
+            annotation(level, `${suite.name}: ${name}`, [message, ...linesOf(evidence)].join('\n'), place),
           ),
       );
     return [
@@ -27,8 +28,13 @@ export default {
   },
 } satisfies Reporter;
 
-function annotation(level: 'error' | 'warning' | 'notice', title: string, text: string): string {
-  return `::${level} title=${escaped(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escaped(text)}\n`;
+function annotation(level: 'error' | 'warning' | 'notice', title: string, text: string, place?: TestCase['place']): string {
+  // GitHub needs the path from the top of the repository.
+  const where = place && { file: relative(process.env['GITHUB_WORKSPACE'] ?? '', place.file), line: String(place.line) };
+  const properties = Object.entries({ ...where, title }).map(
+    ([name, value]) => `${name}=${escaped(value).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
+  );
+  return `::${level} ${properties.join(',')}::${escaped(text)}\n`;
 }
 
 function escaped(text: string): string {

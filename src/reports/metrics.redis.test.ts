@@ -54,7 +54,7 @@ it.each([
   ['a published library', 'redis-semaphore', []],
   ['a strategy file', strategyFile, []],
   ['no lock', 'none', commandMetrics],
-  ['a lock file', lockFile, commandMetrics],
+  ['a lock file', lockFile, []],
   ['a strategy file with its own connection', ownConnection, commandMetrics],
 ])('%s has a value for exactly the metrics that were measured', async (_, strategy, unmeasured) => {
   expectHonestMetrics((await measure({ strategy })).runs[0], unmeasured);
@@ -66,9 +66,9 @@ it('a program has a value for exactly the metrics that were measured', { tags: [
 });
 
 it('does not count the commands with which lockbench watches the lease of a lock file', async () => {
-  const options = { strategy: lockFile, keys: '1', ttl: '250ms', hold: '60ms', threshold: ['commandsPerGrant<100'] };
+  const options = { strategy: lockFile, keys: '1', ttl: '250ms', hold: '60ms', contenders: '1', workers: '1' };
   const { runs } = await measure(options, { ...flawless, renews: true });
-  expect(runs[0].thresholds).toMatchObject([{ ok: false, why: expect.stringContaining('its own connections') }]);
+  expect([runs[0].commandsPerGrant, runs[0].roundTripsPerGrant]).toEqual([2, 2]);
 });
 
 it('does not know why attempts failed if a lock file throws errors', async () => {
@@ -80,7 +80,7 @@ export default ({ urls }) => {
 };`;
   const options = { strategy: file('throws.mjs', source), keys: '1', contenders: '1', retries: '0' };
   const [run] = (await measure(options)).runs;
-  expectHonestMetrics(run, [...commandMetrics, 'unknown', 'refused.busy', 'refused.tooLate', 'refused.unreachable']);
+  expectHonestMetrics(run, ['unknown', 'refused.busy', 'refused.tooLate', 'refused.unreachable']);
   expect(run).toMatchObject({ unknown: null, refused: { busy: null, tooLate: null, unreachable: null } });
 });
 

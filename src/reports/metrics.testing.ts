@@ -10,7 +10,7 @@ export const commandMetrics = ['commandsPerGrant', 'roundTripsPerGrant'] as cons
 /** Metrics that count events. All other metrics of a working lock are larger than 0 if they were measured. */
 const mayBeZero = /^(violations|starved|unknown|errors|handoffs|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
-const mayBeMissing = /^(trialsViolated|(extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
+const mayBeMissing = /^(trialsViolated|(cost|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
 /** Checks all metrics of a run in its thresholds and its CSV report. `unmeasured`: the metrics that must have no value. */
 export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[]): void {

@@ -1,7 +1,8 @@
 /** Tests locks from the user's own files before they are measured. */
-import type { Evidence, LockTest, Plan, RunResult, StrategyPlan, Verdict } from '../contract/index.js';
+import { costKinds, type Evidence, type LockTest, type Plan, type RunResult, type StrategyPlan, type Verdict } from '../contract/index.js';
 import type { Observer } from '../base/observer.js';
 import { serverUseText } from '../base/server-use.js';
+import { thresholdsFor } from '../checks/shared/thresholds.js';
 import { testLock } from '../preflight/lock-test.js';
 import type { Contestant } from './by-turns.js';
 
@@ -24,6 +25,7 @@ export async function testOwnLocks(
         endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
+        hasCosts: thresholdsFor(plan, strategy).some(({ metric }) => metric in costKinds),
         onPhase: (text) => observer.phase(`${strategy.label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText))

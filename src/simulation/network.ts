@@ -140,6 +140,12 @@ export class Network implements SocketNetwork {
     return this.server.call(...words);
   }
 
+  /** Runs a script in the database of the lock, and returns the number that it answers. */
+  evaluate(script: string, argument: string): number {
+    this.#setServerTime();
+    return this.server.evaluate(script, argument);
+  }
+
   #setServerTime(): void {
     this.server.setTime(epochMs + this.time.nowMs * this.clockRate + this.aheadMs);
   }

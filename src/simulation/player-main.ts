@@ -3,10 +3,13 @@ import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { answerRequests } from '../base/child-process.js';
 import { loadLockModule } from '../base/lock-file.js';
-import type { PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
+import { folderInRevision } from '../base/revision-folder.js';
+import type { Costs, Leak, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
 import type { StrictRules } from '../stories/judge.js';
 import { needsLongWait, type Outcome, type Telling } from '../stories/outcome.js';
 import type { StoryPlan } from '../stories/story.js';
+import { measureCosts } from './costs/costs.js';
+import { findLeaks } from './costs/leaks.js';
 import { moduleOfDesign } from './design-module.js';
 import { StoryPlayer, type Knowledge } from './player.js';
 import { ServerLink } from './server-link.js';
@@ -18,12 +21,15 @@ export interface PlayerSetup {
   readonly strict: StrictRules;
   /** Null if the player must find out how the lock works. */
   readonly known: Knowledge | null;
+  /** Limit for the connections to each server. Missing for the usual limit. */
+  readonly connections?: number;
 }
 
 export type PlayerRequest =
   | { readonly kind: 'open'; readonly setup: PlayerSetup }
   | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly isImpatient: boolean }
   | { readonly kind: 'tell'; readonly story: StoryPlan }
+  | { readonly kind: 'costs' | 'leaks' }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
 
 export type PlayerAnswer =
@@ -32,6 +38,8 @@ export type PlayerAnswer =
   /** `isFull`: true if the process must be replaced, for example because it uses too much memory. It has then left out the last stories. */
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
   | { readonly kind: 'told'; readonly telling: Telling }
+  | { readonly kind: 'costs'; readonly costs: Costs }
+  | { readonly kind: 'leaks'; readonly leaks: readonly Leak[] | string }
   | { readonly kind: 'paid'; readonly story: PaymentStory };
 
 interface PackageFile {
@@ -46,14 +54,16 @@ const mostGrowth = 150e6;
 let player: StoryPlayer | null = null;
 let firstBytes: number | null = null;
 
-async function open({ strategy, servers, strict, known }: PlayerSetup): Promise<PlayerAnswer> {
+async function open({ strategy, servers, strict, known, connections }: PlayerSetup): Promise<PlayerAnswer> {
   const { file, env } = strategy;
+  // An app can read files, such as scripts, by their path from the current folder.
+  if (file !== null) process.chdir(folderInRevision(file) ?? '.');
   // The code of a Redis client has many functions between a socket and the code of the lock.
   Error.stackTraceLimit = 40;
   player = new StoryPlayer({
     strategy,
     strict,
-    servers: await Promise.all(servers.map((server) => ServerLink.open(server))),
+    servers: await Promise.all(servers.map((server) => ServerLink.open(server, connections))),
     // Only lock modules have the field `env`, and no complete strategies.
     load: async () =>
       (file !== null && env !== undefined ? await loadLockModule(file, true) : null) ?? moduleOfDesign(strategy),
@@ -93,6 +103,10 @@ async function answer(request: PlayerRequest): Promise<PlayerAnswer> {
       return play(request.stories, request.isImpatient);
     case 'tell':
       return { kind: 'told', telling: await player!.tell(request.story) };
+    case 'costs':
+      return { kind: 'costs', costs: await measureCosts(player!.costSetup) };
+    case 'leaks':
+      return { kind: 'leaks', leaks: await findLeaks(player!.costSetup, false) };
     case 'pay':
       return { kind: 'paid', story: await player!.pay(request.choice) };
   }

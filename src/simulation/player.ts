@@ -9,6 +9,7 @@ import type { StrictRules } from '../stories/judge.js';
 import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
 import type { StoredKey } from '../stories/stage.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
+import type { CostSetup } from './costs/cost-stage.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
 import type { ServerLink } from './server-link.js';
@@ -141,6 +142,18 @@ export class StoryPlayer {
     const again = await play();
     if (again?.names[0] !== outcome.names[0]) this.#isStateful = true;
     return again;
+  }
+
+  /** The parts that the measurement of costs needs. */
+  get costSetup(): CostSetup {
+    const forget = (isClean: boolean): void => {
+      if (this.#isStateful || !isClean) this.#modules.clear();
+      this.#hasLeftovers ||= !isClean;
+    };
+    forget(true);
+    const load = async (process: SimProcess): Promise<LockModule> =>
+      this.#modules.get(process.number) ?? this.#load(process);
+    return { world: this.#world, facts: this.#facts, load, forget };
   }
 
   async tell(story: StoryPlan): Promise<Telling> {

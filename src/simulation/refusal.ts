@@ -19,11 +19,12 @@ export function otherServer(address: string): LockbenchError {
 }
 
 /** Returns the words that name a lock and its servers on the command line. */
-export function lockWords({ file, label, env = [], topology }: StrategyPlan): readonly string[] {
+export function lockWords({ file, revision, label, env = [], topology }: StrategyPlan): readonly string[] {
   if (file === null) return [label];
-  const path = relative('', file);
+  const own = revision?.file ?? file;
+  const path = relative('', own);
   return [
-    file.startsWith('exec:') || path.startsWith('..') ? file : `./${path}`,
+    `${own.startsWith('exec:') || path.startsWith('..') ? own : `./${path}`}${revision ? `@git=${revision.name}` : ''}`,
     ...(env.length === 0 ? [] : ['--env', env.join(',')]),
     ...(topology.kind === 'single' ? [] : ['--topology', topology.kind]),
     ...(topology.nodes === 1 ? [] : ['--nodes', String(topology.nodes)]),

@@ -17,7 +17,7 @@ for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key 
 return found`;
 /** A key that lives longer than this counts as one that never expires. */
 const yearMs = 365 * 86_400_000;
-const spareConnections = 24;
+const usualConnections = 24;
 /** Limit for stored scripts and greetings, because a lock can put a new token into each of them. */
 const mostStored = 200;
 /** Fields of `INFO` that are the same in every run. */
@@ -78,7 +78,8 @@ export class ServerLink {
 
   #setClock: (epochMs: number) => void = () => {};
 
-  static async open({ host, port, clockFile }: VirtualServer): Promise<ServerLink> {
+  /** `connections`: how many connections the clients may have at the same time. */
+  static async open({ host, port, clockFile }: VirtualServer, connections = usualConnections): Promise<ServerLink> {
     const first = await ServerConnection.open({ host, port });
     first.write(request('CONFIG', 'GET', 'dir'));
     const [, , , , folder = ''] = first.read().split('\r\n');
@@ -90,7 +91,7 @@ export class ServerLink {
       ServerConnection.open({ path: `/proc/self/fd/${fd}/${socketName}` });
     const link = new ServerLink(
       await openOne(),
-      await Promise.all(Array.from({ length: spareConnections }, openOne)),
+      await Promise.all(Array.from({ length: connections }, openOne)),
       fd,
     );
     link.#setClock = frozenClock(clockFile, () => link.#serverMs());
@@ -151,6 +152,11 @@ export class ServerLink {
     return keysIn(this.call('EVAL', listKeys, 0));
   }
 
+  evaluate(script: string, argument: string): number {
+    this.#select(this.watchedDatabase);
+    return numberAt(this.call('EVAL', script, 0, argument), 0);
+  }
+
   /** Asks for these keys together with each command of a client, which saves a round trip in `statesOf`. */
   watch(keys: readonly string[]): void {
     if (keys.join() === this.#watched.join()) return;
@@ -177,7 +183,7 @@ export class ServerLink {
   take(): ServerConnection {
     const connection = this.spare.pop();
     if (connection === undefined)
-      throw notSimulated(`a lock with more than ${spareConnections} connections at the same time`);
+      throw notSimulated(`a lock with more than ${this.#used.size} connections at the same time`);
     this.#used.add(connection);
     return connection;
   }

@@ -37,6 +37,8 @@ export class SimSocket extends Duplex {
   readonly remoteFamily = 'IPv4';
   readonly remotePort: number;
   readonly owner: SimProcess;
+  /** The code that has opened the connection. */
+  readonly opener: Sender;
   /** Part of a request whose rest has not arrived yet. */
   unread = '';
   /** The database that the client has chosen with `SELECT`. */
@@ -61,6 +63,7 @@ export class SimSocket extends Duplex {
     const { time } = network;
     this.remotePort = network.port;
     this.owner = time.current!;
+    this.opener = network.senderOf();
     network.sockets.add(this);
     time.schedule(network.delayMs(), this.owner, () => {
       if (this.destroyed) return;

@@ -4,10 +4,11 @@
  */
 import { availableParallelism } from 'node:os';
 import { nowMs } from '../base/clock.js';
-import { LockbenchError, type LockTest, type Simulation, type StrategyPlan, type Trouble } from '../contract/index.js';
+import { LockbenchError, type Costs, type Leak, type LockFinding, type LockTest, type Simulation, type StrategyPlan, type Trouble } from '../contract/index.js';
+import { faultKinds } from '../stories/faults.js';
 import { lockTestOf } from '../stories/lock-test.js';
 import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
-import type { StoryPlan } from '../stories/story.js';
+import { parseStory, type StoryPlan } from '../stories/story.js';
 import { lockWords, realTimeHint, withWayOut } from './refusal.js';
 import { VirtualPlayer } from './virtual-player.js';
 
@@ -15,6 +16,8 @@ export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'sto
   readonly strategy: StrategyPlan;
   /** The troubles that the user has chosen with `--fault`. Only what they cause is reported. Default: null */
   readonly asked?: readonly Trouble[] | null;
+  /** Set to count what the lock costs, too. Default: false */
+  readonly hasCosts?: boolean;
   /** Plays only this story. */
   readonly story?: StoryPlan;
   /** Searches for this time in ms on all cores. The time begins with the first stories, because loading can take long. */
@@ -30,6 +33,16 @@ export interface Simulated {
   readonly test: LockTest | null;
 }
 
+/** What a lock shows without faults. */
+interface Extras {
+  costs: Costs | null;
+  leaks: readonly Leak[];
+}
+
+function noteOf(leak: Leak): LockFinding {
+  return { name: 'leak', isMistake: false, leak };
+}
+
 /** Limit for the effort of a search whose size nobody has chosen, in about as many commands. */
 const usualWork = 150_000;
 
@@ -43,17 +56,33 @@ export async function simulate(request: SimulationRequest): Promise<Simulated> {
   const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : 1;
   let player: VirtualPlayer | null = null;
   let search: Search | null = null;
+  const extras: Extras = { costs: null, leaks: [] };
   try {
     player = await VirtualPlayer.open({ strategy, signal, strict, cores });
+    if (request.hasCosts === true) extras.costs = await player.costs();
     search = new Search(player, optionsOf(request));
     await (request.story === undefined ? search.run() : search.playOne(request.story));
+    // The jobs of a broken lock often do not come to an end.
+    const isSound = !search.result().findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
+    const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
+    if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await player.leaks());
   } catch (error) {
     // An interrupted search keeps what it has found.
     if (!signal.aborted) throw withWayOut(error, strategy);
   } finally {
     await player?.close();
   }
-  return simulatedOf(request, player, search?.result() ?? nothingPlayed);
+  return simulatedOf(request, player, search?.result() ?? nothingPlayed, extras);
+}
+
+/** Returns whether a lock breaks the same rule in a story as the lock for which the story was found. */
+export async function hasMistakeIn(
+  strategy: StrategyPlan,
+  { text, mistake }: NonNullable<LockFinding['story']>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { simulation } = await simulate({ strategy, signal, story: parseStory(text!, Object.keys(faultKinds)) });
+  return simulation.findings.some((one) => one.isMistake && one.story?.mistake === mistake);
 }
 
 function optionsOf(request: SimulationRequest): SearchOptions {
@@ -69,7 +98,7 @@ function optionsOf(request: SimulationRequest): SearchOptions {
   };
 }
 
-function simulatedOf(request: SimulationRequest, player: VirtualPlayer | null, result: SearchResult): Simulated {
+function simulatedOf(request: SimulationRequest, player: VirtualPlayer | null, result: SearchResult, { costs, leaks }: Extras): Simulated {
   const { strategy, asked = null } = request;
   const { refusedWrites, refusal, stories } = result;
   const test =
@@ -77,7 +106,7 @@ function simulatedOf(request: SimulationRequest, player: VirtualPlayer | null, r
     lockTestOf({
       strategy,
       result,
-      learned: player.known,
+      learned: { ...player.known, notes: [...leaks.map(noteOf), ...player.known.notes] },
       usedServers: player.known.usedServers,
       lockWords: lockWords(strategy),
       asked,
@@ -98,7 +127,7 @@ function simulatedOf(request: SimulationRequest, player: VirtualPlayer | null, r
     ...(refusal === null ? {} : { refusal }),
     versions: { node: process.version.slice(1), ...player?.versions },
   };
-  return { simulation, test };
+  return { simulation, test: test && costs ? { ...test, costs } : test };
 }
 
 /** Throws an error with the reason if the lock cannot run in virtual time, or cannot have one of the troubles. */

@@ -1,7 +1,7 @@
 /** Redis servers in virtual time, and the processes that play stories with them. */
 import { RequestChild } from '../base/child-process.js';
 import { serverVariables } from '../base/server-variables.js';
-import type { PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
+import type { Costs, Leak, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
 import type { LockFacts } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
 import type { Outcome, Telling } from '../stories/outcome.js';
@@ -16,6 +16,8 @@ import { virtualUrls } from './world.js';
 /** Ends a lock that never returns. Stories have limits of their own, which do not depend on the machine. */
 const limitMs = 180_000;
 const storiesPerGroup = 25;
+/** Eight clients with several connections each. */
+const connectionsOfCosts = 100;
 
 export interface VirtualSetup {
   readonly strategy: StrategyPlan;
@@ -38,8 +40,8 @@ class Seat {
     readonly running: VirtualServers,
   ) {}
 
-  /** Returns the process, and starts it if there is none. */
-  async process(): Promise<RequestChild<PlayerRequest, PlayerAnswer>> {
+  /** Returns the process, and starts it if there is none. `connections`: see `PlayerSetup`. */
+  async process(connections?: number): Promise<RequestChild<PlayerRequest, PlayerAnswer>> {
     const { strategy, signal, strict = {} } = this.setup;
     signal.throwIfAborted();
     if (this.#child !== null) return this.#child;
@@ -53,7 +55,7 @@ class Seat {
       quiet: true,
     }));
     const opened = await child.ask(
-      { kind: 'open', setup: { strategy, servers, strict, known: this.known } },
+      { kind: 'open', setup: { strategy, servers, strict, known: this.known, ...(connections === undefined ? {} : { connections }) } },
       limitMs,
       'opened',
     );
@@ -143,6 +145,21 @@ export class VirtualPlayer implements Player {
   async tell(story: StoryPlan, isProof: boolean): Promise<Telling> {
     if (isProof) await this.#first.endProcess();
     return (await (await this.#first.process()).ask({ kind: 'tell', story }, limitMs, 'told')).telling;
+  }
+
+  /** Uses a new process, so that the figures do not depend on earlier stories. */
+  async costs(): Promise<Costs> {
+    await this.#first.endProcess();
+    const child = await this.#first.process(connectionsOfCosts);
+    const { costs } = await child.ask({ kind: 'costs' }, limitMs, 'costs');
+    await this.#first.endProcess();
+    return costs;
+  }
+
+  /** Returns none if the jobs did not come to an end. The stories show the reason. */
+  async leaks(): Promise<readonly Leak[]> {
+    const { leaks } = await (await this.#first.process()).ask({ kind: 'leaks' }, limitMs, 'leaks');
+    return typeof leaks === 'string' ? [] : leaks;
   }
 
   /** Plays a story in which two workers want to collect the same bill. */

@@ -5,7 +5,7 @@ import { seededRandom } from '../base/random.js';
 import { errorOf, placeIn } from '../base/user-code.js';
 import type { LockModule, ModuleLock } from '../contract/index.js';
 import { runCall } from '../stories/call.js';
-import type { Request, Sender } from '../stories/history.js';
+import type { Request } from '../stories/history.js';
 import type { ServerFaults, Stage, StageListener } from '../stories/stage.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import { isGreeting } from './command-kinds.js';
@@ -103,19 +103,9 @@ export class VirtualStage implements Stage {
   }
 
   #findSenders(): void {
-    let starter: Sender['place'] = null;
-    const place = (): Sender['place'] => placeIn(new Error()) ?? starter;
+    const place = this.setup.world.time.throughImmediates(() => placeIn(new Error()));
     for (const network of this.#networks)
       network.senderOf = () => ({ client: place() === null ? null : (running.getStore() ?? null), place: place() });
-    // node-redis sends its commands from a `setImmediate`, so they belong to the line that has started it.
-    this.setup.world.time.wrapImmediate = (run) => {
-      const own = place();
-      return () => {
-        starter = own;
-        run();
-        starter = null;
-      };
-    };
   }
 
   #look(server: number, request: Request | null): void {

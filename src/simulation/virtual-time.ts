@@ -36,6 +36,15 @@ export interface TimedEvent {
   isCancelled: boolean;
 }
 
+/** A timer of the simulated code. */
+export interface WatchedTimer {
+  readonly delayMs: number;
+  /** Called each time that the timer runs its callback. */
+  onEnd: (() => void) | null;
+  /** Returns the time in ms for which the timer stays. Infinity for an interval that is still running. */
+  lastsMs(): number;
+}
+
 export class VirtualTime {
   nowMs = 0;
   /** The process whose code has run last. */
@@ -44,6 +53,8 @@ export class VirtualTime {
   steps = 0;
   /** Receives the callback of each `setImmediate`, and returns the function that runs in its place. Default: none */
   wrapImmediate: ((run: () => void) => () => void) | null = null;
+  /** Receives each new timer. Default: none */
+  onTimer: ((timer: WatchedTimer) => void) | null = null;
   /** Knows the process of a callback also if something real, such as an import, happened in between. */
   readonly #context = new AsyncLocalStorage<SimProcess | null>();
   #order = 0;
@@ -65,11 +76,29 @@ export class VirtualTime {
     return this.#context.run(process, run);
   }
 
+  /**
+   * Returns a function like `find`. In the callback of a `setImmediate`, it falls back on what `find` returned at the call of
+   * `setImmediate`. This finds the line behind a command of node-redis, which sends its commands from such a callback.
+   */
+  throughImmediates<T>(find: () => T | null): () => T | null {
+    let starter: T | null = null;
+    const found = (): T | null => find() ?? starter;
+    this.wrapImmediate = (run) => {
+      const own = found();
+      return () => {
+        starter = own;
+        run();
+        starter = null;
+      };
+    };
+    return found;
+  }
+
   reset(): void {
     this.nowMs = 0;
     this.latest = null;
     this.steps = 0;
-    this.wrapImmediate = null;
+    this.wrapImmediate = this.onTimer = null;
     this.#order = 0;
     this.#events = [];
   }

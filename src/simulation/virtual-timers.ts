@@ -1,7 +1,7 @@
 /** Replaces the timers of Node.js by timers in virtual time. */
 import { AsyncResource } from 'node:async_hooks';
 import { builtin, type Functions, type Replacements } from './replacements.js';
-import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
+import type { SimProcess, TimedEvent, VirtualTime, WatchedTimer } from './virtual-time.js';
 
 type Callback = (...args: unknown[]) => void;
 
@@ -14,7 +14,8 @@ const numberedTimers = new Map<number, VirtualTimer>();
 /** Node runs a timer with a longer delay after 1 ms. */
 const longestDelayMs = 2 ** 31 - 1;
 
-class VirtualTimer {
+class VirtualTimer implements WatchedTimer {
+  onEnd: (() => void) | null = null;
   readonly #id: number;
   /** Keeps the stores of all `AsyncLocalStorage`s for the callback. */
   readonly #scope = new AsyncResource('Timeout');
@@ -23,19 +24,25 @@ class VirtualTimer {
   constructor(
     private readonly time: VirtualTime,
     private readonly owner: SimProcess | null,
-    private readonly delayMs: number,
+    readonly delayMs: number,
     private readonly run: () => void,
     private readonly isRepeated: boolean,
   ) {
     this.#event = this.#start();
     this.#id = this.#event.order;
+    time.onTimer?.(this);
   }
 
   #start(): TimedEvent {
     return this.time.schedule(this.delayMs, this.owner, () => {
       if (this.isRepeated) this.#event = this.#start();
+      this.onEnd?.();
       this.#scope.runInAsyncScope(this.run);
     });
+  }
+
+  lastsMs(): number {
+    return this.#event.isCancelled ? 0 : this.isRepeated ? Infinity : this.#event.atMs - this.time.nowMs;
   }
 
   ref(): this {

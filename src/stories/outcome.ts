@@ -1,4 +1,5 @@
 /** Turns a history into the small result that a search needs. */
+import { relative } from 'node:path';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
 import type { LockFinding, LockFindingName, Story, Trouble } from '../contract/index.js';
 import { faultKinds, type KeyLife } from './faults.js';
@@ -128,7 +129,7 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
         isMistake: isMistakeName(name),
         ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
         ...(request === undefined ? {} : { command: requestText(request) }),
-        ...(place === null ? {} : { place: placeText(place) }),
+        ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
         ...(error == null ? {} : { error: error.text }),
         story: storyOf(finding),
       };

@@ -7,6 +7,7 @@ import {
   type BackendClients,
   type LockSession,
   type LockStrategy,
+  type NodeFailure,
   type PortName,
 } from '../contract/index.js';
 import { openBackend, type BackendClient } from '../backends/clients.js';
@@ -16,7 +17,7 @@ import { publishedPackage } from '../base/packages.js';
 import { loadStrategy } from '../base/plugins.js';
 import { checkOpenFiles } from '../base/system-errors.js';
 import { nodeFailuresSince } from '../record/counters.js';
-import { watchErrorReplies } from './error-replies.js';
+import { LockTraffic } from './lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
 import type { WorkerReport, WorkerTask } from './protocol.js';
 import { realEnv } from './worker-context.js';
@@ -62,8 +63,8 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   checkOpenFiles();
   const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
-  const errorReplies = design.isModule === true ? watchErrorReplies(endpoints) : null;
-  const failures = errorReplies ?? (() => opened.failures());
+  const traffic = design.isModule === true ? new LockTraffic(endpoints) : null;
+  const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
   const session = await openSession(design, task, recordedClient(opened, recorder));
   return {
     session,
@@ -71,11 +72,14 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
     clientOptions: clientOptionsOf(task, opened, design, session),
     isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
     meter() {
-      const before = { ...opened.meter, failures: failures(), dropped: session.backlog().dropped };
+      const meter = traffic ?? opened.meter;
+      const { commands, roundTrips } = meter;
+      const before = { commands, roundTrips, failures: failures(), dropped: session.backlog().dropped };
       return () => {
         const { pending, peak, dropped } = session.backlog();
-        const counted = (what: 'commands' | 'roundTrips'): number | null =>
-          session.hasOwnConnections === true ? null : opened.meter[what] - before[what];
+        // The commands of a program, a thread or a native add-on cannot be seen.
+        const isUnseen = session.hasOwnConnections === true && (traffic?.commands ?? 0) === 0;
+        const counted = (what: 'commands' | 'roundTrips'): number | null => (isUnseen ? null : meter[what] - before[what]);
         return {
           commands: counted('commands'),
           roundTrips: counted('roundTrips'),

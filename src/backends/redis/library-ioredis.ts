@@ -1,6 +1,7 @@
 /** Creates ioredis clients for lock libraries from npm, and counts the commands that these libraries send. */
 import { Cluster, Redis } from 'ioredis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
+import { socketsOfLockbench } from '../../base/connections.js';
 import { serverNameOption, type NodeEndpoint } from '../shared/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
@@ -116,6 +117,7 @@ const pingMessage = 'lockbench';
  */
 function countWrites(redis: Redis, pipelined: Pipelined, watch: LibraryMeter): void {
   const { stream } = redis;
+  socketsOfLockbench.add(stream);
   const write = stream.write.bind(stream) as (chunk: string | Buffer) => boolean;
   stream.write = ((chunk: string | Buffer) => {
     if (redis.status === 'ready') {

@@ -3,7 +3,11 @@
  * If it has `ofRounds`, describe its field in `RunResult` and in `results/schema/summary.schema.json`.
  */
 import {
+  costKinds,
+  costNames,
   latencyNames,
+  type CostName,
+  type Costs,
   type LatencyName,
   type LatencySummary,
   type MetricUnit,
@@ -135,6 +139,7 @@ export const metrics: readonly Metric[] = [
   refused('busy', 'because the lock was busy until the client gave up'),
   refused('tooLate', 'because the servers answered too late'),
   refused('unreachable', 'because too few servers answered'),
+  ...costNames.map(costMetric),
 ];
 
 export function metricNamed(name: string): Metric | undefined {
@@ -221,7 +226,7 @@ function whyNotCounted({ topology, grants, verdicts }: RunResult): string {
   );
   return isIncomplete
     ? 'the commands of a worker that failed were not counted'
-    : 'this lock has its own connections to the servers, and lockbench does not count their commands';
+    : 'this lock has its own connections to the servers, and lockbench cannot see their commands';
 }
 
 function refused(why: keyof RunResult['refused'], help: string): Metric {
@@ -233,6 +238,20 @@ function refused(why: keyof RunResult['refused'], help: string): Metric {
     of: ({ attempts, refused: { [why]: count } }) =>
       attempts === 0 ? 'no client tried to get the lock' : count === null ? unknownCause : count / attempts,
   };
+}
+
+function costMetric(name: CostName): Metric {
+  const { title, unit } = costKinds[name];
+  const help = `for a lock file, in virtual time: ${title}`;
+  return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
+}
+
+/** Returns the mean of all seeds, or a text that explains why there is no value. */
+export function costOrReason(name: CostName, costs: Costs | undefined): number | string {
+  if (costs === undefined) return 'costs are counted only for a lock file that can run in virtual time';
+  const values = costs.values[name];
+  if (values === undefined) return `this cost could not be counted, because ${costs.whyMissing}`;
+  return Number((values.reduce((total, value) => total + value, 0) / values.length).toFixed(3));
 }
 
 function sum(rounds: readonly Round[], of: (round: Round) => number): number {

@@ -17,10 +17,15 @@ export function thresholdsFor(
 }
 
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
-  const { strategy: _, ...shown } = threshold;
   const metric = metricNamed(threshold.metric);
   const figure =
     metric === undefined ? `lockbench has no metric with the name ${threshold.metric}` : valueOrReason(metric, run);
+  return judgeFigure(threshold, figure);
+}
+
+/** `figure`: the value of the metric, or the reason why it has none. */
+export function judgeFigure(threshold: ThresholdPlan, figure: number | string): ThresholdResult {
+  const { strategy: _, ...shown } = threshold;
   if (typeof figure === 'string') return { ...shown, observed: null, ok: false, why: figure };
   return { ...shown, observed: figure, ok: holds(threshold, figure), why: '' };
 }

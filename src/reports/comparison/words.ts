@@ -96,7 +96,7 @@ export function speedSentence(document: CompareDocument): string {
   }
 }
 
-function gatedWords(metrics: readonly Metric[], verdict: Metric['verdict']): string {
+export function gatedWords(metrics: readonly Metric[], verdict: Metric['verdict']): string {
   return metrics
     .filter((one) => one.gated && one.verdict === verdict)
     .map(changeInWords)
@@ -154,7 +154,7 @@ export function countSentences(document: CompareDocument): string[] {
     const [before, now] = values.map((value) => value || null);
     if (before === null || now === null) {
       const textOf = (value: number | null): string => (value === null ? 'not counted' : formatNumber(value));
-      return `${what}: baseline ${textOf(before)}, candidate ${textOf(now)}. lockbench counts only the commands of granted locks that use its connections`;
+      return `${what}: baseline ${textOf(before)}, candidate ${textOf(now)}. lockbench counts commands only for granted locks, and cannot see those of other programs`;
     }
     const same = Math.abs(now - before) < strayShare * before;
     const figures = same ? formatNumber(now) : `baseline ${formatNumber(before)}, candidate ${formatNumber(now)}`;

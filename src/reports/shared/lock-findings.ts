@@ -1,6 +1,9 @@
 /** Puts the findings about a lock into words. A sentence gives a cure only if the cause is certain. */
+import { basename } from 'node:path';
 import type {
   Coverage,
+  Leak,
+  Origin,
   LockFinding,
   LockFindingName,
   LockTest,
@@ -16,6 +19,20 @@ import { inWords, plural } from './text.js';
 const twice = 'two clients worked at the same time';
 const ownOnly =
   'A release must do nothing unless its own call still has the lock. Let the server check this in the same step, with a new token for each call';
+
+/** Returns a line of the user's code, such as "lock.mjs:14". */
+export function originText({ file, line }: Origin): string {
+  return `${basename(file)}:${line}`;
+}
+
+export function leftText({ what, perThousandJobs: count }: Leak): string {
+  const things = what === 'entries' ? 'entries in its keys' : what;
+  return `${formatCount(count)} ${things}`;
+}
+
+export function leakText(leak: Leak): string {
+  return `1,000 jobs leave ${leftText(leak)} behind${leak.origin === null ? '' : ` (${originText(leak.origin)})`}`;
+}
 
 /** Returns what was found, without the name of the lock. */
 export function lockFindingText(finding: LockFinding): string {
@@ -77,6 +94,7 @@ export function lockFindingText(finding: LockFinding): string {
     'kept-after-death': `if a client dies, its lock is free again after ${time}`,
     'lost-wake-up': `a waiting client missed the message about a release, and slept for ${time}`,
     'slow-recovery': `after a fault, clients were refused for ${time}, although nobody had the lock`,
+    leak: finding.leak === undefined ? '' : leakText(finding.leak),
     'unusual-name': 'nobody gets a lock whose name is long and has blanks, quotes and line breaks',
     'no-renewal': 'a job that takes longer than the TTL loses the lock, because the lease is not extended',
     'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is. Use a TTL that is several times as long`,

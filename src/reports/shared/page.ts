@@ -214,6 +214,8 @@ export interface TestCase {
   readonly outcome: 'passed' | 'failure' | 'error' | 'skipped';
   readonly message: string;
   readonly evidence?: readonly EvidenceItem[];
+  /** The line of the user's code that has caused a failure. `file` is a path from the current folder. */
+  readonly place?: { readonly file: string; readonly line: number };
   readonly durationMs?: number;
 }
 

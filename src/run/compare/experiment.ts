@@ -1,6 +1,7 @@
 import { errorCodes, exitCodes, LockbenchError, type Environment, type Plan } from '../../contract/index.js';
 import { every, wallClock } from '../../base/clock.js';
 import { keysOfRun, type RunKeys } from '../../base/run-keys.js';
+import { formatPercent } from '../../base/units.js';
 import { RunStore } from '../../record/run-folder.js';
 import { ClockWatch } from '../clock-watch.js';
 import { environment } from '../environment.js';
@@ -21,6 +22,8 @@ export interface ExperimentOptions extends RunOptions {
   readonly kind: CompareDocument['kind'];
   /** Folders that may contain a calibration file. The first valid file is used. */
   readonly calibrations: readonly string[];
+  /** The smallest change that counts, in place of a calibration. 0.25 means 25 %. */
+  readonly leastChange?: number;
   readonly inconclusiveFails: boolean;
 }
 
@@ -41,7 +44,11 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
   };
   const names = calibrating ? plan.baseline.name : `${plan.baseline.name}-${plan.candidate.name}`;
   const store = RunStore.named(options.out, `${options.kind}-${names}-${plan.seed}`, startedAt, warn);
-  const floor = floorOf(readCalibration(options.calibrations), environment([], {}), startedAt);
+  const { leastChange } = options;
+  const floor =
+    leastChange === undefined
+      ? floorOf(readCalibration(options.calibrations), environment([], {}), startedAt)
+      : { throughput: leastChange, p50: leastChange, source: `${formatPercent(leastChange)}, as always with --against` };
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
   const comparisonRun = new ComparisonRun(plan, {
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },

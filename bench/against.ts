@@ -1,0 +1,125 @@
+/**
+ * `npm run bench:against`: gives each commit of a small app to `compare --against`, on an idle and on a busy machine, and
+ * compares waiting times in virtual and in real time. Writes results/published/against.md. Ends with 1 if a verdict is wrong.
+ */
+import { execFile, spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { median } from '../src/base/statistics.js';
+import { formatPercent, formatUs } from '../src/base/units.js';
+import type { Result } from '../src/contract/index.js';
+import { App, changes, firstSentence, type ChangeName } from '../src/revisions/app.testing.js';
+import type { AgainstDocument } from '../src/run/compare/against-document.js';
+import { contention } from '../src/simulation/costs/costs.js';
+
+const root = join(import.meta.dirname, '..', '..');
+const folder = mkdtempSync(join(tmpdir(), 'lockbench-against-'));
+const harmlessRuns = 20;
+const lock = ['./our-lock.mjs', '--env', 'REDIS_URL'];
+
+function lockbench(cwd: string, ...words: readonly string[]): Promise<{ code: unknown; out: string; ms: number }> {
+  const startMs = performance.now();
+  return new Promise((resolve) =>
+    execFile(process.execPath, [join(root, 'src', 'bin.mjs'), ...words, '--quiet'], { cwd }, (error, out) =>
+      resolve({ code: error?.code ?? 0, out, ms: performance.now() - startMs }),
+    ),
+  );
+}
+
+async function whileBusy<T>(isBusy: boolean, work: () => Promise<T>): Promise<T> {
+  const length = isBusy ? availableParallelism() : 0;
+  const programs = Array.from({ length }, () => spawn(process.execPath, ['-e', 'for (;;);']));
+  return work().finally(() => programs.forEach((program) => program.kill()));
+}
+
+function appWith(name: ChangeName): string {
+  const app = new App(mkdtempSync(join(folder, 'app-')));
+  app.change(name);
+  return app.folder;
+}
+
+async function verdictRow(name: ChangeName, runs: number): Promise<{ row: string; isRight: boolean }> {
+  const { exitCode, says } = changes[name];
+  const cwd = appWith(name);
+  const exactParts = new Set<string>();
+  const realTime: string[] = [];
+  let [right, sentence] = [0, ''];
+  for (let run = 0; run < runs; run += 1) {
+    const { code, out } = await whileBusy(run % 2 === 1, () => lockbench(cwd, 'compare', ...lock, '--against', 'main'));
+    const stored = await lockbench(cwd, 'report', /^Results: (.*)/m.exec(out)![1]!, '--format', 'json');
+    const document = JSON.parse(stored.out) as AgainstDocument;
+    exactParts.add(JSON.stringify(document.exact));
+    realTime.push(...document.realTime.map(({ verdict }) => verdict));
+    sentence = firstSentence(out);
+    right += Number(code === exitCode && says.test(sentence));
+    process.stderr.write(`${name}: exit ${String(code)}. ${sentence} ${realTime.slice(-2).join(', ')}\n`);
+  }
+  const decided = realTime.filter((verdict) => verdict !== 'inconclusive' && verdict !== 'invalid').length;
+  const cells = [name, exitCode, `${right} of ${runs}`, exactParts.size === 1 ? 'the same' : '**different**'];
+  const more = [realTime.length === 0 ? 'not needed' : `${decided} of ${realTime.length}`, sentence];
+  return { row: `| ${[...cells, ...more].join(' | ')} |`, isRight: right === runs && exactParts.size === 1 };
+}
+
+/** Returns how many default searches take as long as the exact part. */
+async function searchesPerComparison(): Promise<number> {
+  const cwd = appWith('a comment');
+  const ratios: number[] = [];
+  for (let turn = 0; turn < 3; turn += 1) {
+    const search = await lockbench(cwd, 'simulate', ...lock);
+    ratios.push((await lockbench(cwd, 'compare', ...lock, '--against', 'main', '--budget', '0')).ms / search.ms);
+  }
+  return median(ratios);
+}
+
+async function waitRow(name: string): Promise<string> {
+  const { clients, holdMs, thinkMs } = contention;
+  const file = join(root, 'src', 'stories', 'locks', 'correct', `${name}.mjs`);
+  const load = `--keys 1 --workers 2 --contenders ${clients / 2} --hold ${holdMs}ms --think ${thinkMs}ms --ttl 10s --latency 1ms`;
+  const more = '--retry uniform:10ms-30ms --duration 20s --env REDIS_URL --format json --threshold cost.wait>0';
+  const { out } = await lockbench(folder, '--strategy', file, ...`${load} ${more}`.split(' '));
+  const { waitUs, thresholds } = (JSON.parse(out) as Result).runs[0]!;
+  const [virtual, real] = [thresholds[0]!.observed!, waitUs.p90!];
+  return `| [${name}](../../src/stories/locks/correct/${name}.mjs) | ${formatUs(virtual)} | ${formatUs(real)} | ${formatPercent(real / virtual - 1, 2)} |`;
+}
+
+try {
+  const waits: string[] = [];
+  for (const name of ['plain', 'hashed-names-with-backoff', 'waits-by-pubsub']) waits.push(await waitRow(name));
+  const searches = await searchesPerComparison();
+  process.stderr.write(`${waits.join('\n')}\n${searches}\n`);
+  const names = Object.keys(changes) as ChangeName[];
+  const harmless = names.filter((name) => changes[name].exitCode === 0);
+  const rows = [];
+  for (const name of names) {
+    // Pairs of an idle and a busy run, shared by the harmless commits.
+    const pairs = harmless.includes(name) ? Math.ceil((harmlessRuns / 2 - harmless.indexOf(name)) / harmless.length) : 1;
+    rows.push(await verdictRow(name, 2 * pairs));
+  }
+  const text = `# How well \`compare --against\` finds a change
+
+Each commit of [a small app](../../src/revisions/app.testing.ts) was compared with main, with no option but \`--env\`. In every second run, other programs used all cores.
+A run is right if it has the exit code and the first sentence that the commit calls for. Made by \`npm run bench:against\` on ${cpus().length} cores (${cpus()[0]?.model.trim()}), Node ${process.version}.
+
+| commit | exit code | right | exact part in all runs | decided in real time | first sentence |
+| --- | --: | --: | --- | --: | --- |
+${rows.map(({ row }) => row).join('\n')}
+
+The exact part takes ${searches.toFixed(1)} times as long as one default search for mistakes (median of three turns). Both versions run at the same time.
+
+## Virtual time against real time
+
+The p90 of the waiting time with ${contention.clients} clients, jobs of ${contention.holdMs} ms and pauses of about ${contention.thinkMs} ms. The real run takes 20 s on the idle machine, with \`--latency 1ms\`.
+
+| lock | virtual time | real time | difference |
+| --- | --: | --: | --: |
+${waits.join('\n')}
+
+Real timers and the relay behind \`--latency\` are late by a part of a millisecond each, so jobs and round trips are longer in real time. The lock is busy about 70 % of the
+time, and at this load a job that is 10 % longer makes the queue about a third longer. Virtual time compares two versions. It does not predict the waiting time of your system.
+`;
+  writeFileSync(join(root, 'results', 'published', 'against.md'), text);
+  process.exitCode = rows.every(({ isRight }) => isRight) ? 0 : 1;
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}

@@ -1,0 +1,119 @@
+/** Compares the lock of a small app with its git history. `npm run bench:against` does this with all changes, many times. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import { afterAll, describe, expect, it } from 'vitest';
+import { eachCase } from '../base/slow.testing.js';
+import type { Result } from '../contract/index.js';
+import { App, changes, firstSentence, type ChangeName } from '../revisions/app.testing.js';
+import type { AgainstDocument } from '../run/compare/against-document.js';
+import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
+
+afterAll(removeTempFolders);
+
+const command = 'compare ./our-lock.mjs --against main --env REDIS_URL --quiet'.split(' ');
+
+function appWith(change?: ChangeName): App {
+  const app = new App(makeTempFolder());
+  if (change !== undefined) app.change(change);
+  return app;
+}
+
+function compare({ folder }: App, ...more: readonly string[]): Promise<Ended> {
+  return bench([...command, ...(more.includes('--budget') ? [] : ['--budget', '0']), ...more], { room: folder }).ended;
+}
+
+function expectSchema(document: AgainstDocument): void {
+  const read = (name: string): object =>
+    JSON.parse(readFileSync(new URL(`../../../results/schema/${name}.schema.json`, import.meta.url), 'utf8')) as object;
+  const ajv = new Ajv2020({ strict: true, allowUnionTypes: true, schemas: [read('summary'), read('compare')] });
+  expect(ajv.validate(read('against'), document) || ajv.errors).toBe(true);
+}
+
+describe('compare --against', { timeout: 180_000 }, () => {
+  eachCase(0, ['a retry after 200 ms', 'a connection for each lock'] as const, 'names the cause of %s', async (name) => {
+    const { code, out, err } = await compare(appWith(name));
+    expect(code, out + err).toBe(changes[name].exitCode);
+    expect(firstSentence(out)).toMatch(changes[name].says);
+    expect(out.includes('This is a trade')).toBe(name.includes('retry'));
+  });
+
+  it('installs the packages of the revision, and marks the line for GitHub', { tags: ['slow'] }, async () => {
+    const app = appWith('a round trip in a package');
+    const summary = join(app.folder, 'results.md');
+    const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary, GITHUB_WORKSPACE: app.folder };
+    const { code, out, err } = await bench(command, { room: app.folder, env }).ended;
+    expect(code, out + err).toBe(4);
+    expect(firstSentence(out)).toMatch(changes['a round trip in a package'].says);
+    expect(out).toContain('Packages that differ: tiny-lock 1.0.0 → 1.1.0.');
+    expect(err).toContain('::error file=src/lock.mjs,line=12,');
+    expect(readFileSync(summary, 'utf8')).toMatch(/\| round trips for a free lock +\| +1 \| +2 \|/);
+    expect(app.git('status', '--porcelain')).toBe('?? results.md\n');
+    expect(readdirSync(app.folder).filter((name) => name.startsWith('lockbench-revision'))).toEqual([]);
+    const again = await bench(['report', runFolders(app.folder)[0]!], { room: app.folder }).ended;
+    expect(firstSentence(again.out)).toBe(firstSentence(out));
+  });
+
+  it('passes one more random number, and counts the same again', { tags: ['slow'] }, async () => {
+    const app = appWith('one more random number');
+    const first = await compare(app, '--format', 'json', '--budget', '18s');
+    const document = JSON.parse(first.out) as AgainstDocument;
+    expect(first.code, first.out).toBe(0);
+    expectSchema(document);
+    expect(document.realTime.map(({ keys }) => keys)).toEqual(['free', 'contended']);
+    const second = await compare(app, '--format', 'json', '--threshold', 'cost.roundTrips<1');
+    const { exact } = JSON.parse(second.out) as AgainstDocument;
+    expect({ ...exact, thresholds: [] }).toEqual(document.exact);
+    expect([second.code, exact.thresholds]).toMatchObject([4, [{ observed: 1, ok: false }]]);
+  });
+
+  it('tells a new mistake from an old one, and accepts a cost', { tags: ['slow'] }, async () => {
+    const app = appWith('a release by plain DEL');
+    const isNew = await compare(app);
+    expect(isNew.code, isNew.out + isNew.err).toBe(5);
+    expect(firstSentence(isNew.out)).toMatch(changes['a release by plain DEL'].says);
+    app.git('branch', '--force', 'main');
+    changes['a listener for each lock'].make(app);
+    const isOld = await compare(app, '--accept', 'cost.leaks');
+    expect(isOld.code, isOld.out + isOld.err).toBe(0);
+    expect(isOld.out.replace(/\s+/g, ' ')).toMatch(/accepted that 1,000 jobs leave.* As on main, two clients.* uncommitted/);
+  });
+
+  it('tests a lock that main does not have yet', { tags: ['slow'] }, async () => {
+    const app = appWith();
+    app.git('rm', '--cached', 'our-lock.mjs');
+    app.git('commit', '--message', 'No lock file');
+    const { code, out, err } = await compare(app);
+    expect(code, out + err).toBe(0);
+    expect(out).toContain('Nothing was compared, because main does not have ./our-lock.mjs yet.');
+  });
+
+  eachCase(
+    1,
+    [
+      ['compare ./our-lock.mjs --against mian', /has no git revision mian[^]*Did you mean main\?/],
+      ['compare ./our-lock.mjs', /the git revision is missing/],
+      ['compare redlock --against main', /--baseline redlock@git=main/],
+      ['compare ./our-lock.mjs --against main --threshold errors==0', /has only these metrics: cost\./],
+    ] as const,
+    'refuses %s',
+    async (words, message) => {
+      const { code, err } = await bench(words.split(' '), { room: appWith().folder }).ended;
+      expect([code, err]).toEqual([2, expect.stringMatching(message)]);
+    },
+  );
+});
+
+it('FILE@git=REVISION is a lock of a run, whose plan can be repeated', { tags: ['slow'] }, async () => {
+  const { folder: room } = appWith('one more round trip');
+  const words = '--strategy ./our-lock.mjs@git=main --env REDIS_URL --keys 1000 --duration 300ms --warmup 100ms';
+  const more = ['--threshold', 'cost.commands==2', '--format', 'json'];
+  const { code, out, err } = await bench([...words.split(' '), ...more], { room }).ended;
+  expect(code, err).toBe(0);
+  const [run] = (JSON.parse(out) as Result).runs;
+  expect(run).toMatchObject({ strategy: 'our-lock@git=main', thresholds: [{ observed: 2 }] });
+  expect(run!.commandsPerGrant).toBeCloseTo(2, 0);
+  const plan = join(runFolders(room)[0]!, 'plan.json');
+  const again = await bench(['--plan', plan, '--dry-run'], { room }).ended;
+  expect([again.code, existsSync(plan)], again.err).toEqual([0, true]);
+});

@@ -1,0 +1,122 @@
+/** `compare LOCK --against REVISION`: checks the options, and gets the other version of the lock from git. */
+import { dirname, resolve } from 'node:path';
+import { commandLine } from '../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
+import { LockbenchError, costKinds, costNames, type StrategyPlan, type ThresholdPlan } from '../contract/index.js';
+import { catalogueFor } from '../plan/catalogue.js';
+import { Problems } from '../plan/problems.js';
+import { readOptions } from '../plan/read-options.js';
+import { resolvePlan } from '../plan/resolve.js';
+import { resolveThresholds } from '../plan/resolve-thresholds.js';
+import { isCommand, isPath, parseStrategies, strategyText, type StrategyText } from '../plan/strategy-text.js';
+import { againstPage } from '../reports/comparison/against-page.js';
+import { checkOut, fileIn } from '../revisions/checkout.js';
+import { workTreeOf } from '../revisions/git.js';
+import { compareAgainst, type AgainstPlan, type RealTimePlan } from '../run/compare/against.js';
+import { Revisions } from '../run/compare/revision.js';
+import { parsedOption, textOption, type Args } from './args.js';
+import { chooseComparison } from './compare-options.js';
+import { givenOptions } from './make-plan.js';
+import type { PrepareCommand } from './step.js';
+import { chooseReports, saveAndPublish } from './write-reports.js';
+
+const example = (): string => `Example: ${commandLine('compare ./our-lock.mjs --against main --env REDIS_URL')}`;
+const usualBudgetMs = 30_000;
+
+export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
+  const lock = lockOf(args);
+  const name = onlyText(args, 'against')!;
+  const reports = await chooseReports(args, false);
+  const { threshold, ...given } = givenOptions(args);
+  const raw = { ...given, strategy: strategyText(lock) };
+  const plan = resolvePlan(raw, await catalogueFor(raw), 0);
+  const candidate = plan.strategies[0]!;
+  const thresholds = thresholdsOf(threshold, candidate);
+  const folder = isCommand(lock.name) ? process.cwd() : dirname(resolve(lock.name));
+  const checkout = await checkOut(folder, name, { build: onlyText(args, 'build'), onPhase });
+  const exists = isCommand(lock.name) || (await fileIn(checkout, resolve(lock.name))) !== null;
+  const old = isCommand(lock.name)
+    ? `exec:cd ${shellQuoted(checkout.current)} && ${lock.name.slice('exec:'.length)}`
+    : strategyText({ ...lock, settings: [['git', name], ...lock.settings] });
+  const oldRaw = { ...given, strategy: old };
+  const baseline = exists ? resolvePlan(oldRaw, await catalogueFor(oldRaw), 0).strategies[0]! : null;
+  const against: AgainstPlan = {
+    strategy: candidate.label,
+    revision: { name, commit: checkout.commit },
+    workTree: await workTreeOf(checkout.root),
+    whyNoBaseline: exists ? null : `${name} does not have ${lock.name} yet`,
+    packages: checkout.packages,
+    accepted: candidate.accepted ?? [],
+    inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
+    baseline: baseline && { ...baseline, label: `${candidate.name}@git=${name}` },
+    candidate,
+    servers: { servers: plan.servers, image: plan.image },
+    thresholds,
+    realTime: exists ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, name) : [],
+  };
+  return {
+    plan: { ...against, realTime: against.realTime.map((one) => one.plan) },
+    locks: [candidate, ...(against.baseline === null ? [] : [against.baseline])],
+    dispose() {},
+    async run(progress, interruption) {
+      const document = await compareAgainst(against, {
+        out: textOption(args, 'out'),
+        observer: progress,
+        signal: interruption.signal,
+        interruptedExitCode: () => interruption.exitCode(),
+      });
+      progress.end();
+      return saveAndPublish(reports, againstPage(document), document.exitCode, (text) => progress.note(text));
+    },
+  };
+};
+
+function onlyText(args: Args, option: string): string | undefined {
+  const value = args[option];
+  if (!Array.isArray(value)) return value === undefined ? undefined : String(value).trim();
+  throw new LockbenchError('BAD_ARGUMENT', `--${option} is set ${value.length} times`, 'Set this option only once.');
+}
+
+function lockOf(args: Args): StrategyText {
+  const refuse = (message: string, hint = example()): never => {
+    throw new LockbenchError('BAD_ARGUMENT', message, hint);
+  };
+  const texts = [args._[1], args['candidate']].flatMap((text) => (text === undefined ? [] : String(text)));
+  const [lock, ...more] = parseStrategies(texts);
+  if (args['against'] === undefined) refuse('the git revision is missing. Name it with --against');
+  if (args['baseline'] !== undefined) refuse('--against and --baseline both name the old version. Use only one of them');
+  if (lock === undefined || more.length > 0) return refuse('--against needs exactly one lock');
+  if (lock.settings.some(([key]) => key === 'git')) refuse('--against compares with your work tree, so the lock cannot have git=');
+  if (isPath(lock.name)) return lock;
+  const text = strategyText(lock);
+  return refuse(
+    `--against is for your own lock, but ${lock.name} is no path of a file`,
+    `For a file, write ./${lock.name}.mjs. For a design of lockbench: ${commandLine(`compare --baseline ${lock.name}@git=main --candidate ${text}`)}`,
+  );
+}
+
+function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonly ThresholdPlan[] {
+  const problems = new Problems();
+  const measured = { strategies: [candidate], trials: true, rateHz: 1, extendEveryMs: 1 };
+  const thresholds = resolveThresholds(readOptions({ threshold }, problems).threshold ?? [], measured, problems);
+  for (const { text } of thresholds.filter(({ metric }) => !(metric in costKinds)))
+    problems.refuse('--threshold', text, `a comparison has only these metrics: ${costNames.join(', ')}`);
+  problems.throwIfAny();
+  return thresholds;
+}
+
+/** Divides the budget between free and contended keys. With `--keys`, only the user's choice is measured. */
+async function realTimePlans(args: Args, revision: string): Promise<readonly RealTimePlan[]> {
+  const budgetMs = Number(parsedOption(args, 'budget') ?? usualBudgetMs);
+  const contended = { keys: 1, contenders: 4, retry: 'full-jitter:1ms-5ms' };
+  const loads = args['keys'] === undefined ? [{}, contended] : [contended];
+  const plans: RealTimePlan[] = [];
+  for (const load of budgetMs === 0 ? [] : loads) {
+    const options = { ...load, ...args, budget: budgetMs / loads.length };
+    const { plan, benchmark, external } = await chooseComparison('compare', options, new Revisions(), () => {});
+    const baseline = { ...plan.baseline, label: `${plan.candidate.name}@git=${revision}` };
+    const keys = load === contended ? 'contended' : 'free';
+    plans.push({ keys, plan: { ...plan, baseline }, benchmark: { ...benchmark, strategies: [baseline, plan.candidate] }, external });
+  }
+  return plans;
+}

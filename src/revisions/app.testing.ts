@@ -1,0 +1,154 @@
+/** A small app with a git history, as test data. Each change is a commit on a branch of its own, which begins at main. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+const lock = `import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import Redis from 'ioredis';
+import { take } from 'tiny-lock';
+import { retryMs } from './settings.mjs';
+
+const redis = new Redis(process.env.REDIS_URL, { commandTimeout: 1000 }).on('error', () => {});
+const free = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1]) or 0";
+
+export async function withLock(key, ttlMs, job) {
+  const token = randomUUID();
+  while (!(await take(redis, key, token, ttlMs))) {
+    await sleep(retryMs * (0.5 + Math.random()));
+  }
+  try {
+    return await job();
+  } finally {
+    await redis.eval(free, 1, key, token);
+  }
+}
+
+export const close = () => redis.quit();
+`;
+
+const tinyLock = (before: string): string => `export async function take(redis, key, token, ttlMs) {
+  ${before}
+  return (await redis.set(key, token, 'PX', ttlMs, 'NX')) === 'OK';
+}`;
+
+export class App {
+  /** Creates the branch main. */
+  constructor(readonly folder: string) {
+    this.write({
+      '.gitignore': 'node_modules\nresults\ndist\nlockbench-*\nnode-compile-cache\n',
+      'package.json': '{ "name": "shop", "type": "module" }',
+      'our-lock.mjs': "export { withLock, close } from './src/lock.mjs';\n",
+      'src/lock.mjs': lock,
+      'src/settings.mjs': 'export const retryMs = 20;\n',
+    });
+    this.git('init', '--initial-branch=main');
+    this.install('1.0.0', tinyLock(''));
+    this.commit('A lock');
+  }
+
+  git(...words: readonly string[]): string {
+    const settings = ['user.name=shop', 'user.email=shop@example.com', 'commit.gpgsign=false'];
+    return this.#run('git', [...settings.flatMap((one) => ['-c', one]), ...words]);
+  }
+
+  commit(message: string): void {
+    this.git('add', '--all');
+    this.git('commit', '--message', message);
+  }
+
+  write(files: Readonly<Record<string, string>>): void {
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(this.folder, path)), { recursive: true });
+      writeFileSync(join(this.folder, path), text);
+    }
+  }
+
+  replace(old: string | RegExp, text: string, path = 'src/lock.mjs'): void {
+    const before = readFileSync(join(this.folder, path), 'utf8');
+    const after = before.replace(old, text);
+    if (after === before) throw new Error(`${path} does not contain ${old}`);
+    this.write({ [path]: after });
+  }
+
+  /** Installs a version of the package tiny-lock from a packed file, so that no registry is needed. */
+  install(version: string, source: string): void {
+    const manifest = JSON.stringify({ name: 'tiny-lock', version, type: 'module', exports: './index.js' });
+    this.write({ 'vendor/package/package.json': manifest, 'vendor/package/index.js': source });
+    const packed = `vendor/tiny-lock-${version}.tgz`;
+    this.#run('tar', ['-czf', packed, '-C', 'vendor', 'package']);
+    rmSync(join(this.folder, 'vendor', 'package'), { recursive: true });
+    this.#run('npm', ['install', '--offline', '--no-audit', '--no-fund', `./${packed}`]);
+  }
+
+  /** Makes the commit of a change, and leaves the work tree there. */
+  change(name: ChangeName): void {
+    this.git('checkout', '-b', name.replaceAll(' ', '-'), 'main');
+    changes[name].make(this);
+    this.commit(name);
+  }
+
+  #run(program: string, words: readonly string[]): string {
+    return execFileSync(program, words, { cwd: this.folder, encoding: 'utf8', stdio: 'pipe' });
+  }
+}
+
+interface Change {
+  make(app: App): void;
+  readonly exitCode: number;
+  /** Matches the first sentence of the report. */
+  readonly says: RegExp;
+}
+
+const token = 'const token = randomUUID();';
+const harmless = { exitCode: 0, says: /^our-lock is no slower than on main, and has no new mistake\.$/ };
+
+export const changes = {
+  'a comment': { ...harmless, make: (app) => app.replace('or 0"', 'or 0 -- Only the holder may free the lock."') },
+  'a renamed variable': { ...harmless, make: (app) => app.replace(/token/g, 'owner') },
+  'one more random number': {
+    ...harmless,
+    make: (app) => app.replace('randomUUID()', 'randomUUID() + Math.random().toString(36)'),
+  },
+  'one more round trip': {
+    make: (app) => app.replace(token, `${token}\n  await redis.exists(key);`),
+    exitCode: 4,
+    says: /is slower than on main: a free lock takes 2 round trips instead of 1, because lock\.mjs:12 sends EXISTS\.$/,
+  },
+  'a retry after 200 ms': {
+    make: (app) => app.replace('20', '200', 'src/settings.mjs'),
+    exitCode: 4,
+    says: /is slower .* waits at least .* because lock\.mjs:13 asks again after [12]\d\dms instead of after [12]\dms\.$/,
+  },
+  'a retry without a delay': {
+    make: (app) => app.replace(/await sleep.*/, ''),
+    exitCode: 4,
+    says: /a waiting client sends 1,000 commands per second .* because lock\.mjs:12 asks again without a pause/,
+  },
+  'a listener for each lock': {
+    make: (app) => app.replace(token, `${token}\n  redis.setMaxListeners(0).on('close', () => token);`),
+    exitCode: 4,
+    says: /1,000 jobs leave 1,000 listeners behind \(lock\.mjs:12 adds them\)\.$/,
+  },
+  'a connection for each lock': {
+    make: (app) => app.replace(token, `${token}\n  redis.duplicate().on('error', () => {});`),
+    exitCode: 4,
+    says: /1,000 jobs leave 1,000 connections behind/,
+  },
+  'a round trip in a package': {
+    make: (app) => app.install('1.1.0', tinyLock('if (await redis.exists(key)) return false;')),
+    exitCode: 4,
+    says: /2 round trips instead of 1, because tiny-lock 1\.1\.0 \(before: 1\.0\.0\), called in lock\.mjs:12, sends EXISTS\.$/,
+  },
+  'a release by plain DEL': {
+    make: (app) => app.replace(/redis\.eval.*/, 'redis.del(key);'),
+    exitCode: 5,
+    says: /^our-lock has a new mistake: two clients worked at the same time, because a late release .*lock\.mjs:18/,
+  },
+} as const satisfies Record<string, Change>;
+export type ChangeName = keyof typeof changes;
+
+/** Returns the first sentence of a report for the terminal. */
+export function firstSentence(report: string): string {
+  return /^.*?\.(?= [A-Z]|\s*$| {2})/s.exec(report.split('\n\n')[0]!.replaceAll('\n', ' '))?.[0] ?? report;
+}

@@ -1,0 +1,118 @@
+/** Gives the files of a revision their packages: links to those of the work tree, or their own if the lockfile differs. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { basename, dirname, join, relative, sep } from 'node:path';
+
+/** The commands do not run the scripts of packages. `--build` can do this. */
+const installers: Readonly<Record<string, string>> = {
+  'pnpm-lock.yaml': 'pnpm install --frozen-lockfile --ignore-scripts --prefer-offline',
+  'yarn.lock': 'YARN_IGNORE_SCRIPTS=true yarn install --frozen-lockfile',
+  'bun.lock': 'bun install --frozen-lockfile --ignore-scripts',
+  'npm-shrinkwrap.json': 'npm ci --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline',
+  'package-lock.json': 'npm ci --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline',
+};
+const newerYarn = 'yarn install --immutable --mode=skip-build';
+const withoutLockfile = 'npm install --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline';
+
+export interface Trees {
+  /** The top folder of the work tree. */
+  readonly root: string;
+  /** The top folder of the revision. */
+  readonly tree: string;
+}
+
+export interface Installation {
+  /** Path from the top folder. */
+  readonly folder: string;
+  readonly command: string;
+}
+
+function textOf(path: string): string | null {
+  return existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : null;
+}
+
+function manifestIn(folder: string): Readonly<Record<string, unknown>> {
+  try {
+    return JSON.parse(textOf(join(folder, 'package.json'))!.replace(/^\uFEFF/, '')) as Record<string, unknown>;
+  } catch {
+    return {};
+  }
+}
+
+/** Returns a relative path and all folders above it, the nearest one first. */
+function upwards(folder: string): readonly string[] {
+  return folder === '.' || folder === '' ? ['.'] : [folder, ...upwards(dirname(folder))];
+}
+
+/** Returns how to install the packages of a revision. Null if they are those of the work tree. `folder`: that of the lock. */
+export function installationFor({ root, tree }: Trees, folder: string): Installation | null {
+  for (const above of upwards(folder))
+    for (const [lockfile, command] of Object.entries(installers)) {
+      const text = textOf(join(tree, above, lockfile));
+      if (text === null) continue;
+      if (text === textOf(join(root, above, lockfile))) return null;
+      return { folder: above, command: text.includes('\n__metadata:') ? newerYarn : command };
+    }
+  const wanted = (top: string, above: string): string => {
+    const { dependencies, devDependencies } = manifestIn(join(top, above));
+    return JSON.stringify([dependencies, devDependencies]);
+  };
+  const changed = upwards(folder).findLast(
+    (above) => existsSync(join(tree, above, 'package.json')) && wanted(tree, above) !== wanted(root, above),
+  );
+  return changed === undefined ? null : { folder: changed, command: withoutLockfile };
+}
+
+/** Returns the names in a folder node_modules, also those below a scope. */
+function entriesOf(modules: string): readonly string[] {
+  if (!existsSync(modules)) return [];
+  return readdirSync(modules).flatMap((name) =>
+    name.startsWith('@') ? readdirSync(join(modules, name)).map((inner) => `${name}/${inner}`) : name,
+  );
+}
+
+/**
+ * Links the packages of the work tree into the revision, where it has none of its own. A package of the repository
+ * itself, as in a monorepo, is taken from the revision. `paths`: all files of the revision.
+ */
+export function linkPackages({ root, tree }: Trees, paths: readonly string[], installed: Installation | null): void {
+  const manifests = paths.filter((path) => basename(path) === 'package.json' && !path.includes('node_modules/'));
+  for (const folder of new Set(['.', ...manifests.map((path) => dirname(path))])) {
+    const [from, to] = [root, tree].map((top) => join(top, folder, 'node_modules')) as [string, string];
+    if (existsSync(to) || (installed !== null && upwards(folder).includes(installed.folder))) continue;
+    for (const name of entriesOf(from).filter((one) => existsSync(join(from, one)))) {
+      const real = realpathSync(join(from, name));
+      const parts = relative(root, real).split(sep);
+      const isOwn = parts[0] !== '..' && !parts.includes('node_modules');
+      mkdirSync(dirname(join(to, name)), { recursive: true });
+      symlinkSync(isOwn ? join(tree, ...parts) : real, join(to, name));
+    }
+  }
+  // The packages can also be installed above the repository.
+  const outer = upwards(relative(sep, dirname(root))).map((folder) => join(sep, folder, 'node_modules'));
+  const above = outer.find((modules) => existsSync(modules));
+  if (above !== undefined) symlinkSync(above, join(dirname(tree), 'node_modules'));
+}
+
+export interface PackageChange {
+  readonly name: string;
+  /** The installed version. Null if the package is missing. */
+  readonly baseline: string | null;
+  readonly candidate: string | null;
+}
+
+/** Returns the packages that a lock in `folder` gets in different versions. */
+export function changedPackages({ root, tree }: Trees, folder: string): readonly PackageChange[] {
+  const versionsIn = (top: string): ReadonlyMap<string, string> =>
+    new Map(
+      upwards(folder)
+        .toReversed()
+        .map((above) => join(top, above, 'node_modules'))
+        .flatMap((modules) => entriesOf(modules).map((name) => [name, manifestIn(join(modules, name))['version']]))
+        .filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
+    );
+  const [before, now] = [versionsIn(tree), versionsIn(root)];
+  return [...new Set([...before.keys(), ...now.keys()])]
+    .toSorted()
+    .map((name) => ({ name, baseline: before.get(name) ?? null, candidate: now.get(name) ?? null }))
+    .filter(({ baseline, candidate }) => baseline !== candidate);
+}

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { seededRandom } from '../../base/random.js';
+import type { CostName, Costs } from '../../contract/index.js';
+import { costChanges } from './cost-changes.js';
+
+function verdictOf(name: CostName, ...sides: readonly (readonly number[] | undefined)[]): string {
+  const [before, now] = sides.map(
+    (values): Costs => ({ values: values ? { [name]: values } : {}, whyMissing: null, commands: [], retry: null, leaks: [] }),
+  );
+  return costChanges(before!, now!, []).find((one) => one.name === name)!.verdict;
+}
+
+it.each([
+  ['cost.roundTrips', [1, 1], [2, 2], 'worse'],
+  ['cost.roundTrips', [2, 2], [1, 1], 'better'],
+  ['cost.commands', [2, 2], [2.1, 2], 'same'],
+  ['cost.bytes', [260], [900], 'same'],
+  ['cost.wait', [50e3, 52e3], [58e3, 60e3], 'same'],
+  ['cost.wait', [50e3, 52e3], [98e3, 100e3], 'worse'],
+  ['cost.leaks', [0], [4], 'worse'],
+  ['cost.leaks', [0], undefined, 'unknown'],
+] as const)('%s from %j to %j is %s', (name, before, now, verdict) => {
+  expect(verdictOf(name, before, now)).toBe(verdict);
+});
+
+it('sees no change in costs that only vary a lot', () => {
+  const random = seededRandom(1);
+  const waits = (): number[] => Array.from({ length: 8 }, () => -50e3 * Math.log(1 - random()));
+  expect(new Set(Array.from({ length: 2000 }, () => verdictOf('cost.wait', waits(), waits())))).toEqual(new Set(['same']));
+});
