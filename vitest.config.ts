@@ -1,9 +1,11 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node';
 
-/** The tests that `npm test` leaves to `npm run test:rest`; see CONTRIBUTING.md. */
-const slow = 'slow';
 const filter = process.argv.find((argument) => argument.startsWith('--tags-filter='))?.split('=')[1] ?? '';
+/** The tag of the tests that run, or `quick` for those without a tag. Null for all tests. See CONTRIBUTING.md. */
+const group = filter === '' ? null : (/^(slow|long)/.exec(filter)?.[0] ?? 'quick');
+const isSlow = group === 'slow' || group === 'long';
+const groupOf = (tags: readonly string[]): string => ['long', 'slow'].find((tag) => tags.includes(tag)) ?? 'quick';
 
 /** Returns the start and the end of a message in one line, because it can contain a whole report. */
 function shortened(message = 'unknown reason'): string {
@@ -14,7 +16,7 @@ function shortened(message = 'unknown reason'): string {
 const closingLine: Reporter = {
   onTestRunEnd(modules, errors) {
     const all = modules.flatMap((module) => [...module.children.allTests()]);
-    const tests = all.filter(({ tags }) => filter === '' || tags.includes(slow) === (filter === slow));
+    const tests = all.filter(({ tags }) => group === null || groupOf(tags) === group);
     const count = (state: string): number => tests.filter((test) => test.result().state === state).length;
     // What fails before a test begins leaves its tests skipped, and is a failure.
     const suites = modules.flatMap((module) => [module, ...module.children.allSuites()]);
@@ -54,6 +56,10 @@ const longest = [
   'cli/test-locks.virtual',
   'simulation/soundness.virtual',
   'src/package',
+  'cli/track-record.virtual',
+  'cli/compare-against.redis',
+  'workloads/resource/resource.redis',
+  'cli/cli.redis',
   'cli/track-record.redis',
   'cli/conform-lock-file.redis',
   'cli/postgres.postgres',
@@ -86,12 +92,15 @@ export default defineConfig({
     },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
     reporters: ['default', closingLine],
-    tags: [{ name: slow, description: 'Takes seconds, or is one of many cases of the same.' }],
+    tags: [
+      { name: 'slow', description: 'Takes seconds, or is one of many cases of the same.' },
+      { name: 'long', description: 'A further case of something that a slow test covers.' },
+    ],
     // These limits end tests that hang. A slow machine must stay far below them.
-    testTimeout: filter === slow ? 180_000 : 90_000,
+    testTimeout: isSlow ? 180_000 : 90_000,
     hookTimeout: 90_000,
     // Slow tests mostly wait.
-    maxWorkers: filter === slow ? 4 : 2,
+    maxWorkers: isSlow ? 4 : 2,
     sequence: { sequencer: LongestFirst },
     projects: [
       // These test files share one process, because starting a new one for each file takes a minute in total.

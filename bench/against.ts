@@ -93,7 +93,9 @@ try {
   const rows = [];
   for (const name of names) {
     // Pairs of an idle and a busy run, shared by the harmless commits.
-    const pairs = harmless.includes(name) ? Math.ceil((harmlessRuns / 2 - harmless.indexOf(name)) / harmless.length) : 1;
+    const pairs = harmless.includes(name)
+      ? Math.ceil((harmlessRuns / 2 - harmless.indexOf(name)) / harmless.length)
+      : 1;
     rows.push(await verdictRow(name, 2 * pairs));
   }
   const text = `# How well \`compare --against\` finds a change

@@ -92,7 +92,7 @@ it('works after installation from a packed file', { tags: ['slow'], timeout }, (
   expect(readFileSync(join(folder, document), 'utf8')).toContain('npx lockbench --strategy');
 });
 
-it('works after installation from a git address', { tags: ['slow'], timeout }, ({ skip }) => {
+it('works after installation from a git address', { tags: ['long'], timeout }, ({ skip }) => {
   // A new repository, because the tests may run in a copy without history, or in one that belongs to another user.
   const repository = mkdtempSync(join(home, 'git-'));
   const git = (...words: readonly string[]): string =>

@@ -59,7 +59,8 @@ function succeeds(program, args) {
   });
 }
 
-function checkNode() {
+function checkSystem() {
+  if (process.platform === 'win32') fail(exitCodes.environment, 'on Windows, run lockbench inside WSL (wsl --install)');
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if (major > oldestNode[0] || (major === oldestNode[0] && minor >= oldestNode[1])) return;
   fail(exitCodes.environment, `this is Node ${process.versions.node}; ${oldestNode.join('.')} or newer is needed`);
@@ -155,10 +156,12 @@ const compiled = (file) => import(pathToFileURL(join(dist, 'src', file)).href);
  * need the program `redis-server`.
  */
 async function provideRedis(/** @type {boolean} */ forTests) {
-  const { findRedis } = await compiled('backends/redis/redis-binary.js');
+  const { findRedis, noRedis } = await compiled('backends/redis/redis-binary.js');
   if (findRedis() !== null) return;
   const { dockerEngine } = await compiled('backends/shared/docker-engine.js');
   if (!forTests && (await dockerEngine()).available) return;
+  const { isOnPath } = await compiled('backends/shared/program-binary.js');
+  if (!isOnPath('apt-get')) throw noRedis('it can be downloaded only with apt');
   const { unpackRedis } = await compiled('backends/redis/apt-redis.js');
   await step('downloading Redis to your cache folder (nothing is installed)', unpackRedis);
 }
@@ -184,7 +187,7 @@ function become(file, args) {
 const [task = '', ...args] = process.argv.slice(2);
 if (!['start', 'test', 'build'].includes(task))
   fail(exitCodes.usage, 'usage: node src/setup.mjs start|test|build [...]');
-checkNode();
+checkSystem();
 await installPackages();
 await build();
 if (task !== 'build' && !serversAreGiven(args)) {

@@ -18,6 +18,29 @@ jobs:
           node-version: 20
       - run: .ci/run
 
+  long:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 20
+      - run: npm start -- doctor --install
+      - run: npm run test:long
+
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - run: brew install redis
+      - run: npm start
+      - run: npm test
+
   package:
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -31,6 +54,7 @@ jobs:
           node-version: ${{ matrix.node }}
       # Packs the package, installs it in an empty folder, and runs it there.
       - run: node src/setup.mjs test package.test
+      - run: node src/setup.mjs test like-node
 
   locks:
     runs-on: ubuntu-latest

@@ -12,6 +12,8 @@ import { LockbenchError, type ErrorData } from '../contract/index.js';
 import { commandVariable } from './command-line.js';
 import { after } from './clock.js';
 import { errorData, fromErrorData } from '../contract/errors.js';
+import { loopWatchSource, progress, watchEndlessLoops } from './endless-loops.js';
+import { loadLimitVariable } from './load-limit.js';
 import { hideSecrets } from './passwords.js';
 import { foundVariable } from './python-packages.js';
 import { checkPipes } from './system-errors.js';
@@ -29,6 +31,7 @@ const neededVariables = [
   'SSL_CERT_DIR',
   foundVariable,
   commandVariable,
+  loadLimitVariable,
 ];
 
 /**
@@ -268,7 +271,7 @@ export function exitWithParent(
   if (!process.connected) end();
   // A separate thread also checks whether the parent has ended, because the main thread may be blocked by the code of a
   // lock.
-  if (save === undefined) new Worker(parentWatch, { eval: true, workerData: process.ppid }).unref();
+  if (save === undefined) new Worker(parentWatch, { eval: true, workerData: [process.ppid, progress] }).unref();
 }
 
 /** Read at the start, because simulations replace `process.pid`. */
@@ -278,8 +281,17 @@ function killThisProcess(): void {
   process.kill(ownPid, 'SIGKILL');
 }
 
-const parentWatch = `const { workerData } = require('node:worker_threads');
-setInterval(() => { if (process.ppid !== workerData) process.kill(process.pid, 'SIGKILL'); }, 500);`;
+const parentWatch = `const [parent, progress] = require('node:worker_threads').workerData;
+${loopWatchSource}
+setInterval(() => (process.ppid === parent ? watchLoops(progress) : process.kill(process.pid, 'SIGKILL')), 500);`;
+
+/** Makes the current request fail, and ends this child process, if the code of a lock never returns. */
+export function failOnEndlessLoop(file: string): void {
+  watchEndlessLoops(file, (error) => {
+    sendToParentNow({ kind: 'failed', error: errorData(error) } as Report);
+    killThisProcess();
+  });
+}
 
 /**
  * Answers the requests that the parent process sends. Call this function in the child process. If the parent ends, it

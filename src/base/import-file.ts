@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { installedPackage } from './packages.js';
 import { tsconfigInRevision } from './revision-folder.js';
 import { encodingOf } from './small-file.js';
+import { ExitCall } from './user-code.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
 
@@ -139,7 +140,7 @@ export function explainImportError(file: string, error: unknown): Explained {
   const isSyntaxError = error instanceof SyntaxError && lineIn(file, error) === null;
   const line = isSyntaxError ? lineOfSyntaxError(file) : lineIn(file, error);
   return {
-    reason: `${name}: ${message}${line === null ? '' : ` (line ${line})`}`,
+    reason: `${error instanceof ExitCall ? '' : `${name}: `}${message}${line === null ? '' : ` (line ${line})`}`,
     hint: 'The file must be a JavaScript module that Node can import.',
   };
 }

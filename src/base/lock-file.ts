@@ -9,20 +9,23 @@ import {
 } from '../contract/index.js';
 import { after } from './clock.js';
 import { documentPath } from './documents.js';
+import { withoutLoopWatch } from './endless-loops.js';
+import { loadLimitMs } from './load-limit.js';
 import { readTextFile } from './small-file.js';
 import { explainImportError, importFile, type UserModule } from './import-file.js';
 import { hidePasswords } from './passwords.js';
 import { serverVariables } from './server-variables.js';
 import { printable } from './terminal-text.js';
 
-/** Timeout in ms for loading a file, because the code in the file may never finish. A busy machine needs seconds. */
-const loadLimitMs = 12_000;
-
 const execModules = new URL('../../strategies/shared/exec-module.js', import.meta.url).href;
+
+class SlowLoad extends Error {}
+
+export const slowLoadHint = 'If your app needs more time, set --load-timeout.';
 
 function withinMs<T>(limitMs: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const stop = after(limitMs, () => reject(new Error(`loading the file took longer than ${limitMs / 1000} s`)));
+    const stop = after(limitMs, () => reject(new SlowLoad(`loading the file took longer than ${limitMs / 1000} s`)));
     work.then(resolve, reject).finally(stop);
   });
 }
@@ -39,9 +42,10 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
   }
   let module: UserModule;
   try {
-    module = await withinMs(loadLimitMs, importFile(file, isNew));
+    module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));
   } catch (cause) {
-    const { reason, hint } = explainImportError(file, cause);
+    const { reason, hint } =
+      cause instanceof SlowLoad ? { reason: cause.message, hint: slowLoadHint } : explainImportError(file, cause);
     throw new LockbenchError('BAD_PLUGIN', `the ${kind} ${file} cannot be loaded: ${reason}`, hint, { cause });
   }
   const { default: exported } = module;
@@ -91,11 +95,11 @@ const withLockParameters = 3;
 
 /** Returns the lock module in what a file exports. Null if the file exports a complete strategy instead. */
 export function lockModuleOf(exported: unknown, file: string): LockModule | null {
-  if (typeof exported === 'function')
+  if (typeof exported === 'function' && !isLock(exported))
     return exported.length === withLockParameters
       ? () => ({ withLock: exported }) as unknown as ModuleLock
       : (exported as LockModule);
-  if (isLock(exported) && !('open' in exported)) return () => exported;
+  if (isLock(exported) && (typeof exported === 'function' || !('open' in exported))) return () => exported;
   if (isObject(exported) && ['judge', 'open', 'topology'].some((field) => field in exported)) return null;
   throw new LockbenchError(
     'BAD_PLUGIN',
@@ -124,8 +128,9 @@ export function lockModuleIn(file: string, env: readonly string[], topology: Str
 }
 
 function isLock(value: unknown): value is ModuleLock {
-  if (!isObject(value)) return false;
-  const has = (method: string): boolean => typeof value[method] === 'function';
+  // A class can have the methods as static ones.
+  if (!isObject(value) && typeof value !== 'function') return false;
+  const has = (method: string): boolean => typeof Reflect.get(value, method) === 'function';
   return has('withLock') || (has('acquire') && has('release'));
 }
 

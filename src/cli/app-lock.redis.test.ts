@@ -54,7 +54,7 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
     },
   );
 
-  it('is not praised if a server fails that it does not use', { tags: ['slow'] }, async () => {
+  it('is not praised if a server fails that it does not use', { tags: ['long'] }, async () => {
     const dir = makeRunFolder();
     const server = await startRedis({ dir, name: 'theirs', persistence: 'none' });
     try {

@@ -126,7 +126,7 @@ describe('--report', { timeout: 180_000 }, () => {
       'single',
       ...texts('acquire.mean<1us'),
       '--report',
-      'csv=/proc/nowhere/no.csv',
+      'csv=/dev/null/nowhere/no.csv',
       ...short,
     ];
     expect((await run(args).ended).code).toBe(4);

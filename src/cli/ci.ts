@@ -17,6 +17,7 @@ import { prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
 import {
   checkOtherServers,
+  chooseLoading,
   exitCodeAfter,
   listenForInterruption,
   type Interruption,
@@ -109,6 +110,7 @@ async function prepare(
   onPhase: (text: string) => void,
 ): Promise<PreparedCommand> {
   try {
+    chooseLoading(options, onPhase);
     return await prepares[section]({ _: [section], ...options, config: file, quiet: args['quiet'] }, onPhase);
   } catch (error) {
     if (!(error instanceof LockbenchError)) throw error;

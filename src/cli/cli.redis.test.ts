@@ -17,6 +17,7 @@ import {
 } from './testing.js';
 import { smallDiskBytes, withSmallDisk } from '../base/small-disk.testing.js';
 import { eachCase } from '../base/slow.testing.js';
+import { commandOf } from '../base/processes.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -151,9 +152,7 @@ describe('bench', { timeout: 180_000 }, () => {
     const running = bench(['--duration', '1500ms', '--warmup', '200ms', '--format', 'json']);
     await running.says('measuring');
     await delay(700);
-    const victim = processesIn(running.room).find((pid) =>
-      readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('redis-server'),
-    );
+    const victim = processesIn(running.room).find((pid) => commandOf(pid).includes('redis-server'));
     process.kill(victim!, 'SIGKILL');
     const ended = await running.ended;
     expect(ended.code).toBe(0);
@@ -387,7 +386,7 @@ describe('bench', { timeout: 180_000 }, () => {
         join(room, 'odd.mjs'),
         source.replace('X', new URL('../../strategies/single.js', import.meta.url).href),
       );
-      const ended = await bench(['--strategy', './odd.mjs', ...short], { room }).ended;
+      const ended = await bench(['--strategy', './odd.mjs', '--load-timeout', '5s', ...short], { room }).ended;
       expect(ended.err).toContain(words);
       expect(ended.err).not.toContain('please report it');
       expect(ended.code).toBe(2);

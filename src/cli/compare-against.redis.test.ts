@@ -31,12 +31,17 @@ function expectSchema(document: AgainstDocument): void {
 }
 
 describe('compare --against', { timeout: 180_000 }, () => {
-  eachCase(0, ['a retry after 200 ms', 'a connection for each lock'] as const, 'names the cause of %s', async (name) => {
-    const { code, out, err } = await compare(appWith(name));
-    expect(code, out + err).toBe(changes[name].exitCode);
-    expect(firstSentence(out)).toMatch(changes[name].says);
-    expect(out.includes('This is a trade')).toBe(name.includes('retry'));
-  });
+  eachCase(
+    0,
+    ['a retry after 200 ms', 'a connection for each lock'] as const,
+    'names the cause of %s',
+    async (name) => {
+      const { code, out, err } = await compare(appWith(name));
+      expect(code, out + err).toBe(changes[name].exitCode);
+      expect(firstSentence(out)).toMatch(changes[name].says);
+      expect(out.includes('This is a trade')).toBe(name.includes('retry'));
+    },
+  );
 
   it('installs the packages of the revision, and marks the line for GitHub', { tags: ['slow'] }, async () => {
     const app = appWith('a round trip in a package');
@@ -76,7 +81,9 @@ describe('compare --against', { timeout: 180_000 }, () => {
     changes['a listener for each lock'].make(app);
     const isOld = await compare(app, '--accept', 'cost.leaks');
     expect(isOld.code, isOld.out + isOld.err).toBe(0);
-    expect(isOld.out.replace(/\s+/g, ' ')).toMatch(/accepted that 1,000 jobs leave.* As on main, two clients.* uncommitted/);
+    expect(isOld.out.replace(/\s+/g, ' ')).toMatch(
+      /accepted that 1,000 jobs leave.* As on main, two clients.* uncommitted/,
+    );
   });
 
   it('tests a lock that main does not have yet', { tags: ['slow'] }, async () => {

@@ -52,7 +52,9 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
     candidate,
     servers: { servers: plan.servers, image: plan.image },
     thresholds,
-    realTime: exists ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, name) : [],
+    realTime: exists
+      ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, name)
+      : [],
   };
   return {
     plan: { ...against, realTime: against.realTime.map((one) => one.plan) },
@@ -84,9 +86,11 @@ function lockOf(args: Args): StrategyText {
   const texts = [args._[1], args['candidate']].flatMap((text) => (text === undefined ? [] : String(text)));
   const [lock, ...more] = parseStrategies(texts);
   if (args['against'] === undefined) refuse('the git revision is missing. Name it with --against');
-  if (args['baseline'] !== undefined) refuse('--against and --baseline both name the old version. Use only one of them');
+  if (args['baseline'] !== undefined)
+    refuse('--against and --baseline both name the old version. Use only one of them');
   if (lock === undefined || more.length > 0) return refuse('--against needs exactly one lock');
-  if (lock.settings.some(([key]) => key === 'git')) refuse('--against compares with your work tree, so the lock cannot have git=');
+  if (lock.settings.some(([key]) => key === 'git'))
+    refuse('--against compares with your work tree, so the lock cannot have git=');
   if (isPath(lock.name)) return lock;
   const text = strategyText(lock);
   return refuse(
@@ -116,7 +120,12 @@ async function realTimePlans(args: Args, revision: string): Promise<readonly Rea
     const { plan, benchmark, external } = await chooseComparison('compare', options, new Revisions(), () => {});
     const baseline = { ...plan.baseline, label: `${plan.candidate.name}@git=${revision}` };
     const keys = load === contended ? 'contended' : 'free';
-    plans.push({ keys, plan: { ...plan, baseline }, benchmark: { ...benchmark, strategies: [baseline, plan.candidate] }, external });
+    plans.push({
+      keys,
+      plan: { ...plan, baseline },
+      benchmark: { ...benchmark, strategies: [baseline, plan.candidate] },
+      external,
+    });
   }
   return plans;
 }

@@ -124,7 +124,14 @@ async function resolveSide(text: string, resolving: Resolving): Promise<{ plan: 
   const options = { ...(await applicable(raw, resolvedText, resolving.other)), strategy: resolvedText };
   const plan = resolvePlan(options, await openCatalogue(options), seed, external);
   const [strategy] = plan.strategies;
-  return { plan, side: { ...strategy, label: labelOf(text, parsed, strategy.label), commit: commit ?? strategy.revision?.commit ?? null } };
+  return {
+    plan,
+    side: {
+      ...strategy,
+      label: labelOf(text, parsed, strategy.label),
+      commit: commit ?? strategy.revision?.commit ?? null,
+    },
+  };
 }
 
 function oneStrategy(text: string): StrategyText {

@@ -6,7 +6,7 @@ import type { ConformDocument } from '../conform/results.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
-// Enough for each fault.
+// Enough for most faults.
 beforeEach(() => void vi.stubEnv('BENCH_STORIES', '90'));
 afterEach(() => vi.unstubAllEnvs());
 
@@ -119,13 +119,15 @@ describe('bench conform with a lock file', () => {
     'passes all tests if the lock %s',
     { tags: ['slow'] },
     async (_, source) => {
+      vi.stubEnv('BENCH_STORIES', undefined);
       const { code, out, err } = await conform(source);
       expect(code, out + err).toBe(0);
       expect(out).toMatch(/^mine: no mistake was found in 8 tests\.\n/);
     },
   );
 
-  it('passes all tests if the lock uses several servers correctly', { tags: ['slow'] }, async () => {
+  it('passes all tests if the lock uses several servers correctly', { tags: ['long'] }, async () => {
+    vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(onSeveralServers(2), '--nodes', '3');
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no mistake was found in 10 tests\.\n/);
@@ -144,7 +146,7 @@ describe('bench conform with a lock file', () => {
     expect(out).toMatch(/^mine: /);
   });
 
-  it('fails if a minority of the servers is enough to get the lock', { tags: ['slow'] }, async () => {
+  it('fails if a minority of the servers is enough to get the lock', { tags: ['long'] }, async () => {
     const { code, out } = await conform(onSeveralServers(1), '--nodes', '3', '--case', 'grants-only-with-a-quorum');
     expect(code, out).toBe(5);
   });

@@ -162,7 +162,8 @@ function shims(): Finding {
     ok: missing.length === 0,
     mark: 'limited',
     detail: missing.length === 0 ? 'lockbench can simulate wrong clocks and power failures' : missing[0],
-    remedy: 'to use the faults clock-jump, clock-drift and power-loss, install a C compiler',
+    remedy:
+      'in real time, the faults clock-jump, clock-drift and power-loss need Linux and a C compiler.\nThe command simulate plays them without',
   };
 }
 

@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
 import { bench, processesIn, removeTempFolders, type Running } from './testing.js';
+import { runningProcesses } from '../base/processes.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -11,14 +11,8 @@ const pollMs = 50;
 const common = ['--workers', '2', '--contenders', '2', '--warmup', '100ms', '--ttl', '400ms', '--format', 'json'];
 
 function processesOf({ room }: Running): number[] {
-  const named = readdirSync('/proc').filter((pid) => {
-    try {
-      return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(room);
-    } catch {
-      return false;
-    }
-  });
-  return [...new Set([...processesIn(room), ...named.map(Number)])];
+  const named = runningProcesses().filter(({ command }) => command.includes(room));
+  return [...new Set([...processesIn(room), ...named.map(({ pid }) => pid)])];
 }
 
 async function expectNothingLeft(running: Running): Promise<void> {

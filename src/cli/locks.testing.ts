@@ -25,6 +25,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'fails-open': 'fails-open',
   'fence-counter-expires': 'fence-expires',
   'gives-up-and-works-anyway': 'not-refused',
+  'global-mutex': 'overwrites-lock',
   'heartbeat-after-lock': 'overwrites-lock',
   'job-timeout-frees-lock': 'released-early',
   'leader-never-steps-down': 'no-command',

@@ -1,7 +1,7 @@
 /**
  * The entry point of `bench`. Each command loads only the modules that it needs, so that `bench --help` starts fast.
  */
-import { exitCodes } from '../contract/index.js';
+import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandVariable, nameOfProgram } from '../base/command-line.js';
 import type { Command } from '../plan/options.js';
 import type { Args } from './args.js';
@@ -51,6 +51,8 @@ async function main(words: readonly string[]): Promise<number> {
   if (options.includes('--version')) return printInfo('version', options);
   if (words[0] === 'completion' || words[0] === '--get-yargs-completions')
     return (await import('./completion.js')).completionCommand(words);
+  if (process.platform === 'win32')
+    throw new LockbenchError('NO_SERVER', 'on Windows, run lockbench inside WSL (wsl --install)');
   const { parseArguments } = await import('./parse.js');
   const args = await parseArguments(words, Object.keys(commands));
   if (args['help'] === true) return printInfo('help', options);

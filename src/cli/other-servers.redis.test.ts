@@ -120,7 +120,7 @@ describe('a lock that connects to another kind of server', () => {
   });
 });
 
-it('says that it cannot see the connections of a thread, and not that there are none', { tags: ['slow'] }, async () => {
+it('says that it cannot see the connections of a thread, and not that there are none', { tags: ['long'] }, async () => {
   const room = makeTempFolder();
   const inner = join(project(''), 'lock.mjs').replaceAll('\\', '/');
   const ioredis = import.meta.resolve('ioredis');
@@ -141,7 +141,7 @@ export default { acquire: call('acquire'), release: call('release') };`;
   expect((JSON.parse(out) as Result).runs[0].lockTest!.usedServers).toEqual([0]);
 });
 
-it('shows no password that is in an error of the lock', { tags: ['slow'] }, async () => {
+it('shows no password that is in an error of the lock', { tags: ['long'] }, async () => {
   const fails =
     "if (calls > 1 && calls % 2 === 0) throw new Error('no login for redis://app:hunter2@db, or ' + process.env.DB_PASS);";
   const room = project('', fails);

@@ -66,7 +66,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     expect(grants).toBeGreaterThan(5);
   });
 
-  it('holds on Redis Cluster when a primary fails and a replica has the lock', { tags: ['slow'] }, async () => {
+  it('holds on Redis Cluster when a primary fails and a replica has the lock', { tags: ['long'] }, async () => {
     const onCluster = correct.replace('new Redis(urls[0])', 'new Redis.Cluster(urls)');
     const more = ['--topology', 'redis-cluster', '--ttl', '5s', '--fault', 'kill@500ms', '--duration', '8s'];
     const { code, out, err } = await run(onCluster, '--format', 'json', ...more);

@@ -1,10 +1,11 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import { eachCase } from '../base/slow.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
+import { commandOf } from '../base/processes.testing.js';
 
 const short = ['--duration', '600ms', '--warmup', '100ms'];
 const run = (...args: string[]): Promise<Ended> => bench(args).ended;
@@ -46,7 +47,7 @@ describe('bench refuses', { timeout: 90_000 }, () => {
       [['check'], 2, 'needs the folder of a run'],
       [['report', 'nowhere'], 2, 'nowhere/summary.json cannot be read'],
       [['list', 'strategie'], 2, 'Did you mean strategies'],
-      [['--out', '/proc/nowhere'], 3, 'cannot write to the results folder'],
+      [['--out', '/dev/null/nowhere'], 3, 'cannot write to the results folder'],
     ],
     '%j',
     async (args, code, words) => {
@@ -72,7 +73,7 @@ describe('bench refuses', { timeout: 90_000 }, () => {
   it('to send a password in an address anywhere but to the server', async () => {
     let commandLine = '';
     const server = createServer((socket) => {
-      commandLine ||= readFileSync(`/proc/${running.pid}/cmdline`, 'utf8');
+      commandLine ||= commandOf(running.pid);
       socket.on('error', () => {}).destroy();
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

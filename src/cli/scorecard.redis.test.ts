@@ -45,7 +45,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(ended.out).toContain('use single');
   });
 
-  it('ends with 6 if your own lock uses only a server of its own', { tags: ['slow'] }, async () => {
+  it('ends with 6 if your own lock uses only a server of its own', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const server = await startServer();
     onTestFinished(() => server.stop());
@@ -56,7 +56,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(out.replace(/\s+/g, ' ')).toContain('and not to the servers that lockbench has given to it');
   });
 
-  it('tests your own lock on all its servers, and shows what breaks another one', { tags: ['slow'] }, async () => {
+  it('tests your own lock on all its servers, and shows what breaks another one', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'own.mjs'), correctLock('urls[0]'));
     const args = ['scorecard', './own.mjs', '--nodes', '3', '--strategy', 'single', '--format', 'json', '--quiet'];

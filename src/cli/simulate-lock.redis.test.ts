@@ -18,7 +18,7 @@ it.each<readonly [unknown, string]>([
 
 it('simulate() takes a URL, and works with fake timers', { tags: ['slow'] }, async () => {
   vi.useFakeTimers();
-  const { isBroken } = await simulateLock(new URL('../../../docs/del-lock.mjs', import.meta.url));
+  const { isBroken } = await simulateLock(new URL('../../../docs/del-lock.mjs', import.meta.url), { stories: 22 });
   expect(isBroken).toBe(true);
 });
 

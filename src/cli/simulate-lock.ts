@@ -26,6 +26,8 @@ export interface SimulateOptions {
   readonly seed?: number;
   /** Names of mistakes that do not count, such as `fails-open`. Default: none */
   readonly accept?: string | readonly string[];
+  /** How long the file and its imports may take to load, in ms or as a text such as `5m`. Default: 2 minutes */
+  readonly loadTimeout?: string | number;
 }
 
 export interface SimulatedLock extends Simulation {

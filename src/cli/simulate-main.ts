@@ -1,10 +1,12 @@
 /** Does the work of the export `simulate()`. Runs in a child process, because a test may have replaced its own timers. */
 import { answerRequests } from '../base/child-process.js';
 import { LockbenchError } from '../contract/index.js';
+import { setLoading } from '../base/load-limit.js';
 import { nearest } from '../base/plugins.js';
 import { simulationText } from '../reports/simulation/page.js';
 import { removeCheckouts } from '../revisions/checkout.js';
 import { simulate } from '../simulation/simulate.js';
+import { parsedOption } from './args.js';
 import { planSimulation, simulateCommand } from './simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate-lock.js';
 
@@ -20,6 +22,7 @@ const known: Readonly<Record<keyof SimulateOptions, true>> = {
   seed: true,
   pairs: true,
   accept: true,
+  loadTimeout: true,
 };
 
 function refuseUnknown(options: object): void {
@@ -35,6 +38,7 @@ function refuseUnknown(options: object): void {
 
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
+  setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
   const { simulation } = await planSimulation(lock, { ...options })
     .then((plan) => simulate({ ...plan, signal: new AbortController().signal }))
     // The parent kills this process after the answer.

@@ -3,7 +3,8 @@
  * steps before it runs the first one.
  */
 import { exitCodes } from '../contract/index.js';
-import type { Args } from './args.js';
+import { setLoading } from '../base/load-limit.js';
+import { parsedOption, type Args } from './args.js';
 import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
@@ -37,6 +38,7 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
   const interruption = listenForInterruption(progress);
   let step: PreparedCommand | null = null;
   try {
+    chooseLoading(args, (text) => progress.phase(text));
     step = await Promise.race([prepare(args, (text) => progress.phase(text)), interrupted(interruption)]);
     if (step === null) return interruption.exitCode();
     if (args['dry-run'] !== true) {
@@ -55,6 +57,10 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
     progress.end();
     step?.dispose();
   }
+}
+
+export function chooseLoading(args: RawOptions, onPhase: (text: string) => void): void {
+  setLoading(parsedOption(args, 'load-timeout') as number | null, onPhase);
 }
 
 /** Returns which servers the user's own locks may use. */

@@ -78,7 +78,7 @@ describe.skipIf(manager === undefined || other === undefined)(
       expect(await docker('wait', ...workers)).toBe('0\n0');
     });
 
-    it('reports which machines were lost', async () => {
+    it('reports which machines were lost', { tags: ['long'] }, async () => {
       const file = join(makeTempFolder(), 'lost.yml');
       const here = 'deploy: { placement: { constraints: [node.role == manager] } }';
       const servers = ['coordinator', 'master-1', 'master-2', 'master-3', 'master-4', 'master-5', 'bench'];

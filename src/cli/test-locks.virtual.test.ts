@@ -1,16 +1,13 @@
 /** The verdicts about the lock files in `src/stories/locks/`. `npm run bench:mistakes` gives them to whole searches. */
 import { describe, expect } from 'vitest';
-import { clockShimAvailable } from '../backends/shared/preload/clock.js';
 import { eachCase } from '../base/slow.testing.js';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
 import { firstMistake, lockFiles } from './locks.testing.js';
 import { simulateLock } from './simulate-lock.js';
 
-const shim = clockShimAvailable();
-const why = shim.available ? '' : ` (skipped: ${shim.reason})`;
 const broken = lockFiles('broken');
 
-describe.runIf(shim.available)(`the test locks${why}`, { timeout: 180_000 }, () => {
+describe('the test locks', { timeout: 180_000 }, () => {
   const mistakes = broken.flatMap((lock) =>
     lock.expected !== null && isMistakeName(lock.expected)
       ? [[lock.name, lock, mistakeRules[lock.expected]] as const]
@@ -34,8 +31,10 @@ describe.runIf(shim.available)(`the test locks${why}`, { timeout: 180_000 }, () 
   );
 
   eachCase(
-    1,
-    lockFiles('correct').map((lock) => [lock.name, lock] as const),
+    [1, 8],
+    lockFiles('correct')
+      .toSorted((a, b) => Number(a.name.endsWith('-repaired')) - Number(b.name.endsWith('-repaired')))
+      .map((lock) => [lock.name, lock] as const),
     '%s is not blamed',
     async (_, { path, options }) => {
       const { name, text } = await firstMistake(path, { ...options, stories: '60' });

@@ -1,13 +1,14 @@
 /** Runs the real `bench` program in a temporary folder, for tests. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { delay, nowMs } from '../base/clock.js';
 import { repeatIfMissed } from '../base/repeat.testing.js';
+import { newTempFolder } from '../base/temp-folder.js';
 import { exitCodes, type Result } from '../contract/index.js';
 import { whyTooBusy } from './busy.testing.js';
+import { workingFolders } from '../base/processes.testing.js';
 
 export const program = fileURLToPath(new URL('./main.js', import.meta.url));
 
@@ -109,27 +110,14 @@ export function removeTempFolders(): void {
 
 /** Creates a temporary folder that all users can read, because some servers run as another user. */
 export function makeTempFolder(): string {
-  const room = mkdtempSync(join(tmpdir(), 'bench-test-'));
+  const room = newTempFolder('bench-test-');
   rooms.push(room);
   chmodSync(room, 0o755);
   return room;
 }
 
 export function processesIn(room: string): number[] {
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number)
-    .filter((pid) => {
-      try {
-        return (
-          pid !== process.pid &&
-          readlinkSync(`/proc/${pid}/cwd`).startsWith(room) &&
-          !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
-        );
-      } catch {
-        return false;
-      }
-    });
+  return [...workingFolders()].flatMap(([pid, folder]) => (pid !== process.pid && folder.startsWith(room) ? pid : []));
 }
 
 /** Longest time for processes to end. It is long, so that a busy machine does not fail a test. */

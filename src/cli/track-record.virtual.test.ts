@@ -9,6 +9,7 @@ const mistakes: Readonly<Record<string, RegExp>> = {
   'lost-updates': /late-write/,
   'fencing-order': /fence-not-growing/,
   'mutual-exclusion': /overlap/,
+  'validity-honoured': /overlap/,
   'second-release-does-not-affect-others': /overlap/,
   'granted-in-time': /granted-late|overlap/,
   'does-not-grant-after-late-answers': /granted-late|overlap/,
@@ -17,7 +18,7 @@ const mistakes: Readonly<Record<string, RegExp>> = {
 };
 
 describe('the track record in virtual time', { timeout: 180_000 }, () => {
-  eachCase(1, trackRecord(), '%s', async (_, section) => {
+  eachCase([1, 2], trackRecord(), '%s', async (_, section) => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
     const { found, message } = await simulateLock(lock!, { [option!]: option === 'fault' ? value : Number(value) });

@@ -24,6 +24,10 @@ export interface LockFinding {
   readonly file?: string;
   /** What grows with the number of jobs, for `leak`. */
   readonly leak?: Leak;
+  /** A truthy result of `acquire` that may be meant as "busy", such as "{ acquired: false }". */
+  readonly answer?: string;
+  /** About two holders without any fault: `one-process` if both are in the same process, and else `no-fault`. */
+  readonly hints?: readonly ('one-process' | 'no-fault')[];
   /** An error of the lock. Missing if there is none. */
   readonly error?: string;
   /** Addresses of servers, for `other-servers` and `unused-servers`. */

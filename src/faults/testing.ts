@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClientName, FaultRecord, Result, RunResult } from '../contract/index.js';
@@ -10,6 +10,7 @@ import { resolvePlan } from '../plan/resolve.js';
 import { runBenchmark } from '../run/benchmark.js';
 import { repeatIfMissed } from '../base/repeat.testing.js';
 import { whyMissed } from './missed.testing.js';
+import { listeningPorts, runningProcesses } from '../base/processes.testing.js';
 
 const seed = 7;
 const goneLimitMs = 30_000;
@@ -143,36 +144,9 @@ export async function leftBehind(): Promise<string[]> {
 }
 
 function found(): string[] {
-  return [...children(process.pid), ...listening()];
-}
-
-function children(parent: number): string[] {
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((pid) => {
-      try {
-        const [state, ppid] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ');
-        if (Number(ppid) !== parent || state === 'Z') return [];
-        return [`${pid} ${readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')}`];
-      } catch {
-        return [];
-      }
-    });
-}
-
-function listening(): string[] {
-  const table = readFileSync('/proc/self/net/tcp', 'utf8').trim().split('\n').slice(1);
-  const inodes = new Map(
-    table
-      .map((line) => line.trim().split(/\s+/))
-      .filter((fields) => fields[3] === '0A')
-      .map((fields) => [`socket:[${fields[9]}]`, `port ${parseInt(fields[1].split(':')[1], 16)}`]),
-  );
-  return readdirSync('/proc/self/fd').flatMap((fd) => {
-    try {
-      return inodes.get(readlinkSync(`/proc/self/fd/${fd}`)) ?? [];
-    } catch {
-      return [];
-    }
-  });
+  const children = runningProcesses().filter(({ parent }) => parent === process.pid);
+  return [
+    ...children.map(({ pid, command }) => `${pid} ${command}`),
+    ...listeningPorts().map((port) => `port ${port}`),
+  ];
 }

@@ -1,5 +1,12 @@
 import { dirname, resolve } from 'node:path';
-import { LockbenchError, type Fault, type LoadShape, type LockStrategy, type StrategyPlan, type Workload } from '../contract/index.js';
+import {
+  LockbenchError,
+  type Fault,
+  type LoadShape,
+  type LockStrategy,
+  type StrategyPlan,
+  type Workload,
+} from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
@@ -79,11 +86,17 @@ async function describe(texts: readonly StrategyText[], given: GivenOptions): Pr
   const checkout = await checkOut(dirname(own), name);
   const file = await fileIn(checkout, own);
   if (file === null)
-    throw new LockbenchError('BAD_ARGUMENT', `the git revision ${name} has no file ${path}`, 'Choose a later revision.');
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `the git revision ${name} has no file ${path}`,
+      'Choose a later revision.',
+    );
   const strategy = await describeStrategyFile({ path, file, texts, given }).catch((error: unknown) => {
     if (!(error instanceof LockbenchError)) throw error;
     const message = `on ${name}, ${error.message.replaceAll(checkout.tree, checkout.root)}`;
-    throw new LockbenchError(error.code, message, /Cannot find/.test(message) ? buildAdvice : error.hint, { cause: error });
+    throw new LockbenchError(error.code, message, /Cannot find/.test(message) ? buildAdvice : error.hint, {
+      cause: error,
+    });
   });
   return { file, strategy, revision: { name, commit: checkout.commit, file: own } };
 }

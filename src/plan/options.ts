@@ -4,6 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import type { OptionField, OptionValue } from '../contract/index.js';
+import { usualLoadLimitMs } from '../base/load-limit.js';
 import type { PluginKind } from '../base/plugins.js';
 import { allClients } from './resolve-client.js';
 
@@ -445,7 +446,9 @@ const table = {
       separator: /\n/,
       help: "condition for the results, such as 'acquire.p99<5ms' or 'redlock:violations==0'. If it is not met, the exit code is 4. Can be used several times",
       commands: ['run', 'compare'],
-      byCommand: { compare: { help: "with --against: limit for a cost, such as 'cost.roundTrips<=1'. Can be used several times" } },
+      byCommand: {
+        compare: { help: "with --against: limit for a cost, such as 'cost.roundTrips<=1'. Can be used several times" },
+      },
       isNeverIgnored: true,
     },
     'abort-on-fail': {
@@ -565,6 +568,13 @@ export const comparisonOptions: Readonly<Record<string, Option>> = group('Compar
 
 /** Options that are not part of the plan of a run. */
 export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
+  'load-timeout': {
+    ...duration,
+    default: usualLoadLimitMs,
+    minMs: 1_000,
+    help: 'how long your lock file and its imports may take to load',
+    commands: testing,
+  },
   case: {
     ...text,
     help: 'run only these test cases, separated by commas, such as refuses-a-held-lock',

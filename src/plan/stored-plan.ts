@@ -187,7 +187,15 @@ function withoutClaims({ strategies, measurements, ...plan }: Plan): Record<stri
     ...plan,
     ...(measurements.length > 0 ? { measurements } : {}),
     strategies: strategies.map((one) =>
- omit(one, 'claims', 'redisKeys', 'library', 'leastTtlMs', ...(one.revision ? (['file', 'revision'] as const) : []))),
+      omit(
+        one,
+        'claims',
+        'redisKeys',
+        'library',
+        'leastTtlMs',
+        ...(one.revision ? (['file', 'revision'] as const) : []),
+      ),
+    ),
   };
 }
 

@@ -4,6 +4,8 @@
  */
 import { LockbenchError, type Judgement, type LockStrategy, type Options, type Topology } from '../contract/index.js';
 import { RequestChild } from '../base/child-process.js';
+import { loadLimitMs, whileLoading } from '../base/load-limit.js';
+import { slowLoadHint } from '../base/lock-file.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
 
@@ -26,7 +28,8 @@ export interface DescribeAnswer {
   readonly judged: readonly { readonly of: string; readonly judgement: Judgement }[];
 }
 
-const limitMs = 15_000;
+/** Time in ms for the start of the process, beside the time for loading. */
+const startLimitMs = 3_000;
 
 export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>): Promise<StrategyDescription> {
   const { path } = order;
@@ -34,12 +37,19 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     new LockbenchError(
       'BAD_PLUGIN',
       `the strategy ${path} cannot be loaded: ${reason}`,
-      'The file must not end or block the process when it is imported, or when its function judge() is called.',
+      `The file must not end or block the process when it is imported, or when its function judge() is called. ${slowLoadHint}`,
     );
   const main = new URL('./strategy-file-main.js', import.meta.url);
-  const child = new RequestChild<DescribeRequest, DescribeAnswer>(path, main, { lostError, env: process.env });
+  const child = new RequestChild<DescribeRequest, DescribeAnswer>(path, main, {
+    lostError,
+    env: process.env,
+    quiet: true,
+  });
   try {
-    const { facts, judged } = await child.ask({ kind: 'describe', ...order }, limitMs, 'described');
+    const { facts, judged } = await whileLoading(
+      path,
+      child.ask({ kind: 'describe', ...order }, loadLimitMs() + startLimitMs, 'described'),
+    );
     return {
       ...facts,
       judge(options, topology) {

@@ -6,7 +6,7 @@ import { watchUnseenCode } from '../base/connections.js';
 import { loadLockModule, whyNoLock } from '../base/lock-file.js';
 import { guardConnections } from '../base/other-servers.js';
 import { serverVariables } from '../base/server-variables.js';
-import { errorOf } from '../base/user-code.js';
+import { errorOf, replaceExit } from '../base/user-code.js';
 import { errorData } from '../contract/errors.js';
 import type { ModuleLock } from '../contract/index.js';
 import { runCall } from '../stories/call.js';
@@ -71,6 +71,7 @@ function crash(error: unknown): boolean {
 }
 
 exitWithParent(undefined, crash);
+replaceExit(crash);
 watchUnseenCode(() => void (hasUnseenCode = true));
 process.on('message', (request: ToClient) => {
   switch (request.kind) {

@@ -3,6 +3,7 @@ import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { Child } from '../base/child-process.js';
 import { after } from '../base/clock.js';
 import { documentPath } from '../base/documents.js';
+import { loadLimitMs } from '../base/load-limit.js';
 import { serverUrl } from '../base/lock-file.js';
 import { printable } from '../base/terminal-text.js';
 import type { LockError } from '../base/user-code.js';
@@ -29,7 +30,8 @@ export interface Part extends Role {
   readonly name: string;
 }
 
-const openLimitMs = 90_000;
+/** Time in ms for the first call, beside the time for loading. */
+const warmUpLimitMs = 90_000;
 /** A paused process must first let its programs go on. */
 const dieLimitMs = 5_000;
 const announced = new Set<string>();
@@ -69,6 +71,7 @@ export class ClientProcess {
       this.relays = await Promise.all(endpoints.map((endpoint, server) => StoryRelay.open(endpoint, server, roleIn)));
     const urls = (hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints).map(serverUrl);
     this.#child.send({ kind: 'open', strategy, urls, warmUpName });
+    const openLimitMs = loadLimitMs() + warmUpLimitMs;
     const stop = after(openLimitMs, () =>
       this.#onOpened({ text: `the lock was not ready after ${openLimitMs / 1000} s`, place: null }),
     );

@@ -2,7 +2,7 @@
  * Uses a lock from a user's file once, and reports where it wants to connect. Only connections to a stand-in server are
  * really opened. Runs in a child process, because it replaces functions of Node.
  */
-import { answerRequests } from '../base/child-process.js';
+import { answerRequests, failOnEndlessLoop } from '../base/child-process.js';
 import { after, delay } from '../base/clock.js';
 import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../base/connections.js';
 import { standInPackages } from '../base/import-file.js';
@@ -30,6 +30,8 @@ async function look(strategy: StrategyPlan): Promise<FirstLook> {
   const named = await Promise.all(Array.from({ length: topology.nodes + topology.replicas }, startStandInServer));
   const urls = named.map((server) => `redis://${addressOf(server)}`);
   Object.assign(process.env, serverVariables(env, topology, urls));
+  Error.stackTraceLimit = 40;
+  failOnEndlessLoop(file!);
   const isRedisAt = new Map<string, boolean>();
   let unseen: string | null = null;
   let isLoaded = false;

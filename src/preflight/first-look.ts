@@ -1,5 +1,7 @@
 /** Finds out where a lock from a user's file connects, without sending anything there. */
 import { RequestChild } from '../base/child-process.js';
+import { isEndlessLoop } from '../base/endless-loops.js';
+import { loadLimitMs, whileLoading } from '../base/load-limit.js';
 import type { OtherServer } from '../base/other-servers.js';
 import type { StrategyPlan } from '../contract/index.js';
 
@@ -17,7 +19,8 @@ export interface LookRequest {
   readonly strategy: StrategyPlan;
 }
 
-const limitMs = 15_000;
+/** Time in ms for the first use of the lock, beside the time for loading. */
+const useLimitMs = 15_000;
 
 /** The results by file, variables and servers, because several parts of a command need them. */
 const looks = new Map<string, Promise<FirstLook>>();
@@ -34,9 +37,12 @@ async function look(strategy: StrategyPlan): Promise<FirstLook> {
   const options = { env: process.env, quiet: true };
   const child = new RequestChild<LookRequest, FirstLook & { readonly kind: 'looked' }>(strategy.label, main, options);
   try {
-    return await child.ask({ kind: 'look', strategy }, limitMs, 'looked');
+    return await whileLoading(
+      strategy.label,
+      child.ask({ kind: 'look', strategy }, loadLimitMs() + useLimitMs, 'looked'),
+    );
   } catch (error) {
-    if (!child.isLost) throw error;
+    if (!child.isLost || isEndlessLoop(error)) throw error;
     // The lock has ended or blocked its process. The later tests report this, and guard its connections too.
     return { servers: [], unseen: null, standIns: [] };
   } finally {

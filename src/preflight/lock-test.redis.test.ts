@@ -74,7 +74,7 @@ describe('the test of a lock in real time', options, () => {
     test(`(await import('node:dgram')).createSocket('udp4').close(); ${lockFile(body)}`);
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['that extends its lease', renewed('ttlMs / 3'), true],
       ['with fencing tokens', fenced('await redis.incr(`${key}:fence`)'), false],
@@ -89,7 +89,7 @@ describe('the test of a lock in real time', options, () => {
   );
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['renewal-stops', renewed('0', `setTimeout(() => ${renew}, ttlMs / 2)`)],
       ['late-release', handles(undefined, 'redis.del(key)')],

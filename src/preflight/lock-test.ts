@@ -1,5 +1,6 @@
 /** Searches for the mistakes of a lock from a user's file: in virtual time if that is possible, and else in real time. */
 import { addressOf } from '../base/connections.js';
+import { isEndlessLoop } from '../base/endless-loops.js';
 import { envAdvice, otherServersText } from '../base/server-use.js';
 import { LockbenchError, troubles, type LockFinding, type LockTest } from '../contract/index.js';
 import { simulate } from '../simulation/simulate.js';
@@ -33,7 +34,8 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       signal.throwIfAborted();
       return withServerNotes(test!, request, []);
     } catch (error) {
-      if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || signal.aborted) throw error;
+      if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isEndlessLoop(error) || signal.aborted)
+        throw error;
       reason = error.message;
     }
   onPhase?.('looking for mistakes in real time (about 30 s)');

@@ -16,6 +16,11 @@ export class RunStore {
     this.#where = folder;
   }
 
+  /** The file for the output of a user's lock. It exists only if the lock has printed something. */
+  get logFile(): string {
+    return join(this.#where, 'lock.log');
+  }
+
   /** Creates the results folder of a run, such as `results/20260101T120000Z-redlock-42`. */
   static create(out: string, plan: Plan, startedAt: Date, onTrouble: (text: string) => void): RunStore {
     const [first, ...others] = plan.strategies;

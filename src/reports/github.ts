@@ -28,9 +28,17 @@ export default {
   },
 } satisfies Reporter;
 
-function annotation(level: 'error' | 'warning' | 'notice', title: string, text: string, place?: TestCase['place']): string {
+function annotation(
+  level: 'error' | 'warning' | 'notice',
+  title: string,
+  text: string,
+  place?: TestCase['place'],
+): string {
   // GitHub needs the path from the top of the repository.
-  const where = place && { file: relative(process.env['GITHUB_WORKSPACE'] ?? '', place.file), line: String(place.line) };
+  const where = place && {
+    file: relative(process.env['GITHUB_WORKSPACE'] ?? '', place.file),
+    line: String(place.line),
+  };
   const properties = Object.entries({ ...where, title }).map(
     ([name, value]) => `${name}=${escaped(value).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
   );

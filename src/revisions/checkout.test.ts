@@ -47,7 +47,10 @@ describe('the copy of a revision', { tags: ['slow'] }, () => {
     write('new');
     mkdirSync(join(app.folder, 'node_modules', '@shop'));
     symlinkSync('../../packages/lock', join(app.folder, 'node_modules', '@shop', 'lock'));
-    symlinkSync(fileURLToPath(new URL('../../../node_modules/tsx', import.meta.url)), join(app.folder, 'node_modules', 'tsx'));
+    symlinkSync(
+      fileURLToPath(new URL('../../../node_modules/tsx', import.meta.url)),
+      join(app.folder, 'node_modules', 'tsx'),
+    );
     const cwd = join(app.folder, 'apps', 'web');
     const url = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
     const program = `const { checkOut, fileIn } = await import(${url('./checkout.js')});
@@ -56,7 +59,9 @@ describe('the copy of a revision', { tags: ['slow'] }, () => {
       const { inPackage, byAlias } = module.default ?? module;
       console.log(inPackage, byAlias);
       process.exit();`;
-    expect(execFileSync(process.execPath, ['--input-type=module', '-e', program], { cwd, encoding: 'utf8' })).toBe('old old\n');
+    expect(execFileSync(process.execPath, ['--input-type=module', '-e', program], { cwd, encoding: 'utf8' })).toBe(
+      'old old\n',
+    );
   });
 
   it('has files that git ignores only after a build', async () => {
@@ -65,7 +70,9 @@ describe('the copy of a revision', { tags: ['slow'] }, () => {
     await expect(fileIn(await checkOut(app.folder, 'main', quiet), built)).rejects.toThrow('git ignores it');
     const checkout = await checkOut(app.folder, 'HEAD', { ...quiet, build: 'cp -r src dist' });
     expect(await fileIn(checkout, built)).toBe(join(checkout.tree, 'dist', 'lock.mjs'));
-    await expect(checkOut(app.folder, 'main~0', { ...quiet, build: 'echo no compiler; exit 2' })).rejects.toThrow('no compiler');
+    await expect(checkOut(app.folder, 'main~0', { ...quiet, build: 'echo no compiler; exit 2' })).rejects.toThrow(
+      'no compiler',
+    );
   });
 
   it('needs a repository', async () => {

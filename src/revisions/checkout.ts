@@ -68,7 +68,11 @@ async function copy(folder: string, revision: string, options: CheckoutOptions):
   const installation = installationFor(trees, ofLock);
   if (installation !== null) {
     onPhase(`installing the packages of ${revision}, because they differ from yours`);
-    await run(installation.command, join(trees.tree, installation.folder), `the packages of ${revision} could not be installed`);
+    await run(
+      installation.command,
+      join(trees.tree, installation.folder),
+      `the packages of ${revision} could not be installed`,
+    );
   }
   linkPackages(trees, paths, installation);
   if (build !== undefined) {
@@ -91,12 +95,15 @@ function run(command: string, cwd: string, failure: string): Promise<void> {
       if (code === 0) return resolve();
       const lines = hidePasswords(output).trim().split('\n').slice(-keptOutputLines);
       const message = [`${failure}. The command ${command} ended with ${code}:`, ...lines].join('\n');
-      reject(new LockbenchError('SERVER_FAILED', message, 'Check that this command works in a clone of that revision.'));
+      reject(
+        new LockbenchError('SERVER_FAILED', message, 'Check that this command works in a clone of that revision.'),
+      );
     }),
   );
 }
 
-export const buildAdvice = "If your app must be built first, compare it with --against REVISION --build 'npm run build'.";
+export const buildAdvice =
+  "If your app must be built first, compare it with --against REVISION --build 'npm run build'.";
 
 /** Returns the path of a file in the revision. Null if the revision does not have it. */
 export async function fileIn({ root, tree }: Checkout, file: string): Promise<string | null> {

@@ -13,7 +13,12 @@ const limitMs = 300_000;
 async function git(folder: string, words: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<string> {
   // A git hook has these variables, and they would point to the user's own index.
   const { GIT_INDEX_FILE: _, GIT_DIR: __, GIT_WORK_TREE: ___, ...env } = process.env;
-  const options = { cwd: folder, env: { ...env, GIT_TERMINAL_PROMPT: '0', ...more }, timeout: limitMs, maxBuffer: 2 ** 28 };
+  const options = {
+    cwd: folder,
+    env: { ...env, GIT_TERMINAL_PROMPT: '0', ...more },
+    timeout: limitMs,
+    maxBuffer: 2 ** 28,
+  };
   return (await promisify(execFile)('git', words, options)).stdout.replace(/\n$/, '');
 }
 
@@ -48,12 +53,16 @@ export async function commitOf(root: string, revision: string, onPhase: (text: s
   const find = (name: string): Promise<string | null> =>
     ask(root, 'rev-parse', '--verify', '--quiet', '--end-of-options', `${name}^{commit}`);
   const remotes = ((await ask(root, 'remote')) ?? '').split('\n').filter(Boolean);
-  const remote = remotes.find((one) => revision.startsWith(`${one}/`)) ?? remotes.find((one) => one === 'origin') ?? remotes[0];
+  const remote =
+    remotes.find((one) => revision.startsWith(`${one}/`)) ?? remotes.find((one) => one === 'origin') ?? remotes[0];
   const findAnywhere = async (name: string): Promise<string | null> => (await find(name)) ?? find(`${remote}/${name}`);
   const known = await findAnywhere(revision);
   if (known !== null) return known;
   const [, name = '', steps = ''] = /^(\w[^~^:\s]*)((?:[~^]\d*)*)$/.exec(revision) ?? [];
-  const depth = [...steps.matchAll(/([~^])(\d*)/g)].reduce((sum, [, sign, count]) => sum + (sign === '~' ? Number(count || 1) : 1), 0);
+  const depth = [...steps.matchAll(/([~^])(\d*)/g)].reduce(
+    (sum, [, sign, count]) => sum + (sign === '~' ? Number(count || 1) : 1),
+    0,
+  );
   const isShallow = (await ask(root, 'rev-parse', '--is-shallow-repository')) === 'true';
   const tip = name === '' ? null : await findAnywhere(name);
   let failure = '';

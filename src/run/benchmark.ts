@@ -2,6 +2,7 @@
  * Runs a benchmark: starts the servers, measures the locks in turn, checks the recorded lock operations, and summarises
  * the results.
  */
+import { existsSync } from 'node:fs';
 import {
   LockbenchError,
   exitCodes,
@@ -109,6 +110,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   } finally {
     await hosts.close();
   }
+  if (existsSync(store.logFile)) observer.note(`the output of your lock is in ${store.logFile}`);
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
   store.writeJson('plan.json', planWithEarlierNames(given));
   const { conclude } = await lateModules();

@@ -81,6 +81,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
             servers,
             serverLinks,
             startedWorkers: startedWorkers[at],
+            logFile: store.logFile,
             historyFolder:
               measurement.name === 'free'
                 ? null

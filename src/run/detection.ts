@@ -60,6 +60,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     servers: noServers,
     serverLinks: direct([]),
     startedWorkers,
+    logFile: parts.store.logFile,
     observer: silent,
     doubleGrantLimit: Infinity,
   };

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +11,7 @@ import { bench, processesIn, processesLeftIn, removeTempFolders, type Running } 
 import type { RawOptions } from '../plan/options.js';
 import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
+import { commandOf } from '../base/processes.testing.js';
 
 const out = mkdtempSync(join(tmpdir(), 'lockbench-isolate-'));
 afterAll(() => {
@@ -23,13 +25,7 @@ const entry = fileURLToPath(new URL('../worker/process-entry.js', import.meta.ur
 const locksPerSecond = /[1-9][\d,.]*\/s/;
 
 function workersOf({ room }: Running): number[] {
-  return processesIn(room).filter((pid) => {
-    try {
-      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(entry);
-    } catch {
-      return false;
-    }
-  });
+  return processesIn(room).filter((pid) => commandOf(pid).includes(entry));
 }
 
 async function waitForWorkers(run: Running): Promise<number[]> {
@@ -108,11 +104,12 @@ describe('worker processes', { timeout: 180_000 }, () => {
   it('inherit no environment variables, and have no server addresses in their arguments', async () => {
     const run = bench(args, { env: { SECRET_OF_OURS: 'x' } });
     const [pid] = await waitForWorkers(run);
-    expect(readFileSync(`/proc/${pid}/environ`, 'utf8')).not.toContain('SECRET_OF_OURS');
-    const processArgs = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(1).filter(Boolean);
-    expect(processArgs.filter((word) => !word.startsWith('--max-semi-space-size='))).toEqual([
-      expect.stringMatching(/process-entry\.js$/),
-    ]);
+    const withVariables = execFileSync('ps', ['eww', '-o', 'command=', '-p', String(pid)], { encoding: 'utf8' });
+    expect(withVariables).toContain('PATH=');
+    expect(withVariables).not.toContain('SECRET_OF_OURS');
+    expect(commandOf(pid).replace(entry, '').replace(process.execPath, '').trim()).toMatch(
+      /^--max-semi-space-size=\d+$/,
+    );
     run.kill('SIGKILL');
     await run.ended;
     await waitUntilAllEnded(run);

@@ -1,5 +1,13 @@
 /** Tests locks from the user's own files before they are measured. */
-import { costKinds, type Evidence, type LockTest, type Plan, type RunResult, type StrategyPlan, type Verdict } from '../contract/index.js';
+import {
+  costKinds,
+  type Evidence,
+  type LockTest,
+  type Plan,
+  type RunResult,
+  type StrategyPlan,
+  type Verdict,
+} from '../contract/index.js';
 import type { Observer } from '../base/observer.js';
 import { serverUseText } from '../base/server-use.js';
 import { thresholdsFor } from '../checks/shared/thresholds.js';

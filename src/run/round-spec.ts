@@ -15,6 +15,8 @@ export interface RoundSpec {
   readonly shape: LoadShape;
   /** Folder for the recorded lock operations. Null if the operations are not recorded. */
   readonly historyFolder: string | null;
+  /** File for the output of a user's lock. */
+  readonly logFile: string;
   readonly servers: RunningServers;
   readonly startedWorkers: readonly StartedWorker[];
   readonly machines: Machines | null;

@@ -121,7 +121,7 @@ function attemptsOf(counters: Counters): { begun: number; underWay: number } {
 }
 
 function tasksOf(
-  { plan, strategy, measurement, round, historyFolder, serverLinks, faults }: RoundSpec,
+  { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile }: RoundSpec,
   shared: SharedBuffers,
   resource: ResourceProcess | null,
 ): WorkerTask[] {
@@ -134,6 +134,7 @@ function tasksOf(
     historyFile: historyFolder === null ? null : chunkFile(historyFolder, index),
     resource: resource?.address ?? null,
     traceFile: plan.faults.length > 0 && historyFolder !== null ? traceFile(historyFolder, index) : null,
+    logFile: plan.machines === undefined ? logFile : null,
     hasClientClock: faults.some(({ needs }) => needs.clientClock === true),
     measurement,
     round,

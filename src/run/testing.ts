@@ -64,6 +64,7 @@ export async function startRun(raw: RawOptions): Promise<TestRun> {
     historyFile: chunkFile(folder, index),
     hasClientClock: false,
     traceFile: traceFile(folder, index),
+    logFile: null,
     resource: null,
     measurement: 'chosen' as const,
     round: 1,

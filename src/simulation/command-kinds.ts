@@ -6,9 +6,11 @@ const patterns = {
   /** A real server would do a part of it in real time, or would close the connection. */
   needsSimulation: /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE|MULTI|EXEC|DISCARD)/i,
   /** It may be answered much later, or not at all. */
-  listens: /^(B(LPOP|RPOP|LMOVE|RPOPLPUSH|LMPOP|ZPOPMIN|ZPOPMAX|ZMPOP)|XREAD(GROUP)?|[PS]?(UN)?SUBSCRIBE)$/i,
+  blocks: /^(B(LPOP|RPOP|LMOVE|RPOPLPUSH|LMPOP|ZPOPMIN|ZPOPMAX|ZMPOP)|XREAD(GROUP)?)$/i,
+  subscribes: /^[PS]?(UN)?SUBSCRIBE$/i,
+  beginsTransaction: /^MULTI$/i,
   /** It changes what later commands of the same connection do. */
-  changesConnection: /^(MULTI|WATCH|SELECT|CLIENT)$/i,
+  changesConnection: /^(SELECT|CLIENT)$/i,
   hasScriptText: /^EVAL(_RO)?$/i,
   hasScriptHash: /^EVALSHA(_RO)?$/i,
   managesScripts: /^SCRIPT$/i,
@@ -37,4 +39,12 @@ export function isSetup(words: readonly string[]): boolean {
 export function isGreeting(words: readonly string[]): boolean {
   const kind = kindOf(words);
   return kind.isSetup && !kind.managesScripts;
+}
+
+/** Returns the position of the timeout of a blocking command, and its unit in ms. Null if the command has none. */
+export function timeoutIn(words: readonly string[]): { readonly at: number; readonly unitMs: number } | null {
+  if (!kindOf(words).blocks) return null;
+  if (!/^X/i.test(words[0]!)) return { at: /MPOP$/i.test(words[0]!) ? 1 : words.length - 1, unitMs: 1000 };
+  const option = words.findIndex((word) => /^(BLOCK|STREAMS)$/i.test(word));
+  return /^BLOCK$/i.test(words[option] ?? '') ? { at: option + 1, unitMs: 1 } : null;
 }

@@ -11,7 +11,8 @@ const unknownHash = '0'.repeat(40);
 export class KnownScripts {
   /** The hashes of all scripts that the real server has got, by their text. */
   readonly #loaded = new Map<string, string>();
-  readonly #known = new Set<string>();
+  /** The texts of the scripts that the simulated server knows, by their hash. */
+  readonly #known = new Map<string, string>();
 
   get loadedCount(): number {
     return this.#loaded.size;
@@ -38,6 +39,12 @@ export class KnownScripts {
     return ['SCRIPT', 'DEBUG', 'NO'];
   }
 
+  /** Returns the script that a command runs. Undefined if it runs none, or one that the server does not know. */
+  textOf(words: readonly string[]): string | undefined {
+    const { hasScriptText, hasScriptHash } = kindOf(words);
+    return hasScriptText ? words[1] : hasScriptHash ? this.#known.get(words[1]?.toLowerCase() ?? '') : undefined;
+  }
+
   #knows(hash: string): boolean {
     return this.#known.has(hash) || this.#known.has(hash.toLowerCase());
   }
@@ -45,6 +52,6 @@ export class KnownScripts {
   #learn(script: string): void {
     const hash = this.#loaded.get(script) ?? hashOf(script);
     this.#loaded.set(script, hash);
-    this.#known.add(hash);
+    this.#known.set(hash, script);
   }
 }

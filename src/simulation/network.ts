@@ -1,13 +1,13 @@
 /** One Redis server, and the simulated network between it and the clients, with the things that can go wrong there. */
 import type { Fate, Sender } from '../stories/history.js';
 import type { StoredKey } from '../stories/stage.js';
-import { isSetup, kindOf } from './command-kinds.js';
+import { isSetup, kindOf, timeoutIn } from './command-kinds.js';
 import { notSimulated } from './refusal.js';
-import { readRequests, type Commands } from './resp.js';
+import { hasReply, readRequests, withoutPushes, type Commands } from './resp.js';
 import type { ServerConnection } from './server-connection.js';
 import type { ServerLink } from './server-link.js';
 import type { SimSocket, SocketNetwork } from './sim-socket.js';
-import type { SimProcess, VirtualTime } from './virtual-time.js';
+import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
 
 /** Virtual time 0, in ms since 1970. */
 export const epochMs = 1_800_000_000_000;
@@ -44,21 +44,18 @@ const unknownSender: Sender = { client: null, place: null };
 const nothing = (): null => null;
 const always = (): boolean => true;
 
-/** Returns whether a replica gets a command. Commands that wait, or that are about the connection, would do nothing there. */
-function isCopied(words: readonly string[]): boolean {
-  return blockingMs(words) === null && !/^(HELLO|CLIENT|AUTH|PING|QUIT|RESET|WAIT|.*SUBSCRIBE)$/i.test(words[0]!);
+/** Returns whether a replica gets a command. Commands that are about the connection would do nothing there. */
+function isCopied([name]: readonly string[]): boolean {
+  return !/^(HELLO|CLIENT|AUTH|PING|QUIT|RESET|WAIT|.*SUBSCRIBE)$/i.test(name!);
 }
 
-/** Returns how long a command waits for data at most, in ms. Null if it does not wait, or waits without a limit. */
-function blockingMs([name = '', ...args]: readonly string[]): number | null {
-  const limit = /^B(LPOP|RPOP|LMOVE|RPOPLPUSH|ZPOPMIN|ZPOPMAX)$/i.test(name)
-    ? Number(args.at(-1)) * 1000
-    : /^B(LMPOP|ZMPOP)$/i.test(name)
-      ? Number(args[0]) * 1000
-      : /^XREAD/i.test(name)
-        ? Number(args[args.findIndex((word) => /^BLOCK$/i.test(word)) + 1])
-        : 0;
-  return limit > 0 ? limit : null;
+/** Returns the position of the first command that can block. In a transaction, none can. */
+function blockingAt(commands: Commands, isInTransaction: boolean): number {
+  if (!commands.some((words) => kindOf(words).blocks)) return -1;
+  return commands.findIndex((words) => {
+    if (/^(MULTI|EXEC|DISCARD)$/i.test(words[0]!)) isInTransaction = kindOf(words).beginsTransaction;
+    return !isInTransaction && timeoutIn(words) !== null;
+  });
 }
 
 export class Network implements SocketNetwork {
@@ -79,6 +76,9 @@ export class Network implements SocketNetwork {
   startedMs = -dayMs;
   /** Log of all commands. A replica, or a server that has lost its power, executes a part of them again. */
   readonly #changes: { readonly atMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
+  /** For each connection that waits in a blocking command: the function to call after its answer. */
+  readonly #blocked = new Map<SimSocket, (answer: string) => void>();
+  #nextExpiry: TimedEvent | null = null;
   /** Commands that have arrived while the server was silent. */
   readonly #waiting: (() => void)[] = [];
   /** Decides what happens to a request. `isSwallowed`: true if a silent connection has lost it. Default: nothing */
@@ -104,6 +104,7 @@ export class Network implements SocketNetwork {
   close(): void {
     this.#changes.length = 0;
     this.sockets.clear();
+    this.#blocked.clear();
     this.interfere = this.onCommand = nothing;
     this.accepts = always;
     this.senderOf = () => unknownSender;
@@ -237,30 +238,70 @@ export class Network implements SocketNetwork {
     execute();
   }
 
-  #execute(socket: SimSocket, commands: Commands, bytes: string, { fate, executed }: Interference): void {
-    if (socket.isBroken || !this.sockets.has(socket)) return;
-    const { server, time } = this;
-    this.#setServerTime();
+  /** `bytes`: the commands in the Redis protocol. Null if they are only a part of a request. */
+  #execute(socket: SimSocket, commands: Commands, bytes: string | null, interference: Interference): void {
+    if (socket.isBroken || !this.sockets.has(socket) || commands.length === 0) return;
+    const at = blockingAt(commands, socket.isInTransaction);
+    if (at > 0) this.#execute(socket, commands.slice(0, at), null, interference);
+    if (at >= 0) return this.#block(socket, commands[at]!, commands.slice(at + 1), interference);
     const adapted = commands.some((words) => kindOf(words).needsSimulation)
       ? commands.map((words) => this.#adapt(socket, words))
       : null;
-    const answers = server.execute(socket.connection, adapted ?? commands, adapted ? null : bytes);
-    if (!commands.every(isSetup)) server.database = socket.database;
-    this.#changes.push({ atMs: time.nowMs, socket, commands });
-    executed?.(answers);
+    this.#setServerTime();
+    const answers = this.server.execute(socket.connection, adapted ?? commands, adapted ? null : bytes);
+    this.#changes.push({ atMs: this.time.nowMs, socket, commands });
+    this.#answer(socket, commands, answers, interference);
+  }
+
+  #answer(socket: SimSocket, commands: Commands, answers: readonly string[], { fate, executed }: Interference): void {
+    if (!commands.every(isSetup)) this.server.database = socket.database;
+    executed?.(socket.connection.isTracking ? answers.map(withoutPushes) : answers);
     for (const words of commands) this.onCommand({ process: socket.owner, words });
     if (fate === 'lose-answer') socket.fail('read ECONNRESET', 'ECONNRESET');
     else if (fate !== 'die' && answers[0] !== '') socket.deliver(answers.join(''));
     this.#deliverMessages();
   }
 
+  /** The real server waits without a limit, because the timeout is virtual. `later`: the rest of the request. */
+  #block(socket: SimSocket, words: readonly string[], later: Commands, interference: Interference): void {
+    if (socket.isBroken) return;
+    const { server, time } = this;
+    const { connection } = socket;
+    const { at, unitMs } = timeoutIn(words)!;
+    const ms = Number(words[at]) * unitMs;
+    this.#setServerTime();
+    const answers = server.execute(connection, [ms > 0 ? words.with(at, '0') : words]);
+    let timeout: TimedEvent | null = null;
+    const held = (socket.held = [() => this.#execute(socket, later, null, interference)]);
+    const goOn = (): void => {
+      if (timeout !== null) timeout.isCancelled = true;
+      // A replica must take the element at this moment, without waiting.
+      this.#changes.push({ atMs: time.nowMs, socket, commands: [['MULTI'], words, ['EXEC']] });
+      time.schedule(0, null, () => {
+        socket.held = null;
+        for (const next of held) next();
+      });
+    };
+    const end = (): void => {
+      if (!socket.isOn(connection)) return;
+      server.unblock(connection);
+      this.#deliverMessages();
+    };
+    if (hasReply(answers[0]!)) goOn();
+    else {
+      this.#blocked.set(socket, (answer) => {
+        interference.executed?.([withoutPushes(answer)]);
+        goOn();
+      });
+      if (ms > 0) timeout = time.schedule(ms + 1, null, end);
+    }
+    this.#answer(socket, [words], answers, interference);
+  }
+
   /** Does the part of a command that the real server would do in real time. Returns the command for the real server. */
   #adapt(socket: SimSocket, words: readonly string[]): readonly string[] {
     const { time } = this;
     const [name = '', first = '', second = ''] = words;
-    const ms = blockingMs(words);
-    // The server notices the end of a timeout only when it has something to do.
-    if (ms !== null) time.schedule(ms + 1, null, () => this.#deliverMessages());
     switch (name.toUpperCase()) {
       case 'SELECT':
         socket.database = first;
@@ -301,7 +342,17 @@ export class Network implements SocketNetwork {
   #deliverMessages(): void {
     this.#setServerTime();
     for (const [connection, message] of this.server.messages())
-      for (const one of this.sockets) if (one.isOn(connection)) one.deliver(message);
+      for (const socket of [...this.sockets].filter((one) => one.isOn(connection))) {
+        socket.deliver(message);
+        if (!hasReply(message)) continue;
+        this.#blocked.get(socket)?.(message);
+        this.#blocked.delete(socket);
+      }
+    // A client that caches a key must hear that it has expired.
+    const ms = this.server.nextExpiryInMs();
+    if (this.#nextExpiry !== null) this.#nextExpiry.isCancelled = true;
+    if (ms < Infinity)
+      this.#nextExpiry = this.time.schedule(Math.max(1, ms / this.clockRate), null, () => this.#deliverMessages());
   }
 }
 

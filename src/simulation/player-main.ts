@@ -1,7 +1,7 @@
 /** Plays stories with a lock. Runs in a child process, because it replaces the clocks of the process. */
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
-import { answerRequests } from '../base/child-process.js';
+import { answerRequests, failOnEndlessLoop } from '../base/child-process.js';
 import { loadLockModule } from '../base/lock-file.js';
 import { folderInRevision } from '../base/revision-folder.js';
 import type { Costs, Leak, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
@@ -60,6 +60,7 @@ async function open({ strategy, servers, strict, known, connections }: PlayerSet
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
   // The code of a Redis client has many functions between a socket and the code of the lock.
   Error.stackTraceLimit = 40;
+  if (file !== null) failOnEndlessLoop(file);
   player = new StoryPlayer({
     strategy,
     strict,

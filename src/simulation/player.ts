@@ -1,4 +1,5 @@
 /** Plays stories in this process. Must be the only user of the process, because it replaces the clocks of Node.js. */
+import { loadLimitMs } from '../base/load-limit.js';
 import { seededRandom } from '../base/random.js';
 import { isMistakeName } from '../contract/finding-names.js';
 import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
@@ -14,7 +15,7 @@ import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
 import type { ServerLink } from './server-link.js';
 import { VirtualStage } from './virtual-stage.js';
-import { SimProcess } from './virtual-time.js';
+import { SimProcess, type TimedEvent } from './virtual-time.js';
 import { virtualUrls, World } from './world.js';
 
 export interface PlayerOptions {
@@ -39,6 +40,9 @@ const mostWork = { usual: 30_000, waiting: 80_000, impatient: 3_000 } as const;
 const eventsPerCommand = 3;
 /** Loading a small file takes as long as this number of commands. */
 const workOfLoading = 20;
+/** A client connects within this number of turns of the event loop. */
+const turnsBeforePause = 4;
+const mostLoadingTurns = 200;
 
 interface Played {
   readonly history: History;
@@ -91,7 +95,7 @@ export class StoryPlayer {
     this.#isStateful ||= countsOf(await play()) !== countsOf(first);
     const isUsed = (played: Played): string => countsOf(played).replaceAll(/,[1-9]\d*/g, ',some');
     if (this.#isStateful && isUsed(await play()) !== isUsed(first))
-      throw notSimulated('a lock that keeps its Redis client in a global variable or in a package');
+      throw notSimulated('a lock that keeps its Redis client in a package');
     const lock = first.stage.lockOf(1);
     const usedServers = [...first.stage.used].toSorted((a, b) => a - b);
     const isQuorum = topology.kind === 'quorum' && usedServers.length === topology.nodes;
@@ -199,10 +203,19 @@ export class StoryPlayer {
   }
 
   async #load(process: SimProcess): Promise<LockModule> {
-    const { time, servers } = this.#world;
-    const module = await this.options.load();
-    const hasSocket = servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
-    if (hasSocket || time.hasEventsOf(process)) this.#isStateful = true;
+    const { time, servers, globals } = this.#world;
+    const hasSocket = (): boolean => servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
+    // A story must be the same with a copy that is already loaded, so the pauses of a file end at once until it connects.
+    const hurry = (turn: number): TimedEvent =>
+      time.schedule(0, null, () => {
+        if (hasSocket() || turn > mostLoadingTurns) return;
+        if (turn % turnsBeforePause === 0) time.hurry(process, loadLimitMs() - 1);
+        hurrying = hurry(turn + 1);
+      });
+    let hurrying = hurry(1);
+    globals.begin(process.number);
+    const module = await this.options.load().finally(() => (hurrying.isCancelled = true));
+    if (hasSocket() || time.hasEventsOf(process)) this.#isStateful = true;
     else this.#modules.set(process.number, module);
     return module;
   }

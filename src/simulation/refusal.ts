@@ -39,5 +39,7 @@ export function realTimeHint(strategy: StrategyPlan): string {
 /** Adds the command for real time to an error of `notSimulated`. Returns all other errors as they are. */
 export function withWayOut(error: unknown, strategy: StrategyPlan): unknown {
   const isRefusal = error instanceof LockbenchError && error.code === 'BAD_PLAN';
-  return isRefusal ? new LockbenchError(error.code, error.message, realTimeHint(strategy)) : error;
+  return isRefusal
+    ? new LockbenchError(error.code, error.message, `${error.hint} ${realTimeHint(strategy)}`.trim())
+    : error;
 }

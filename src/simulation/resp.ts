@@ -76,6 +76,35 @@ export function endOfReply(buffer: string, start: number): number {
   return at;
 }
 
+/** Splits bytes into replies and pushes. A push is a message of RESP3 that answers no command. */
+function partsOf(bytes: string): readonly string[] {
+  const parts: string[] = [];
+  for (let at = 0; at < bytes.length; at += parts.at(-1)!.length) {
+    const end = endOfReply(bytes, at);
+    parts.push(bytes.slice(at, end < 0 ? bytes.length : end));
+  }
+  return parts;
+}
+
+const isReply = (part: string): boolean => !part.startsWith('>');
+
+export function hasReply(bytes: string): boolean {
+  return partsOf(bytes).some(isReply);
+}
+
+/** Leaves out the pushes, unless there is nothing else. */
+export function withoutPushes(bytes: string): string {
+  return bytes.includes('>') ? partsOf(bytes).filter(isReply).join('') || bytes : bytes;
+}
+
+/** Leaves out the first replies, but no push. */
+export function withoutReplies(bytes: string, count: number): string {
+  let seen = 0;
+  return partsOf(bytes)
+    .filter((part) => !isReply(part) || (seen += 1) > count)
+    .join('');
+}
+
 export function request(...words: readonly (string | number)[]): string {
   let bytes = `*${words.length}\r\n`;
   for (const word of words) bytes += `$${String(word).length}\r\n${word}\r\n`;

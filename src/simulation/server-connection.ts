@@ -2,7 +2,7 @@
 import { readSync, writeSync } from 'node:fs';
 import { Socket, type SocketConnectOpts } from 'node:net';
 import { LockbenchError } from '../contract/errors.js';
-import { endOfReply, request } from './resp.js';
+import { endOfReply, request, type Commands } from './resp.js';
 
 interface Handle {
   readonly fd: number;
@@ -14,8 +14,12 @@ const chunk = Buffer.allocUnsafe(65_536);
 export class ServerConnection {
   /** The settings that the client has sent so far, such as `HELLO 3`. Null after its first command that is no greeting. */
   settings: string | null = '';
-  /** False if an additional command could disturb the client, for example in a transaction. */
+  /** False if an additional command could disturb the client, or would use another database. */
   isPlain = true;
+  /** True if the server tells the client about changes of the keys that it has read. */
+  isTracking = false;
+  /** The commands since `MULTI`, including it. Null outside of a transaction. */
+  transaction: Commands | null = null;
   /** The number by which the server knows this connection. */
   readonly id: number;
   #inbox = '';
@@ -50,6 +54,8 @@ export class ServerConnection {
   reset(): void {
     this.settings = '';
     this.isPlain = true;
+    this.isTracking = false;
+    this.transaction = null;
     this.#deferred = [request('RESET')];
   }
 

@@ -1,14 +1,15 @@
-/** Sends commands to a real Redis server. The clock of the server is set to the virtual time before each command. */
-import { closeSync, openSync } from 'node:fs';
+/** Sends commands to a real Redis server, which executes them at the virtual time. */
 import { socketName } from '../backends/redis/redis-process.js';
-import { frozenClock } from '../backends/shared/preload/clock.js';
-import { LockbenchError } from '../contract/errors.js';
 import type { StoredKey } from '../stories/stage.js';
 import { kindOf } from './command-kinds.js';
 import { KnownScripts } from './known-scripts.js';
 import { notSimulated } from './refusal.js';
-import { numberAt, request, type Commands } from './resp.js';
+import { hasReply, numberAt, request, withoutReplies, type Commands } from './resp.js';
 import { ServerConnection } from './server-connection.js';
+import { FarExpiries } from './server-time/far-expiries.js';
+import { preloadedClock } from './server-time/preloaded-clock.js';
+import type { ServerTime } from './server-time/server-time.js';
+import { Transactions } from './transactions.js';
 import type { VirtualServer } from './virtual-servers.js';
 
 /** Returns the expiry and the name of each key, because one command is faster than one for each key. */
@@ -48,8 +49,13 @@ function keysIn(answer: string): readonly StoredKey[] {
 
 export class ServerLink {
   readonly #used = new Set<ServerConnection>();
-  /** Connections on which answers can arrive at any time, for example after SUBSCRIBE. */
-  readonly #listening = new Set<ServerConnection>();
+  /** Connections on which data can arrive at any time: messages, or only the answer to a blocking command. */
+  readonly #listening = new Map<ServerConnection, 'messages' | 'answer'>();
+  readonly #time: ServerTime;
+  readonly #transactions = new Transactions((words) => {
+    this.control.write(request('MULTI') + request(...words) + request('DISCARD'));
+    return [1, 2, 3].map(() => this.control.read())[1]!;
+  });
   /** The keys that stories ask for after each command, and the request that does this. */
   #watched: readonly string[] = [];
   #question = '';
@@ -64,19 +70,23 @@ export class ServerLink {
   /** True if the keys of the last story are still there. They are deleted together with the next command. */
   #hasOldKeys = false;
   /** The lines of `INFO` that are the same in every run. */
-  info: readonly string[] = [];
+  readonly info: readonly string[];
   #selected = '0';
   #epochMs = 0;
-  #setMs = -1;
+  #contentsMs = -1;
 
   private constructor(
     private readonly control: ServerConnection,
     /** Connections are used again after a `RESET`, because opening one takes real time. */
     private readonly spare: ServerConnection[],
-    private readonly folderFd: number,
-  ) {}
-
-  #setClock: (epochMs: number) => void = () => {};
+    clockFile: VirtualServer['clockFile'],
+  ) {
+    const ask = this.#ask.bind(this);
+    this.#time = clockFile === null ? new FarExpiries(ask) : preloadedClock(clockFile, ask);
+    this.info = ask('INFO')
+      .split('\r\n')
+      .filter((line) => fixedFields.test(line));
+  }
 
   /** `connections`: how many connections the clients may have at the same time. */
   static async open({ host, port, clockFile }: VirtualServer, connections = usualConnections): Promise<ServerLink> {
@@ -85,40 +95,19 @@ export class ServerLink {
     const [, , , , folder = ''] = first.read().split('\r\n');
     first.close();
     // Messages to a Unix socket arrive in the order in which they were sent, also on different connections. With TCP, they
-    // sometimes do not. The path of a socket has a limit of 107 characters, so it begins with the number of the folder.
-    const fd = openSync(Buffer.from(folder, 'latin1'), 'r');
-    const openOne = (): Promise<ServerConnection> =>
-      ServerConnection.open({ path: `/proc/self/fd/${fd}/${socketName}` });
-    const link = new ServerLink(
-      await openOne(),
-      await Promise.all(Array.from({ length: connections }, openOne)),
-      fd,
-    );
-    link.#setClock = frozenClock(clockFile, () => link.#serverMs());
-    link.#checkClock();
-    link.info = link
-      .call('INFO')
-      .split('\r\n')
-      .filter((line) => fixedFields.test(line));
-    return link;
+    // sometimes do not. The path of a socket has a limit of about 100 characters, so it is relative.
+    const before = process.cwd();
+    process.chdir(Buffer.from(folder, 'latin1').toString());
+    const opening = Array.from({ length: 1 + connections }, () => ServerConnection.open({ path: socketName }));
+    process.chdir(before);
+    const [control, ...spare] = await Promise.all(opening);
+    return new ServerLink(control!, spare, clockFile);
   }
 
-  /** Some servers, such as Valkey 9, estimate the time between two readings of the clock. Leases would end too early or late. */
-  #checkClock(): void {
-    for (const ms of [1_800_000_000_000, 1_800_000_003_456]) {
-      this.setTime(ms);
-      if (Math.floor(this.#serverMs()) === ms) continue;
-      throw new LockbenchError(
-        'SERVER_FAILED',
-        'this server does not use the clock that lockbench sets, so locks cannot run in virtual time',
-        'Use another version: set BENCH_REDIS_SERVER=/path/to/redis-server.',
-      );
-    }
-  }
-
-  #serverMs(): number {
-    const [, , seconds, , microseconds] = this.call('TIME').split('\r\n').map(Number);
-    return seconds! * 1000 + microseconds! / 1000;
+  /** Sends a command as it is. */
+  #ask(...words: readonly (string | number)[]): string {
+    this.control.write(request(...words));
+    return this.control.read();
   }
 
   /** `epochMs`: the time of the server for the next commands, in ms since 1970. */
@@ -134,17 +123,27 @@ export class ServerLink {
   }
 
   #write(connection: ServerConnection, bytes: string): void {
-    if (this.#epochMs !== this.#setMs) this.#setClock(this.#epochMs);
-    this.#setMs = this.#epochMs;
+    const before = this.#time.prepare(this.#epochMs);
+    // A listening connection cannot execute every command, and its answers are not read one by one.
+    const preparing = before !== '' && this.#listening.has(connection) ? this.control : connection;
     this.#contents = null;
-    if (this.#hasOldKeys) connection.defer(request('FLUSHALL'));
+    if (this.#hasOldKeys) preparing.defer(request('FLUSHALL'));
     this.#hasOldKeys = false;
-    connection.write(bytes);
+    preparing.write(preparing === connection ? before + bytes : before);
+    if (before !== '') this.#time.prepared(preparing.read());
+    if (preparing !== connection) connection.write(bytes);
   }
 
   call(...words: readonly (string | number)[]): string {
-    this.#write(this.control, request(...words));
+    const script = words[0] === 'EVAL' ? String(words[1]) : undefined;
+    this.#write(this.control, request(...this.#time.rewrite(words.map(String), this.#epochMs, script)));
     return this.control.read();
+  }
+
+  /** Returns the time in ms until a key expires whose end a client may want to hear about. Infinity if there is none. */
+  nextExpiryInMs(): number {
+    if (![...this.#listening.keys()].some(({ isTracking }) => isTracking)) return Infinity;
+    return this.#time.dueMs() + 1 - this.#epochMs;
   }
 
   keys(): readonly StoredKey[] {
@@ -161,22 +160,24 @@ export class ServerLink {
   watch(keys: readonly string[]): void {
     if (keys.join() === this.#watched.join()) return;
     this.#watched = keys;
-    this.#question = keys.map((key) => request('PTTL', key) + request('DUMP', key)).join('');
+    this.#question = keys.map((key) => request(this.#time.expiryCommand, key) + request('DUMP', key)).join('');
     this.#contents = null;
   }
 
   statesOf(keys: readonly string[]): readonly KeyContent[] {
     this.watch(keys);
-    if (this.#contents !== null && this.#epochMs === this.#setMs) return this.#contents;
+    if (this.#contents !== null && this.#epochMs === this.#contentsMs) return this.#contents;
     this.#select(this.watchedDatabase);
     this.#write(this.control, this.#question);
     return this.#readContents(this.control);
   }
 
   #readContents(connection: ServerConnection): readonly KeyContent[] {
+    this.#contentsMs = this.#epochMs;
     return (this.#contents = this.#watched.map(() => {
-      const [ms, value] = [numberAt(connection.read(), 0), connection.read()];
-      return ms === -2 ? { value: null, leftMs: 0 } : { value, leftMs: ms === -1 || ms > yearMs ? Infinity : ms };
+      const [answer, value] = [numberAt(connection.read(), 0), connection.read()];
+      const ms = answer === -1 ? Infinity : this.#time.leftMs(answer, this.#epochMs);
+      return answer === -2 ? { value: null, leftMs: 0 } : { value, leftMs: ms > yearMs ? Infinity : ms };
     }));
   }
 
@@ -196,10 +197,15 @@ export class ServerLink {
   }
 
   #stopListening(connection: ServerConnection): void {
-    this.#write(connection, request('RESET'));
+    connection.write(request('RESET'));
     // A connection that waits for an answer, for example to BLPOP, would not execute `RESET`.
-    do this.call('CLIENT', 'UNBLOCK', connection.id);
+    do this.unblock(connection);
     while (!this.#answersSoFar(connection).endsWith('+RESET\r\n'));
+  }
+
+  /** Ends a blocking command, as its timeout does. */
+  unblock(connection: ServerConnection): void {
+    this.#ask('CLIENT', 'UNBLOCK', connection.id);
   }
 
   /**
@@ -207,7 +213,19 @@ export class ServerLink {
    * `original`: the commands in the Redis protocol, if the caller has them.
    */
   execute(connection: ServerConnection, commands: Commands, original: string | null = null): readonly string[] {
-    const translated = commands.map((words) => this.#scripts.translate(words));
+    if (connection.transaction === null && !commands.some((words) => kindOf(words).beginsTransaction))
+      return this.#execute(connection, commands, original);
+    connection.settings = null;
+    return this.#transactions.execute(connection, commands, (some) => {
+      const answers = this.#execute(connection, some, null);
+      return answers.length < some.length ? withoutReplies(answers[0]!, some.length - 1) : answers.at(-1)!;
+    });
+  }
+
+  #execute(connection: ServerConnection, commands: Commands, original: string | null): readonly string[] {
+    const translated = commands.map((words) =>
+      this.#time.rewrite(this.#scripts.translate(words), this.#epochMs, this.#scripts.textOf(words)),
+    );
     const isSame = original !== null && translated.every((words, at) => words === commands[at]);
     const bytes = isSame ? original : translated.map((words) => request(...words)).join('');
     if (connection.settings !== null && commands.every(hasFixedAnswer)) return this.#greet(connection, bytes, commands);
@@ -228,8 +246,15 @@ export class ServerLink {
 
   #send(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
     for (const words of commands) {
-      const { listens, changesConnection } = kindOf(words);
-      if (listens) this.#listening.add(connection);
+      const { subscribes, blocks, changesConnection } = kindOf(words);
+      const about = changesConnection ? words[1]?.toUpperCase() : undefined;
+      connection.isTracking ||= about === 'TRACKING';
+      if (subscribes || connection.isTracking) this.#listening.set(connection, 'messages');
+      // A blocking command does not block in a transaction, and otherwise comes alone.
+      else if (blocks && commands.length === 1 && !this.#listening.has(connection))
+        this.#listening.set(connection, 'answer');
+      // The server must know the names of all connections.
+      if (about === 'LIST' || about === 'KILL') for (const other of [...this.#used, ...this.spare]) other.write('');
       connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
     const isListening = this.#listening.has(connection);
@@ -243,17 +268,24 @@ export class ServerLink {
 
   #answersSoFar(connection: ServerConnection): string {
     // The server has sent its answer to a command when it has answered two later commands.
-    this.call('PING');
-    this.call('PING');
-    return connection.readAll();
+    this.#ask('PING');
+    this.#ask('PING');
+    return this.#received(connection);
+  }
+
+  #received(connection: ServerConnection): string {
+    const bytes = connection.readAll();
+    if (this.#listening.get(connection) === 'answer' && hasReply(bytes)) this.#listening.delete(connection);
+    return bytes;
   }
 
   /** Returns the messages that the server has sent to listening connections since the last command. */
   messages(): readonly (readonly [ServerConnection, string])[] {
     if (this.#listening.size === 0) return [];
     this.call('PING');
+    this.#ask('PING');
     const listening = [...this.#used].filter((one) => this.#listening.has(one));
-    return listening.map((one) => [one, one.readAll()] as const).filter(([, bytes]) => bytes.length > 0);
+    return listening.map((one) => [one, this.#received(one)] as const).filter(([, bytes]) => bytes.length > 0);
   }
 
   /** Prepares the server for the next story. */
@@ -263,7 +295,8 @@ export class ServerLink {
     this.#hasOldKeys = true;
     this.forgetScripts();
     if (this.#scripts.loadedCount + this.#greetings.size < mostStored) return;
-    this.call('SCRIPT', 'FLUSH');
+    this.#ask('SCRIPT', 'FLUSH');
+    this.#time.forgetScripts();
     this.#scripts = new KnownScripts();
     this.#greetings.clear();
   }
@@ -274,6 +307,5 @@ export class ServerLink {
 
   close(): void {
     for (const one of [this.control, ...this.spare, ...this.#used]) one.close();
-    closeSync(this.folderFd);
   }
 }

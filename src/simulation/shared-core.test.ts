@@ -4,7 +4,8 @@ import { availableParallelism } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { coresIn, shareCore } from './shared-core.js';
 
-const isPossible = availableParallelism() > 1 && spawnSync('taskset', ['--version']).status === 0;
+const isPossible =
+  process.platform === 'linux' && availableParallelism() > 1 && spawnSync('taskset', ['--version']).status === 0;
 
 function startProcess(): number {
   const child = spawn('sleep', ['60']);

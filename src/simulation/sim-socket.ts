@@ -35,6 +35,8 @@ export class SimSocket extends Duplex {
   connecting = true;
   readonly remoteAddress = '127.0.0.1';
   readonly remoteFamily = 'IPv4';
+  readonly localAddress = '127.0.0.1';
+  readonly localPort = 1;
   readonly remotePort: number;
   readonly owner: SimProcess;
   /** The code that has opened the connection. */
@@ -49,7 +51,7 @@ export class SimSocket extends Duplex {
   isBroken = false;
   /** True between `MULTI` and `EXEC`. */
   isInTransaction = false;
-  /** The requests that are on their way behind a late one. Null if none is late. */
+  /** The requests that wait behind a late or a blocking one. Null if there is no such request. */
   held: (() => void)[] | null = null;
   #connection: ServerConnection | null = null;
   /** Stays the same if a replica takes over. */
@@ -59,7 +61,7 @@ export class SimSocket extends Duplex {
   #idle: { readonly limitMs: number; timer: TimedEvent } | null = null;
 
   constructor(private readonly network: SocketNetwork) {
-    super({ autoDestroy: true, allowHalfOpen: false, decodeStrings: false });
+    super({ autoDestroy: true, allowHalfOpen: false, decodeStrings: false, emitClose: false });
     const { time } = network;
     this.remotePort = network.port;
     this.owner = time.current!;
@@ -82,6 +84,18 @@ export class SimSocket extends Duplex {
 
   get readyState(): string {
     return this.destroyed ? 'closed' : this.connecting ? 'opening' : 'open';
+  }
+
+  get pending(): boolean {
+    return this.connecting || this.destroyed;
+  }
+
+  destroySoon(): void {
+    this.end(() => this.destroy());
+  }
+
+  resetAndDestroy(): this {
+    return this.destroy();
   }
 
   isOn(connection: ServerConnection): boolean {
@@ -254,6 +268,7 @@ export class SimSocket extends Duplex {
     const noticedMs = Math.max(time.nowMs, this.#sentMs, network.silentUntilMs);
     time.scheduleAt(noticedMs + 0.1, null, () => this.#close());
     done(error);
+    process.nextTick(() => this.emit('close', error !== null));
   }
 
   #close(): void {

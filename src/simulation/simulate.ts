@@ -1,15 +1,26 @@
 /**
- * Searches for the mistakes of a lock in virtual time. The lock runs against real Redis servers whose clocks belong to the
+ * Searches for the mistakes of a lock in virtual time. The lock runs against real Redis servers that use the time of the
  * story, so the same story always ends in the same way.
  */
 import { availableParallelism } from 'node:os';
+import { clockShimAvailable } from '../backends/shared/preload/clock.js';
 import { nowMs } from '../base/clock.js';
-import { LockbenchError, type Costs, type Leak, type LockFinding, type LockTest, type Simulation, type StrategyPlan, type Trouble } from '../contract/index.js';
+import {
+  LockbenchError,
+  type Costs,
+  type Leak,
+  type LockFinding,
+  type LockTest,
+  type Simulation,
+  type StrategyPlan,
+  type Trouble,
+} from '../contract/index.js';
 import { faultKinds } from '../stories/faults.js';
 import { lockTestOf } from '../stories/lock-test.js';
 import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
 import { parseStory, type StoryPlan } from '../stories/story.js';
 import { lockWords, realTimeHint, withWayOut } from './refusal.js';
+import { wantsPreloadedClock } from './server-time/server-time.js';
 import { VirtualPlayer } from './virtual-player.js';
 
 export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'stories' | 'pairs' | 'seed' | 'isUnread'> {
@@ -47,8 +58,19 @@ function noteOf(leak: Leak): LockFinding {
 const usualWork = 150_000;
 
 export async function simulate(request: SimulationRequest): Promise<Simulated> {
+  checkSimulation(request.strategy, request.troubles ?? []);
+  try {
+    return await simulateOn(request, false).catch((error: unknown) => {
+      if (wantsPreloadedClock(error) && clockShimAvailable().available) return simulateOn(request, true);
+      throw error;
+    });
+  } catch (error) {
+    throw withWayOut(error, request.strategy);
+  }
+}
+
+async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean): Promise<Simulated> {
   const { strategy, signal, troubles = [], forMs, pairs } = request;
-  checkSimulation(strategy, troubles);
   const strict = {
     lateGrants: troubles.includes('pause-acquire'),
     lateWrites: troubles.includes('pause-before-write'),
@@ -58,17 +80,19 @@ export async function simulate(request: SimulationRequest): Promise<Simulated> {
   let search: Search | null = null;
   const extras: Extras = { costs: null, leaks: [] };
   try {
-    player = await VirtualPlayer.open({ strategy, signal, strict, cores });
+    player = await VirtualPlayer.open({ strategy, signal, strict, cores, hasPreloadedClock });
     if (request.hasCosts === true) extras.costs = await player.costs();
     search = new Search(player, optionsOf(request));
     await (request.story === undefined ? search.run() : search.playOne(request.story));
     // The jobs of a broken lock often do not come to an end.
-    const isSound = !search.result().findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
+    const isSound = !search
+      .result()
+      .findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
     const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
     if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await player.leaks());
   } catch (error) {
     // An interrupted search keeps what it has found.
-    if (!signal.aborted) throw withWayOut(error, strategy);
+    if (!signal.aborted) throw error;
   } finally {
     await player?.close();
   }
@@ -98,7 +122,12 @@ function optionsOf(request: SimulationRequest): SearchOptions {
   };
 }
 
-function simulatedOf(request: SimulationRequest, player: VirtualPlayer | null, result: SearchResult, { costs, leaks }: Extras): Simulated {
+function simulatedOf(
+  request: SimulationRequest,
+  player: VirtualPlayer | null,
+  result: SearchResult,
+  { costs, leaks }: Extras,
+): Simulated {
   const { strategy, asked = null } = request;
   const { refusedWrites, refusal, stories } = result;
   const test =

@@ -5,7 +5,6 @@ import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
-import { clockShimAvailable } from '../backends/shared/preload/clock.js';
 import { firstMistake } from '../cli/locks.testing.js';
 import { simulateLock, type SimulatedLock, type SimulateOptions } from '../cli/simulate-lock.js';
 
@@ -79,12 +78,9 @@ export default ({ urls }) => {
   } };
 };`;
 
-const shim = clockShimAvailable();
-const why = shim.available ? '' : ` (skipped: ${shim.reason})`;
-
-describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () => {
+describe('a simulation', { timeout: 180_000 }, () => {
   eachCase(
-    1,
+    [1, 4],
     [
       [
         'imports, files and work in the thread pool',
@@ -163,7 +159,7 @@ describe.runIf(shim.available)(`a simulation${why}`, { timeout: 180_000 }, () =>
   );
 
   eachCase(
-    1,
+    [1, 3],
     [
       [
         'overlap',
@@ -297,7 +293,7 @@ export async function withLock(key, ttlMs, job) {
   });
 
   eachCase(
-    0,
+    [0, 1],
     [['pipelined'], ['node-redis'], ['ioredis']] as const,
     'plays the locks of lockbench with the client %s',
     async (client) => {
@@ -306,7 +302,7 @@ export async function withLock(key, ttlMs, job) {
     },
   );
 
-  it('tells a lock how long the server has been running', { tags: ['slow'] }, async () => {
+  it('tells a lock how long the server has been running', { tags: ['long'] }, async () => {
     const acquire = `if (!(${take})) return null;
       const [, seconds] = /uptime_in_seconds:(\\d+)/.exec(await redis.info());
       return seconds * 1000 > ttlMs && { key, token };`;
@@ -328,13 +324,13 @@ export default async () => {
     expect(message).toMatch(/sends SET the-lock .* OK {2}\(line 5\)/);
   });
 
-  it('blames a missing timeout on the client, and not on the lock', async () => {
-    const { found, isBroken, message } = await play({ options: '{}' }, { fault: 'silent-connection', stories: 11 });
+  it('blames a missing timeout on the client, and not on the lock', { tags: ['long'] }, async () => {
+    const { found, isBroken, message } = await play({ options: '{}' }, { stories: 100 });
     expect(found?.mistake, message).toBe('stuck');
     expect(isBroken).toBe(false);
   });
 
-  it('tells whether the lock stays after a job that fails', { tags: ['slow'] }, async () => {
+  it('tells whether the lock stays after a job that fails', { tags: ['long'] }, async () => {
     const careful = await play({ withLock: `if (${take}) await job().finally(() => ${free});` }, { stories: 1 });
     const careless = await play({ withLock: `if (${take}) await job().then(() => ${free});` }, { stories: 1 });
     expect([careful.staysAfterFailedJob, careless.staysAfterFailedJob]).toEqual([false, true]);
@@ -354,7 +350,7 @@ export default async () => {
   });
 
   eachCase(
-    1,
+    [1, 2],
     [
       ['redlock', 'clock-jump', 'overlap'],
       ['redlock', 'delayed-restart', undefined],
@@ -373,7 +369,7 @@ export default async () => {
   );
 
   eachCase(
-    0,
+    [0, 0],
     [
       ['has no renewal', 'false', '', undefined],
       ['renews its lease', 'true', '', undefined],
@@ -389,7 +385,7 @@ export default async () => {
   );
 
   eachCase(
-    0,
+    [0, 0],
     [
       ['no-expiry', 'never-expires'],
       ['quorum-off-by-one', 'overlap'],
@@ -411,7 +407,7 @@ export default async () => {
     expect(told[0]).toMatch(/^The storage refuses the write of [ABC], because token \d+ is older than token \d+$/);
   });
 
-  it('shortens long tokens so that they still differ', { tags: ['slow'] }, async () => {
+  it('shortens long tokens so that they still differ', { tags: ['long'] }, async () => {
     const { found } = await play({
       top: 'const prefix = randomUUID(); let counter = 0;',
       acquire: "return (await redis.set(key, `${prefix}-${(counter += 1)}`, 'PX', ttlMs, 'NX')) === 'OK' && { key };",
@@ -448,10 +444,7 @@ export default async () => {
       ['starts threads', caught("new (await import('node:worker_threads')).Worker('', { eval: true })")],
       ['loads a native add-on', caught("process.dlopen({}, 'missing.node')")],
       ['uses keyspace notifications', caught("await redis.duplicate().subscribe('__keyevent@0__:expired')")],
-      [
-        'keeps its Redis client in a global',
-        lockFile({}).replace('const redis =', 'const redis = globalThis.client ??='),
-      ],
+      ['keeps its Redis client in a package', lockFile({}).replace('const redis =', 'const redis = Redis.client ??=')],
     ] as const,
     'refuses a lock that %s',
     async (reason, file) => {
@@ -480,7 +473,7 @@ export default async () => {
     await expect(play(before('redis.sett()'))).rejects.toThrow(/:5: the lock threw an error: .* not a function/);
   });
 
-  it('tells all different mistakes, except for the accepted ones', { tags: ['slow'] }, async () => {
+  it('tells all different mistakes, except for the accepted ones', { tags: ['long'] }, async () => {
     const acquire = `try { return ${take} && { key, token }; } catch { return { key, token }; }`;
     const file = { acquire, release: 'redis.del(key)' };
     const mistakes = ({ findings }: SimulatedLock): unknown =>
@@ -510,7 +503,7 @@ export default async () => {
     });
   });
 
-  it('lets no dead process connect again', { tags: ['slow'] }, async () => {
+  it('lets no dead process connect again', { tags: ['long'] }, async () => {
     // A plain DEL does harm only if it arrives late or twice.
     const { found, message } = await play({ release: 'redis.del(key)' }, { fault: 'crash-holder', stories: 110 });
     expect(found, message).toBeNull();

@@ -32,7 +32,7 @@ const designs: readonly (readonly [strategy: string, conditions: readonly Name[]
   ['single-del', faultless],
 ];
 const seeds = 1;
-const randomSeeds = 5;
+const randomSeeds = 8;
 
 inVirtualTime('a lock in virtual time', (bench) => {
   describe.each(designs)('%s', (strategy, names) => {
@@ -42,7 +42,7 @@ inVirtualTime('a lock in virtual time', (bench) => {
   });
 
   const complete = designs.filter(([, names]) => names.length > faultless.length + 1);
-  eachCase(1, complete, '%s keeps its promises under random conditions', async (strategy) => {
+  eachCase([1, 2], complete, '%s keeps its promises under random conditions', async (strategy) => {
     for (let seed = 1; seed <= randomSeeds; seed += 1) {
       const { verdicts, isSettled } = await bench().run(strategy, randomConditions(seed), seed);
       // Not every client gets the lock, because the faults never end.
@@ -57,7 +57,7 @@ inVirtualTime('a lock in virtual time', (bench) => {
   });
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['redlock', 'mutual-exclusion'],
       ['redlock-fenced', 'fencing-order'],

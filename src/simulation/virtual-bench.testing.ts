@@ -4,7 +4,6 @@
  */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { loadBackend } from '../backends/clients.js';
-import { clockShimAvailable } from '../backends/shared/preload/clock.js';
 import { listPlugins, loadPlugin, loadStrategy } from '../base/plugins.js';
 import { seededRandom } from '../base/random.js';
 import { contextOf, judgeHistory } from '../checks/shared/judge.js';
@@ -121,13 +120,11 @@ export class VirtualBench {
 }
 
 /**
- * Describes tests in virtual time. Skips them if lockbench cannot change the clocks of servers on this machine. `bench`
+ * Describes tests in virtual time. `bench`
  * returns the servers, which are running only while the tests run.
  */
 export function inVirtualTime(title: string, tests: (bench: () => VirtualBench) => void): void {
-  const shim = clockShimAvailable();
-  const name = shim.available ? title : `${title} (skipped: ${shim.reason})`;
-  describe.runIf(shim.available)(name, { timeout: 180_000 }, () => {
+  describe(title, { timeout: 180_000 }, () => {
     let bench: VirtualBench | null = null;
     beforeAll(async () => {
       bench = await VirtualBench.open();

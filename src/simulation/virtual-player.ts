@@ -1,5 +1,6 @@
 /** Redis servers in virtual time, and the processes that play stories with them. */
 import { RequestChild } from '../base/child-process.js';
+import { loadLimitMs } from '../base/load-limit.js';
 import { serverVariables } from '../base/server-variables.js';
 import type { Costs, Leak, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
 import type { LockFacts } from '../stories/history.js';
@@ -14,7 +15,7 @@ import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
 
 /** Ends a lock that never returns. Stories have limits of their own, which do not depend on the machine. */
-const limitMs = 180_000;
+const limitMs = (): number => 180_000 + loadLimitMs();
 const storiesPerGroup = 25;
 /** Eight clients with several connections each. */
 const connectionsOfCosts = 100;
@@ -26,6 +27,8 @@ export interface VirtualSetup {
   readonly strict?: StrictRules;
   /** Number of processes that play at the same time, each with its own servers. Default: 1 */
   readonly cores?: number;
+  /** See `startVirtualServers`. Default: false */
+  readonly hasPreloadedClock?: boolean;
 }
 
 /** One process that plays stories, with its servers. */
@@ -55,8 +58,11 @@ class Seat {
       quiet: true,
     }));
     const opened = await child.ask(
-      { kind: 'open', setup: { strategy, servers, strict, known: this.known, ...(connections === undefined ? {} : { connections }) } },
-      limitMs,
+      {
+        kind: 'open',
+        setup: { strategy, servers, strict, known: this.known, ...(connections === undefined ? {} : { connections }) },
+      },
+      limitMs(),
       'opened',
     );
     if (this.known === null) ({ known: this.known, clients: this.clients } = opened);
@@ -68,7 +74,7 @@ class Seat {
     if (stories.length === 0) return [];
     const { outcomes, isFull } = await (
       await this.process()
-    ).ask({ kind: 'play', stories, isImpatient }, limitMs, 'played');
+    ).ask({ kind: 'play', stories, isImpatient }, limitMs(), 'played');
     if (isFull) await this.endProcess();
     return [...outcomes, ...(await this.play(stories.slice(outcomes.length), isImpatient))];
   }
@@ -100,7 +106,7 @@ export class VirtualPlayer implements Player {
     const player = new VirtualPlayer([], setup.signal);
     try {
       for (let count = setup.cores ?? 1; count > 0; count -= 1)
-        player.seats.push(new Seat(setup, await startVirtualServers(nodes + replicas)));
+        player.seats.push(new Seat(setup, await startVirtualServers(nodes + replicas, setup.hasPreloadedClock)));
       await player.#first.process();
       for (const seat of player.seats) seat.known = player.known;
       return player;
@@ -144,27 +150,27 @@ export class VirtualPlayer implements Player {
 
   async tell(story: StoryPlan, isProof: boolean): Promise<Telling> {
     if (isProof) await this.#first.endProcess();
-    return (await (await this.#first.process()).ask({ kind: 'tell', story }, limitMs, 'told')).telling;
+    return (await (await this.#first.process()).ask({ kind: 'tell', story }, limitMs(), 'told')).telling;
   }
 
   /** Uses a new process, so that the figures do not depend on earlier stories. */
   async costs(): Promise<Costs> {
     await this.#first.endProcess();
     const child = await this.#first.process(connectionsOfCosts);
-    const { costs } = await child.ask({ kind: 'costs' }, limitMs, 'costs');
+    const { costs } = await child.ask({ kind: 'costs' }, limitMs(), 'costs');
     await this.#first.endProcess();
     return costs;
   }
 
   /** Returns none if the jobs did not come to an end. The stories show the reason. */
   async leaks(): Promise<readonly Leak[]> {
-    const { leaks } = await (await this.#first.process()).ask({ kind: 'leaks' }, limitMs, 'leaks');
+    const { leaks } = await (await this.#first.process()).ask({ kind: 'leaks' }, limitMs(), 'leaks');
     return typeof leaks === 'string' ? [] : leaks;
   }
 
   /** Plays a story in which two workers want to collect the same bill. */
   async pay(choice: PaymentChoice): Promise<PaymentStory> {
-    return (await (await this.#first.process()).ask({ kind: 'pay', choice }, limitMs, 'paid')).story;
+    return (await (await this.#first.process()).ask({ kind: 'pay', choice }, limitMs(), 'paid')).story;
   }
 
   async close(): Promise<void> {

@@ -70,6 +70,7 @@ export function taskOf({ plan, strategy }: Planned, shared: SharedBuffers, index
     historyFile: nowhere,
     resource: null,
     traceFile: null,
+    logFile: null,
     hasClientClock: false,
     measurement: 'chosen',
     round: 1,

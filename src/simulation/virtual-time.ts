@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { noteProgress } from '../base/endless-loops.js';
 
 /**
  * Events in virtual time. Each event belongs to a process of the simulation. While a process is paused, its events wait,
@@ -125,6 +126,17 @@ export class VirtualTime {
     return this.#events.some(({ owner, isCancelled }) => owner === process && !isCancelled);
   }
 
+  /** Lets the next event of a process happen at once, if it would happen within `ms`. */
+  hurry(process: SimProcess, ms: number): void {
+    const own = this.#events.filter(
+      ({ owner, isCancelled, atMs }) => owner === process && !isCancelled && atMs < this.nowMs + ms,
+    );
+    const [next] = own.toSorted((a, b) => (isBefore(a, b) ? -1 : 1));
+    if (next === undefined) return;
+    next.isCancelled = true;
+    this.schedule(0, process, next.run);
+  }
+
   /** True if an event happens before any more time passes. */
   get isAnyDue(): boolean {
     return (this.#next()?.atMs ?? Infinity) <= this.nowMs;
@@ -137,6 +149,7 @@ export class VirtualTime {
     this.#pop();
     this.nowMs = event.atMs;
     this.steps += 1;
+    noteProgress();
     this.runIn(event.owner, event.run);
     return true;
   }

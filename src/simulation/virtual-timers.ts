@@ -20,6 +20,9 @@ class VirtualTimer implements WatchedTimer {
   /** Keeps the stores of all `AsyncLocalStorage`s for the callback. */
   readonly #scope = new AsyncResource('Timeout');
   #event: TimedEvent;
+  #hasRef = true;
+  #isCleared = false;
+  #isOver = false;
 
   constructor(
     private readonly time: VirtualTime,
@@ -36,6 +39,7 @@ class VirtualTimer implements WatchedTimer {
   #start(): TimedEvent {
     return this.time.schedule(this.delayMs, this.owner, () => {
       if (this.isRepeated) this.#event = this.#start();
+      else this.#isOver = true;
       this.onEnd?.();
       this.#scope.runInAsyncScope(this.run);
     });
@@ -46,24 +50,34 @@ class VirtualTimer implements WatchedTimer {
   }
 
   ref(): this {
+    this.#hasRef = true;
     return this;
   }
 
   unref(): this {
+    this.#hasRef = false;
     return this;
   }
 
   hasRef(): boolean {
-    return true;
+    return this.#hasRef;
+  }
+
+  /** Some packages read this field of Node to find out whether a timer is over. */
+  get _destroyed(): boolean {
+    return this.#isCleared || this.#isOver;
   }
 
   refresh(): this {
+    if (this.#isCleared) return this;
+    this.#isOver = false;
     this.#event.isCancelled = true;
     this.#event = this.#start();
     return this;
   }
 
   close(): this {
+    this.#isCleared = true;
     this.#event.isCancelled = true;
     return this;
   }
@@ -74,7 +88,7 @@ class VirtualTimer implements WatchedTimer {
   }
 
   [Symbol.dispose](): void {
-    this.#event.isCancelled = true;
+    this.close();
   }
 }
 
@@ -88,10 +102,17 @@ class AbortError extends Error {
   }
 }
 
+function checkCallback(callback: unknown): void {
+  if (typeof callback === 'function') return;
+  const error = new TypeError('The "callback" argument must be of type function');
+  throw Object.assign(error, { code: 'ERR_INVALID_ARG_TYPE' });
+}
+
 export function installTimers(globals: Replacements, time: VirtualTime): void {
   const start =
     (isRepeated: boolean) =>
     (fn: Callback, ms: unknown = 1, ...args: unknown[]): VirtualTimer => {
+      checkCallback(fn);
       const delayMs = Math.trunc(Number(ms));
       const timer: VirtualTimer = new VirtualTimer(
         time,
@@ -105,6 +126,7 @@ export function installTimers(globals: Replacements, time: VirtualTime): void {
   // Some packages, such as bluebird, run the callbacks of all processes in one `setImmediate`. It must therefore run also if
   // the process that has started it is paused or dead.
   const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
+    checkCallback(fn);
     const { current } = time;
     const call = (): void => time.runIn(current, () => fn(...args));
     return new VirtualTimer(time, null, 0, time.wrapImmediate?.(call) ?? call, false);

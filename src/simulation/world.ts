@@ -2,9 +2,11 @@
  * The world in which locks run in virtual time: a clock, a network and servers. Replaces the clocks and connections of this
  * process until it is closed.
  */
+import { loadLimitMs } from '../base/load-limit.js';
 import { seededRandom, type Random } from '../base/random.js';
 import { LockbenchError } from '../contract/errors.js';
 import { Network } from './network.js';
+import { ProcessGlobals } from './process-globals.js';
 import { refuseRealWork, watchRealWork } from './real-work.js';
 import { Replacements } from './replacements.js';
 import { notSimulated, otherServer } from './refusal.js';
@@ -25,12 +27,12 @@ const runCallbacks = (process as unknown as { readonly _tickCallback?: () => voi
 
 /** Limit for the events at the end of a story, because a callback can always start another one. */
 const mostAtEnd = 1_000;
-const realWorkLimitMs = 15_000;
 /** Real work is usually done after this number of turns of the event loop. After that, the process sleeps between two turns. */
 const busyTurns = 200;
 
 export class World {
   readonly time = new VirtualTime();
+  readonly globals = new ProcessGlobals(this.time);
   servers: readonly Network[] = [];
   /** Returns a random number from 0 to 1, which depends only on the number of the story. */
   random: () => number = real.random;
@@ -41,28 +43,31 @@ export class World {
   /** Continues the events that are running. Null if there are none. */
   #playOn: (() => void) | null = null;
   #tokenRandom = real.random;
-  readonly #globals = new Replacements();
-  readonly #hasRealWork = watchRealWork(this.#globals);
+  readonly #replaced = new Replacements();
+  readonly #hasRealWork = watchRealWork(this.#replaced);
 
   constructor(private readonly links: readonly ServerLink[]) {
-    installVirtualGlobals(this.#globals, {
+    installVirtualGlobals(this.#replaced, {
       time: this.time,
       random: () => (this.time.current?.random?.usual ?? this.random)(),
       tokenRandom: () => (this.time.current?.random?.tokens ?? this.#tokenRandom)(),
       connect: (address) => this.#connect(address),
+      refuse: (what) => this.#refuse(what),
+      crash: (error) => this.onCrash(this.time.current!, error),
     });
     refuseRealWork(
-      this.#globals,
+      this.#replaced,
       this.time,
       (address) => this.#serverAt(address) !== undefined,
       (error) => this.#refuse(error),
     );
-    this.#globals.publish();
+    this.#replaced.publish();
   }
 
   /** Gives the process its real clocks and connections back. */
   close(): void {
-    this.#globals.undo();
+    this.#replaced.undo();
+    this.globals.close();
   }
 
   /** Takes all further random choices from `random`. */
@@ -105,6 +110,8 @@ export class World {
   }
 
   async #finishRealWork(): Promise<void> {
+    if (this.#refusal === null && !this.#hasRealWork()) return;
+    const realWorkLimitMs = loadLimitMs();
     const untilMs = real.nowMs() + realWorkLimitMs;
     for (let turns = 0; this.#hasRealWork(); turns += 1) {
       if (real.nowMs() > untilMs)

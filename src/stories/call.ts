@@ -1,4 +1,5 @@
 /** Uses a lock once, in the process of its client, and reports what the client can see. */
+import { inspect } from 'node:util';
 import { delay, nowMs, wallClock } from '../base/clock.js';
 import { errorOf, type LockError } from '../base/user-code.js';
 import type { HandleLock, ModuleLock } from '../contract/index.js';
@@ -15,7 +16,13 @@ export interface CallOrder {
 
 /** `job`: 0 for the first job of a call. A lock can run the job again. */
 export type CallEvent = { readonly atMs: number } & (
-  | { readonly kind: 'entered'; readonly job: number; readonly fence: bigint | null; readonly reportedMs: number }
+  | {
+      readonly kind: 'entered';
+      readonly job: number;
+      readonly fence: bigint | null;
+      readonly reportedMs: number;
+      readonly doubtful: string | null;
+    }
   | { readonly kind: 'extending'; readonly job: number }
   | { readonly kind: 'extended'; readonly job: number; readonly reportedMs: number }
   | { readonly kind: 'left'; readonly job: number; readonly hasFailed: boolean }
@@ -39,6 +46,18 @@ interface Held {
 export function fenceOf(held: unknown): bigint | null {
   const text = String((held as Held | undefined)?.fence);
   return /^\d+$/.test(text) ? BigInt(text) : null;
+}
+
+/** Returns the result of `acquire` as text if it may be meant as "busy", such as `{ acquired: false }`. Otherwise null. */
+function doubtfulIn(held: unknown): string | null {
+  const meansBusy = (value: unknown): boolean =>
+    value === false ||
+    value === null ||
+    (typeof value === 'string' && /^\w*(busy|taken|held|fail|timeout|denied)\w*$/i.test(value));
+  if (typeof held !== 'object' || held === null) return meansBusy(held) ? inspect(held) : null;
+  if (held instanceof Error) return `an ${held.name} as its result`;
+  const field = Object.entries(held).find(([, value]) => meansBusy(value));
+  return field === undefined ? null : `{ ${field[0]}: ${inspect(field[1])} }`;
 }
 
 function reportedEndMs(held: unknown): number {
@@ -69,7 +88,14 @@ export async function runCall(
     const job = jobs++;
     const lost = lossOf(given);
     let reportedMs = reportedEndMs(held);
-    report({ kind: 'entered', atMs: nowMs(), job, fence: fenceOf(held), reportedMs });
+    report({
+      kind: 'entered',
+      atMs: nowMs(),
+      job,
+      fence: fenceOf(held),
+      reportedMs,
+      doubtful: 'withLock' in lock ? null : doubtfulIn(held),
+    });
     for (let leftMs = jobMs; leftMs > 0;) {
       const ms = Math.min(leftMs, extend === undefined ? longestTimerMs : extendAfterMs!);
       leftMs = (await Promise.race([delay(ms), lost])) === 'lost' ? 0 : leftMs - ms;

@@ -341,6 +341,7 @@ export class Director implements StageListener {
         leftMs: Infinity,
         hasFailed: false,
         fence: event.fence,
+        doubtful: event.doubtful,
         reportedMs: event.reportedMs,
         extensions: [],
       };

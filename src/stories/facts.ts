@@ -75,8 +75,11 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   const followsTtl = prober.isVirtual
     ? !(await isFreeAt(prober, guess, longTtlMs, 0.9 * longTtlMs))
     : lease.ttlMs === usualTtlMs;
-  if (!followsTtl && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
-  else note('kept-after-death', lease.ms);
+  // Some locks notice at once that their holder has died.
+  const endsAtOnce =
+    !followsTtl && prober.isVirtual && (await isFreeAt(prober, guess, longTtlMs, probeJobMs, probeJobMs));
+  if (!followsTtl && !endsAtOnce && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
+  else if (!endsAtOnce) note('kept-after-death', lease.ms);
   const { key } = lease;
   const [before, ...rest] = key?.split(first.name) ?? [];
   const keyParts = rest.length === 0 ? null : ([before!, rest.join(first.name)] as const);
@@ -147,8 +150,10 @@ function refuseUnusable({ calls, jobs, deaths, facts }: History): void {
     const place = error?.place == null ? '' : `${error.place.file}:${error.place.line}: `;
     throw new LockbenchError(
       'BAD_PLUGIN',
-      error == null ? what : `${place}${calls.length === 0 ? '' : 'the lock threw an error: '}${error.text}`,
-      hint,
+      error == null
+        ? what
+        : `${place}${calls.length === 0 || error.text.startsWith('the lock ') ? '' : 'the lock threw an error: '}${error.text}`,
+      error?.text.startsWith('the lock ') === true ? 'A lock must not end the process without a fault.' : hint,
     );
   };
   const [acquire, release] = facts.runsJobs ? ['withLock', 'withLock'] : ['acquire', 'release'];

@@ -51,6 +51,8 @@ export interface Job {
   leftMs: number;
   hasFailed: boolean;
   readonly fence: bigint | null;
+  /** The result of `acquire`, if it may be meant as "busy". */
+  readonly doubtful: string | null;
   /** End of the lease as the lock has reported it. Infinity if it reports none. */
   readonly reportedMs: number;
   /** The calls of `extend` that have succeeded. */

@@ -48,6 +48,11 @@ const plotsOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = 
   waiting: ['waiter'],
 };
 
+/** Mistakes come before notes. Those that may be a misunderstanding come first, because they can cause all others. */
+function rankOf({ isMistake, hints, answer }: LockFinding): number {
+  return isMistake ? ((hints ?? answer) === undefined ? 1 : 2) : 0;
+}
+
 export function lockTestOf({ strategy, result, learned, usedServers, lockWords, asked }: Searched): LockTest {
   const { facts, notes, keyParts, standingSuffixes, handOverMs } = learned;
   const isOnOneServer = strategy.env !== undefined && strategy.topology.kind === 'single' && asked === null;
@@ -65,7 +70,8 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
       strategy.accepted?.includes(finding.name) === true ? { ...finding, isMistake: false, isAccepted: true } : finding,
   );
   // A mistake without a known cause is probably the same as one whose cause is known.
-  const isExplained = ({ name }: LockFinding): boolean =>
+  const isExplained = ({ name, hints, answer }: LockFinding): boolean =>
+    (hints ?? answer) === undefined &&
     findings.some(
       (other) =>
         other.isMistake &&
@@ -79,7 +85,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
   );
   return {
     ttlMs: facts.ttlMs,
-    findings: findings.filter((one) => !isExplained(one)).toSorted((a, b) => Number(b.isMistake) - Number(a.isMistake)),
+    findings: findings.filter((one) => !isExplained(one)).toSorted((a, b) => rankOf(b) - rankOf(a)),
     untested: [
       ...missing.map(([part]) => part as LockTestPart),
       ...(result.crashesEarly || !result.isConclusive ? (['faults'] as const) : []),

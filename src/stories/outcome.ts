@@ -131,10 +131,25 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
         ...(request === undefined ? {} : { command: requestText(request) }),
         ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
         ...(error == null ? {} : { error: error.text }),
+        ...circumstancesOf(finding, history),
         story: storyOf(finding),
       };
     }),
   };
+}
+
+/** Returns what may explain two holders, if the lock has let the second one in as if nobody had it. */
+function circumstancesOf({ name, clients, atMs }: Finding, history: History): Pick<LockFinding, 'answer' | 'hints'> {
+  if (!['overlap', 'not-refused', 'no-command', 'shared-token'].includes(name)) return {};
+  const [second, first] = clients.map((client) =>
+    history.jobs.findLast(({ call, enteredMs }) => call.client === client && enteredMs <= atMs),
+  );
+  if (second === undefined || first === undefined) return {};
+  // A field that the holder has, too, does not mean "busy".
+  if (second.doubtful !== null && second.doubtful !== first.doubtful) return { answer: second.doubtful };
+  if (history.faults.length > 0 || atMs > first.enteredMs + history.ttlMs) return {};
+  if (first.call.process === second.call.process) return { hints: ['one-process'] };
+  return name === 'shared-token' ? {} : { hints: ['no-fault'] };
 }
 
 function causeOf(name: LockFindingName): NonNullable<Story['cause']> | null {

@@ -1,6 +1,7 @@
 /** Keeps the warnings of a user's Redis client from hiding the progress and the report. */
 
 import { hideSecrets } from '../base/passwords.js';
+import { printError } from './lock-log.js';
 
 /**
  * An ioredis client without a listener for errors prints a stack trace for each attempt to connect, which are dozens during a
@@ -12,7 +13,8 @@ export function shortenClientWarnings(): void {
   console.error = (...words: readonly unknown[]): void => {
     const [title, stack] = words;
     if (title !== '[ioredis] Unhandled error event:') return print(...words);
-    if (!hasWarned) print(`the ioredis client of your lock reports: ${hideSecrets(String(stack).split('\n')[0]!)}`);
+    if (!hasWarned)
+      printError(`the ioredis client of your lock reports: ${hideSecrets(String(stack).split('\n')[0]!)}`);
     hasWarned = true;
   };
 }

@@ -13,10 +13,13 @@ import {
 import { openBackend, type BackendClient } from '../backends/clients.js';
 import { delay, backgroundDelay, nowMs } from '../base/clock.js';
 import { documentPath } from '../base/documents.js';
+import { loadLimitMs } from '../base/load-limit.js';
 import { publishedPackage } from '../base/packages.js';
 import { loadStrategy } from '../base/plugins.js';
 import { checkOpenFiles } from '../base/system-errors.js';
+import { placeIn, replaceExit } from '../base/user-code.js';
 import { nodeFailuresSince } from '../record/counters.js';
+import { logInto } from './lock-log.js';
 import { LockTraffic } from './lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
 import type { WorkerReport, WorkerTask } from './protocol.js';
@@ -26,7 +29,8 @@ import { inRealTime, withClientClock } from './client-clock-session.js';
 const connectTimeoutMs = 1000;
 /** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
 const readyWaitMs = 5000;
-const openLimitMs = 5000;
+/** Time for `open`, beside the time for loading a user's lock file. */
+const connectLimitMs = 5000;
 /** Time limit for unlock commands that are still unfinished when the run ends. */
 const settleLimitMs = 2000;
 const settleStepMs = 50;
@@ -63,6 +67,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   checkOpenFiles();
   const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
+  if (design.isModule === true) watchLockFile(task);
   const traffic = design.isModule === true ? new LockTraffic(endpoints) : null;
   const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
   const session = await openSession(design, task, recordedClient(opened, recorder));
@@ -79,7 +84,8 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
         const { pending, peak, dropped } = session.backlog();
         // The commands of a program, a thread or a native add-on cannot be seen.
         const isUnseen = session.hasOwnConnections === true && (traffic?.commands ?? 0) === 0;
-        const counted = (what: 'commands' | 'roundTrips'): number | null => (isUnseen ? null : meter[what] - before[what]);
+        const counted = (what: 'commands' | 'roundTrips'): number | null =>
+          isUnseen ? null : meter[what] - before[what];
         return {
           commands: counted('commands'),
           roundTrips: counted('roundTrips'),
@@ -104,6 +110,17 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   };
 }
 
+function watchLockFile({ logFile }: WorkerTask): void {
+  if (logFile !== null) logInto(logFile);
+  // The lock could catch the error that `process.exit` throws now.
+  replaceExit((call) =>
+    process.nextTick(() => {
+      const place = placeIn(call);
+      throw new Error(`${call.message}${place === null ? '' : ` in ${place.file}:${place.line}`}`);
+    }),
+  );
+}
+
 /**
  * Calls the `open` function of a lock strategy. If the function fails or takes too long, the error message contains the
  * name of the strategy.
@@ -123,6 +140,7 @@ async function openSession(
         cause,
       },
     );
+  const openLimitMs = connectLimitMs + (design.isModule === true ? loadLimitMs() : 0);
   const timeout = backgroundDelay(openLimitMs).then(() => {
     throw openError(`did not return within ${openLimitMs / 1000} s`);
   });

@@ -33,6 +33,8 @@ export interface WorkerTask {
   readonly resource: ResourceAddress | null;
   /** File for the recorded commands and answers of the servers. Null if they are not recorded. */
   readonly traceFile: string | null;
+  /** File for the output of a user's lock. Null on another machine, where the output goes to standard error. */
+  readonly logFile: string | null;
   /** True if a fault changes the speed of the clocks that the lock uses. */
   readonly hasClientClock: boolean;
   /** `measurement` and `round` are part of the random seed, so that each round uses different random numbers. */

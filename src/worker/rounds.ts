@@ -1,15 +1,12 @@
-import { writeSync } from 'node:fs';
 import { guardConnections } from '../base/other-servers.js';
 import { loadPlugin, loadStrategy } from '../base/plugins.js';
-import { printable } from '../base/terminal-text.js';
 import { loadBackend } from '../backends/clients.js';
 import { shortenClientWarnings } from './client-warnings.js';
+import { printError } from './lock-log.js';
 import { connect, type Connection } from './connection.js';
 import type { Contender } from './contender.js';
 import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
 import { WorkerRound } from './work.js';
-
-const standardError = 2;
 
 export class RoundRunner {
   #connecting: Promise<Connection> | null = null;
@@ -51,8 +48,7 @@ export class RoundRunner {
       lock: strategy,
       topology: strategy.topology,
       named: () => [...this.#task!.endpoints, ...(this.#task!.resource === null ? [] : [this.#task!.resource])],
-      // In a thread, `process.stderr` would print the text only later.
-      announce: (text) => void writeSync(standardError, `${printable(text)}\n`),
+      announce: printError,
       refuse: this.onError,
     });
   }

@@ -1,3 +1,4 @@
+import { loadLimitMs } from '../base/load-limit.js';
 import { hideSecrets } from '../base/passwords.js';
 import { LockbenchError } from '../contract/index.js';
 import { delay, backgroundDelay } from '../base/clock.js';
@@ -5,7 +6,8 @@ import { fromErrorData } from '../contract/errors.js';
 import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
 import type { WorkerHandle, StartedWorker } from './start-workers.js';
 
-const readyLimitMs = 15_000;
+/** Time for workers to connect, beside the time for loading a user's file. */
+const connectLimitMs = 15_000;
 /** Time limit for workers to finish their last operations and to send their reports. */
 const stopLimitMs = 10_000;
 /** Like `stopLimitMs`, for workers on other machines, because they also send their records. */
@@ -50,6 +52,7 @@ export class WorkerPool {
    * worker.
    */
   async ready(): Promise<Readonly<Record<string, unknown>>> {
+    const readyLimitMs = connectLimitMs + (this.tasks[0].strategy.file === null ? 0 : loadLimitMs());
     const timeout = backgroundDelay(readyLimitMs).then(() => {
       throw new LockbenchError(
         'WORKER_LOST',

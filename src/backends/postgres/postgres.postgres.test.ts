@@ -1,4 +1,4 @@
-import { existsSync, readlinkSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { delay } from '../../base/clock.js';
 import { openSession } from './postgres-session.js';
@@ -7,6 +7,7 @@ import { findPostgres } from './postgres-binary.js';
 import { runsPostgres, postgres, skipped } from './postgres.testing.js';
 import { keyPrefix } from '../shared/private.testing.js';
 import { startTimeOf } from '../shared/process-identity.js';
+import { workingFolders } from '../../base/processes.testing.js';
 
 const lock = `SELECT pg_advisory_lock(hashtextextended('a', 0))`;
 
@@ -81,7 +82,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
 
   it('leaves no process and no folder behind', { tags: ['slow'] }, async () => {
     const other = await postgres({ persistence: 'always' });
-    const [family, folder] = [other.servers.families[0], readlinkSync(`/proc/${other.servers.pids[0]}/cwd`)];
+    const [family, folder] = [other.servers.families[0], workingFolders().get(other.servers.pids[0]!)!];
     expect(other.servers.servers[0].settings).toMatchObject({ fsync: 'on', durability: 'fsync' });
     await other.close();
     await delay(100);

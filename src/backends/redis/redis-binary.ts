@@ -32,6 +32,8 @@ export function noRedis(details: string): LockbenchError {
     [
       ['or, as root', 'sudo apt-get install redis-server'],
       ['Fedora', 'sudo dnf install valkey'],
+      ['Arch', 'sudo pacman -S valkey'],
+      ['Alpine', 'sudo apk add redis'],
       ['macOS', 'brew install redis'],
       dockerAdvice,
       ['running servers', commandLine('--redis host:port,host:port,...')],

@@ -147,8 +147,8 @@ describe('a server that does not start', () => {
 describe.skipIf(user === null)('as root (skipped for an ordinary user)', () => {
   test('servers run as an ordinary user', async () => {
     const server = await start({ name: 'demoted' });
-    expect(statSync(`/proc/${server.pid}`).uid).toBe(user?.uid);
-    expect(statSync(`/proc/${server.pid}`).gid).toBe(user?.gid);
+    const ids = execFileSync('ps', ['-o', 'uid=', '-o', 'gid=', '-p', String(server.pid)], { encoding: 'utf8' });
+    expect(ids.trim().split(/\s+/).map(Number)).toEqual([user?.uid, user?.gid]);
   });
 
   test('a program that the server user cannot reach is copied, with all its files', async () => {

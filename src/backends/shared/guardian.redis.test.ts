@@ -13,8 +13,7 @@ const provision = new URL('../servers.js', import.meta.url).href;
 
 const program = `
   import { dirname } from 'node:path';
-  import { readlinkSync } from 'node:fs';
-  import { execFileSync } from 'node:child_process';
+  import { runningProcesses, workingFolders } from ${JSON.stringify(new URL('../../base/processes.testing.js', import.meta.url).href)};
   const { openServers } = await import(${JSON.stringify(provision)});
   const settings = { kind: 'process', image: '', persistence: 'none', keyPrefix: 'test:' };
   const host = await openServers('redis', settings);
@@ -22,12 +21,11 @@ const program = `
   await controls[2].kill();
   await controls[2].start('kept');
   const pids = controls.map((control) => control.pid);
-  const children = execFileSync('ps', ['-o', 'pid=,args=', '--ppid', String(process.pid)], { encoding: 'utf8' });
-  const guardian = Number(/(\\d+) .*guardian-main/.exec(children)[1]);
+  const guardian = runningProcesses().find((one) => one.parent === process.pid && one.command.includes('guardian-main')).pid;
   process.on('SIGUSR2', () => { throw new Error('a crash'); });
   process.on('SIGTERM', async () => { await servers.stop(); await host.close(); process.exit(0); });
   setInterval(() => {}, 1000);
-  console.log(JSON.stringify({ pids, guardian, folder: dirname(readlinkSync('/proc/' + pids[0] + '/cwd')) }));
+  console.log(JSON.stringify({ pids, guardian, folder: dirname(workingFolders().get(pids[0])) }));
 `;
 
 interface Lockbench {

@@ -105,6 +105,18 @@ const installAdvice: Way = [
   commandLine('doctor --install   # installs it into your cache folder, without root'),
 ];
 
+/** The program by which each system is recognised. */
+const packageManagers: Readonly<Record<string, string>> = {
+  macOS: 'brew',
+  Fedora: 'dnf',
+  Arch: 'pacman',
+  Alpine: 'apk',
+};
+
+export function isOnPath(name: string): boolean {
+  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => isProgram(resolve(folder, name)));
+}
+
 export const dockerAdvice: Way = ['Docker', 'start Docker, and lockbench runs the servers in containers'];
 
 /** Creates the error for a missing server program. `details` says where lockbench has searched, or what has failed. */
@@ -114,6 +126,16 @@ export function missingServerError(
   ways: readonly Way[],
   code: ErrorCode = 'NO_SERVER',
 ): LockbenchError {
+  const isHere = ([platform]: Way): boolean => platform in packageManagers && isOnPath(packageManagers[platform]!);
+  const own = isOnPath('apt-get')
+    ? undefined
+    : (ways.find(isHere) ?? ways.find(([platform]) => platform === 'macOS' && process.platform === 'darwin'));
+  if (own !== undefined)
+    return new LockbenchError(
+      code,
+      `lockbench found no ${program} on this machine.`,
+      `Install it, then try again: ${own[1]}`,
+    );
   const all = [installAdvice, ...ways];
   const widest = Math.max(...all.map(([platform]) => platform.length));
   const lines = all.map(([platform, line]) => `  ${`${platform}:`.padEnd(widest + 2)}${line}`);

@@ -2,9 +2,26 @@
 import { withFullStop } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
 import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
-import { hasNewViolation, lostCostsOf, realTimeName, regressionsOf, slowerInRealTime, undecidedInRealTime, type AgainstDocument, type RealTimePart, type Version } from '../../run/compare/against-document.js';
+import {
+  hasNewViolation,
+  lostCostsOf,
+  realTimeName,
+  regressionsOf,
+  slowerInRealTime,
+  undecidedInRealTime,
+  type AgainstDocument,
+  type RealTimePart,
+  type Version,
+} from '../../run/compare/against-document.js';
 import type { CostChange } from '../../run/compare/cost-changes.js';
-import { coverageText, lockFindingText, mistakeText, noteTexts, originText, untestedText } from '../shared/lock-findings.js';
+import {
+  coverageText,
+  lockFindingText,
+  mistakeText,
+  noteTexts,
+  originText,
+  untestedText,
+} from '../shared/lock-findings.js';
 import { outcomeOf, type Cell, type Page, type Table, type TestCase } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { storyBlock } from '../simulation/page.js';
@@ -12,7 +29,13 @@ import { causeOf, changeText, costFigure } from './cost-words.js';
 import { figureText, gatedWords } from './words.js';
 
 /** The costs that make clients wait. The others are a waste. */
-const slowing: readonly CostName[] = ['cost.roundTrips', 'cost.releaseRoundTrips', 'cost.acquire', 'cost.wait', 'cost.handOver'];
+const slowing: readonly CostName[] = [
+  'cost.roundTrips',
+  'cost.releaseRoundTrips',
+  'cost.acquire',
+  'cost.wait',
+  'cost.handOver',
+];
 /** The costs that are told first, because they usually cause the others. */
 const roots: readonly CostName[] = ['cost.leaks', 'cost.connections'];
 /** These rows are shown only if they have changed. */
@@ -34,7 +57,9 @@ export function againstPage(document: AgainstDocument): Page {
     blocks: [
       tableOf(document),
       ...exact.newMistakes.flatMap(({ name, story }, at) =>
-        story?.events === undefined ? [] : storyBlock(story as Parameters<typeof storyBlock>[0], `What happened: ${name}`, at > 0),
+        story?.events === undefined
+          ? []
+          : storyBlock(story as Parameters<typeof storyBlock>[0], `What happened: ${name}`, at > 0),
       ),
     ],
     repeat: null,
@@ -54,10 +79,26 @@ export function againstPage(document: AgainstDocument): Page {
     ],
     csvTable: {
       columns: ['strategy', 'revision', 'cost', 'unit', 'baseline', 'candidate', 'verdict'],
-      rows: exact.costs.map(({ name, baseline, candidate, verdict }) => [strategy, revision.commit, name, costKinds[name].unit, baseline, candidate, verdict]),
+      rows: exact.costs.map(({ name, baseline, candidate, verdict }) => [
+        strategy,
+        revision.commit,
+        name,
+        costKinds[name].unit,
+        baseline,
+        candidate,
+        verdict,
+      ]),
     },
     points: exact.costs.flatMap(({ name, candidate: value }) =>
-      value === null ? [] : { name: `${strategy}: ${name}`, unit: costKinds[name].unit, value, extra: costKinds[name].title, better: 'smaller' as const },
+      value === null
+        ? []
+        : {
+            name: `${strategy}: ${name}`,
+            unit: costKinds[name].unit,
+            value,
+            extra: costKinds[name].title,
+            better: 'smaller' as const,
+          },
     ),
   };
 }
@@ -72,33 +113,56 @@ function answerOf(document: AgainstDocument): readonly string[] {
   const { strategy, revision, exact, whyNoBaseline, exitCode } = document;
   const than = `than on ${revision.name}`;
   const found = [
-    ...exact.newMistakes.map((one, at) => `${at > 0 ? 'Another new mistake' : exact.baseline === null ? `${strategy} is broken` : `${strategy} has a new mistake`}: ${mistakeText(one)}`),
-    ...(hasNewViolation(document) ? [`${strategy} is less safe ${than}: two clients held the lock at the same time in real time`] : []),
+    ...exact.newMistakes.map(
+      (one, at) =>
+        `${at > 0 ? 'Another new mistake' : exact.baseline === null ? `${strategy} is broken` : `${strategy} has a new mistake`}: ${mistakeText(one)}`,
+    ),
+    ...(hasNewViolation(document)
+      ? [`${strategy} is less safe ${than}: two clients held the lock at the same time in real time`]
+      : []),
     ...(exact.candidate.isDecided ? [] : [`${strategy}: ${untestedText(['faults'])}`]),
     ...costSentences(document),
-    ...slowerInRealTime(document).map((part) => `${strategy} is slower ${than} in real time, ${realTimeText(part)}. If you want this, add --accept ${realTimeName}`),
+    ...slowerInRealTime(document).map(
+      (part) =>
+        `${strategy} is slower ${than} in real time, ${realTimeText(part)}. If you want this, add --accept ${realTimeName}`,
+    ),
     ...exact.thresholds.filter(({ ok }) => !ok).map(thresholdText),
-    ...(lostCostsOf(exact).length === 0 ? [] : [`${strategy}: not decided, because ${inWords(lostCostsOf(exact).map(({ name }) => name))} can no longer be counted: ${exact.candidate.costs!.whyMissing}`]),
+    ...(lostCostsOf(exact).length === 0
+      ? []
+      : [
+          `${strategy}: not decided, because ${inWords(lostCostsOf(exact).map(({ name }) => name))} can no longer be counted: ${exact.candidate.costs!.whyMissing}`,
+        ]),
   ];
-  const undecided = undecidedInRealTime(document).map(({ keys, why }) => `In real time, ${keys} keys were not decided, because ${why || 'the measurements vary too much'}`);
+  const undecided = undecidedInRealTime(document).map(
+    ({ keys, why }) =>
+      `In real time, ${keys} keys were not decided, because ${why || 'the measurements vary too much'}`,
+  );
   const fails = exitCode === exitCodes.threshold && found.length === 0;
   return [
     ...(found.length > 0 ? found : fails ? [] : [passedText(document)]),
     ...(whyNoBaseline === null ? [] : [`Nothing was compared, because ${whyNoBaseline}`]),
     ...exact.oldMistakes.map((one) => `As on ${revision.name}, ${mistakeText(one)}`),
     ...undecided.map((text) => (document.inconclusiveFails ? text : `${text}. This does not fail the comparison`)),
-    ...noteTexts({ findings: exact.newNotes.filter(({ name }) => name !== 'leak' || exact.baseline === null), ttlMs: 1000 }).map((text) => `Note: ${text}`),
+    ...noteTexts({
+      findings: exact.newNotes.filter(({ name }) => name !== 'leak' || exact.baseline === null),
+      ttlMs: 1000,
+    }).map((text) => `Note: ${text}`),
   ];
 }
 
 function costSentences(document: AgainstDocument): readonly string[] {
   const { strategy, revision, exact } = document;
-  const rank = (change: CostChange): number => (roots.includes(change.name) ? roots.indexOf(change.name) : causeOf(change, document) === null ? 3 : 2);
+  const rank = (change: CostChange): number =>
+    roots.includes(change.name) ? roots.indexOf(change.name) : causeOf(change, document) === null ? 3 : 2;
   const worse = regressionsOf(exact).toSorted((a, b) => rank(a) - rank(b));
   const [first] = worse;
   if (first === undefined) return [];
   const better = exact.costs.filter(({ verdict }) => verdict === 'better');
-  const how = slowing.includes(first.name) ? 'is slower' : first.name === 'cost.overtaking' ? 'is less fair' : 'costs more';
+  const how = slowing.includes(first.name)
+    ? 'is slower'
+    : first.name === 'cost.overtaking'
+      ? 'is less fair'
+      : 'costs more';
   return [
     `${strategy} ${how} than on ${revision.name}: ${worseText(first, document)}`,
     `${better.length === 0 ? '' : `This is a trade, because ${changeText(better[0]!, document)}. `}If you want this, add --accept ${worse.map(({ name }) => name).join(',')}`,
@@ -112,13 +176,18 @@ function passedText(document: AgainstDocument): string {
   const repaired = exact.baseline.mistakes.filter((name) => !exact.candidate.mistakes.includes(name));
   const gains = [
     ...(repaired.length === 0 ? [] : [`${inWords(repaired)} was not found any more`]),
-    ...exact.costs.filter(({ verdict }) => verdict === 'better').slice(0, 2).map((one) => changeText(one, document)),
+    ...exact.costs
+      .filter(({ verdict }) => verdict === 'better')
+      .slice(0, 2)
+      .map((one) => changeText(one, document)),
   ];
   const isCounted = exact.costs.some(({ verdict }) => verdict !== 'unknown');
   const isMeasured = isCounted || (realTime.length > 0 && undecidedInRealTime(document).length === 0);
   if (accepted.length > 0 || realTime.some(({ verdict }) => verdict === 'regression'))
     return `${strategy} has no new mistake. You have accepted that ${accepted.length === 0 ? 'it is slower in real time' : worseText(accepted[0]!, document)}`;
-  const verdict = isMeasured ? `is no slower than on ${revision.name}, and has no new mistake` : `has no new mistake since ${revision.name}, but its speed was not decided`;
+  const verdict = isMeasured
+    ? `is no slower than on ${revision.name}, and has no new mistake`
+    : `has no new mistake since ${revision.name}, but its speed was not decided`;
   return `${strategy} ${verdict}${gains.length === 0 ? '' : `. It is better: ${inWords(gains)}`}`;
 }
 
@@ -143,18 +212,38 @@ function tableOf(document: AgainstDocument): Table {
     costKinds[change.name].title,
     costFigure(change.name, change.baseline, baseline?.costs ?? null),
     costFigure(change.name, change.candidate, candidate.costs),
-    change.verdict === 'better' ? good : change.verdict !== 'worse' ? noMark : change.isAccepted ? { text: 'accepted' } : bad(placeOf(change, document)),
+    change.verdict === 'better'
+      ? good
+      : change.verdict !== 'worse'
+        ? noMark
+        : change.isAccepted
+          ? { text: 'accepted' }
+          : bad(placeOf(change, document)),
   ];
-  const mistakesOf = (version: Version | null): string => (version === null ? '-' : version.mistakes.join(', ') || (version.isDecided ? 'none' : 'not decided'));
+  const mistakesOf = (version: Version | null): string =>
+    version === null ? '-' : version.mistakes.join(', ') || (version.isDecided ? 'none' : 'not decided');
   const realTimeRow = ({ keys, metrics, verdict }: RealTimePart): Row => {
     const rate = metrics.find(({ name }) => name === 'throughput');
-    const figure = (side: 'baseline' | 'candidate'): string => (rate === undefined ? '-' : figureText(rate, rate[side]));
+    const figure = (side: 'baseline' | 'candidate'): string =>
+      rate === undefined ? '-' : figureText(rate, rate[side]);
     const marks = { regression: bad('worse'), improvement: good, equivalent: noMark };
-    return [`real time, ${keys} keys`, figure('baseline'), figure('candidate'), verdict === 'inconclusive' || verdict === 'invalid' ? { text: 'not decided' } : marks[verdict]];
+    return [
+      `real time, ${keys} keys`,
+      figure('baseline'),
+      figure('candidate'),
+      verdict === 'inconclusive' || verdict === 'invalid' ? { text: 'not decided' } : marks[verdict],
+    ];
   };
   const rows: readonly Row[] = [
-    ...exact.costs.filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better').map(costRow),
-    ['mistakes', mistakesOf(baseline), mistakesOf(candidate), exact.newMistakes.length === 0 ? noMark : bad(exact.newMistakes[0]!.place ?? 'new')],
+    ...exact.costs
+      .filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better')
+      .map(costRow),
+    [
+      'mistakes',
+      mistakesOf(baseline),
+      mistakesOf(candidate),
+      exact.newMistakes.length === 0 ? noMark : bad(exact.newMistakes[0]!.place ?? 'new'),
+    ],
     ...realTime.map(realTimeRow),
   ];
   return {
@@ -164,7 +253,9 @@ function tableOf(document: AgainstDocument): Table {
     columns: [
       ...(baseline === null ? [] : [{ title: revision.name, cells: rows.map(([, text]) => ({ text })) }]),
       { title: 'now', cells: rows.map(([, , text]) => ({ text })) },
-      ...(rows.every(([, , , mark]) => mark === noMark) ? [] : [{ title: '', cells: rows.map(([, , , mark]) => mark) }]),
+      ...(rows.every(([, , , mark]) => mark === noMark)
+        ? []
+        : [{ title: '', cells: rows.map(([, , , mark]) => mark) }]),
     ],
     remarks: [...exact.thresholds.filter(({ ok }) => ok).map(({ text }) => `✓ ${text}`), ...versionSentences(document)],
   };
@@ -178,14 +269,17 @@ function placeOf(change: CostChange, document: AgainstDocument): string {
 function versionSentences({ revision, workTree, packages }: AgainstDocument): readonly string[] {
   const now = `${workTree.commit?.slice(0, 8) ?? 'no commit'}${workTree.hasChanges ? ' with uncommitted changes' : ''}`;
   // A new version says more about a change than a package that was added or removed.
-  const isUpdated = ({ baseline, candidate }: (typeof packages)[number]): number => Number(baseline !== null && candidate !== null);
+  const isUpdated = ({ baseline, candidate }: (typeof packages)[number]): number =>
+    Number(baseline !== null && candidate !== null);
   const changes = packages
     .toSorted((a, b) => isUpdated(b) - isUpdated(a))
     .map(({ name, baseline, candidate }) => `${name} ${baseline ?? 'none'} → ${candidate ?? 'none'}`);
   const more = changes.length > shownPackages ? [`${changes.length - shownPackages} more`] : [];
   return [
     `${revision.name} is ${revision.commit.slice(0, 8)}. Now is ${now}.`,
-    ...(changes.length === 0 ? [] : [`Packages that differ: ${inWords([...changes.slice(0, shownPackages), ...more])}.`]),
+    ...(changes.length === 0
+      ? []
+      : [`Packages that differ: ${inWords([...changes.slice(0, shownPackages), ...more])}.`]),
   ];
 }
 
@@ -195,31 +289,72 @@ function casesOf(document: AgainstDocument): readonly TestCase[] {
     const { name, file, place } = finding;
     const message = `${isNew ? '' : `as on ${revision.name}: `}${lockFindingText(finding)}`;
     const line = Number(place?.split(':').at(-1));
-    return { name, group: 'mistake', outcome: isNew ? 'failure' : 'skipped', message, ...(file === undefined ? {} : { place: { file, line } }) };
+    return {
+      name,
+      group: 'mistake',
+      outcome: isNew ? 'failure' : 'skipped',
+      message,
+      ...(file === undefined ? {} : { place: { file, line } }),
+    };
   };
   const costCase = (change: CostChange): TestCase => {
     const { name, verdict, isAccepted, candidate } = change;
     if (verdict !== 'worse') {
       const outcome = lostCostsOf(exact).includes(change) ? 'error' : verdict === 'unknown' ? 'skipped' : 'passed';
-      return { name, group: 'cost', outcome, message: `${costKinds[name].title}: ${costFigure(name, candidate, exact.candidate.costs)}` };
+      return {
+        name,
+        group: 'cost',
+        outcome,
+        message: `${costKinds[name].title}: ${costFigure(name, candidate, exact.candidate.costs)}`,
+      };
     }
     const place = causeOf(change, document)?.origin;
-    return { name, group: 'cost', outcome: isAccepted ? 'passed' : 'failure', message: worseText(change, document), ...(place ? { place } : {}) };
+    return {
+      name,
+      group: 'cost',
+      outcome: isAccepted ? 'passed' : 'failure',
+      message: worseText(change, document),
+      ...(place ? { place } : {}),
+    };
   };
   const realTimeCase = (part: RealTimePart): TestCase => {
     const isSlower = slowerInRealTime(document).includes(part);
     const isOpen = undecidedInRealTime(document).includes(part);
     const outcome = isSlower || (isOpen && document.inconclusiveFails) ? 'failure' : isOpen ? 'skipped' : 'passed';
-    return { name: `${part.keys} keys`, group: 'real time', outcome, message: isSlower ? realTimeText(part) : part.why || part.verdict };
+    return {
+      name: `${part.keys} keys`,
+      group: 'real time',
+      outcome,
+      message: isSlower ? realTimeText(part) : part.why || part.verdict,
+    };
   };
   const isLessSafe = hasNewViolation(document);
   return [
-    { name: 'search for mistakes', group: 'validity', outcome: exact.candidate.isDecided ? 'passed' : 'error', message: exact.candidate.isDecided ? '' : untestedText(['faults']) },
+    {
+      name: 'search for mistakes',
+      group: 'validity',
+      outcome: exact.candidate.isDecided ? 'passed' : 'error',
+      message: exact.candidate.isDecided ? '' : untestedText(['faults']),
+    },
     ...exact.newMistakes.map((one) => mistakeCase(one, true)),
     ...exact.oldMistakes.map((one) => mistakeCase(one, false)),
-    ...(isLessSafe ? [{ name: 'mutual exclusion', group: 'real time', outcome: 'failure', message: 'two clients held the lock at the same time' } as const] : []),
+    ...(isLessSafe
+      ? [
+          {
+            name: 'mutual exclusion',
+            group: 'real time',
+            outcome: 'failure',
+            message: 'two clients held the lock at the same time',
+          } as const,
+        ]
+      : []),
     ...exact.costs.map(costCase),
-    ...exact.thresholds.map((one): TestCase => ({ name: one.text, group: 'threshold', outcome: one.ok ? 'passed' : 'failure', message: one.ok ? '' : thresholdText(one) })),
+    ...exact.thresholds.map((one): TestCase => ({
+      name: one.text,
+      group: 'threshold',
+      outcome: one.ok ? 'passed' : 'failure',
+      message: one.ok ? '' : thresholdText(one),
+    })),
     ...realTime.map(realTimeCase),
   ];
 }

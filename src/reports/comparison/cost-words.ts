@@ -48,7 +48,8 @@ export function causeOf({ name }: CostChange, { exact, packages }: AgainstDocume
   const [before, now] = [exact.baseline!.costs!, exact.candidate.costs!];
   const cause = (origin: Origin | null, verb: string): Cause => {
     const changed = packages.find((one) => origin?.packages.includes(one.name));
-    const version = changed && `${changed.name} ${changed.candidate}${changed.baseline ? ` (before: ${changed.baseline})` : ''}`;
+    const version =
+      changed && `${changed.name} ${changed.candidate}${changed.baseline ? ` (before: ${changed.baseline})` : ''}`;
     const who = origin === null ? 'the lock' : originText(origin);
     return { text: `${version === undefined ? who : `${version}, called in ${who},`} ${verb}`, origin };
   };
@@ -61,12 +62,16 @@ export function causeOf({ name }: CostChange, { exact, packages }: AgainstDocume
     case 'cost.roundTrips':
     case 'cost.releaseRoundTrips':
     case 'cost.commands': {
-      const isPart = ({ isRelease }: JobCommand): boolean => name === 'cost.commands' || isRelease === (name !== 'cost.roundTrips');
+      const isPart = ({ isRelease }: JobCommand): boolean =>
+        name === 'cost.commands' || isRelease === (name !== 'cost.roundTrips');
       const [old, current] = [before.commands.filter(isPart), now.commands.filter(isPart)];
       const added = addedCommands(old, current);
       const named = added.find(({ origin }) => origin !== null) ?? added[0];
-      if (named !== undefined) return cause(named.origin, `sends ${inWords([...new Set(added.map((one) => one.name))])}`);
-      const later = current.find((one, at) => one.roundTrip - current[0]!.roundTrip > (old[at]?.roundTrip ?? Infinity) - old[0]!.roundTrip);
+      if (named !== undefined)
+        return cause(named.origin, `sends ${inWords([...new Set(added.map((one) => one.name))])}`);
+      const later = current.find(
+        (one, at) => one.roundTrip - current[0]!.roundTrip > (old[at]?.roundTrip ?? Infinity) - old[0]!.roundTrip,
+      );
       return later === undefined ? null : cause(later.origin, `waits for an answer before it sends ${later.name}`);
     }
     case 'cost.wait':
@@ -77,7 +82,10 @@ export function causeOf({ name }: CostChange, { exact, packages }: AgainstDocume
       const explains = name === 'cost.waiterCommands' ? 1.25 * current < old : current > 1.25 * old;
       if (!explains || now.retry === null) return null;
       const pause = current === 0 ? 'without a pause' : `after ${pauseText(current)}`;
-      return cause(now.retry.origin, `asks again ${pause}${old === Infinity ? '' : ` instead of ${old === 0 ? 'at once' : `after ${pauseText(old)}`}`}`);
+      return cause(
+        now.retry.origin,
+        `asks again ${pause}${old === Infinity ? '' : ` instead of ${old === 0 ? 'at once' : `after ${pauseText(old)}`}`}`,
+      );
     }
     default:
       return null;

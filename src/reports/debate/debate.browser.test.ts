@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import type { Browser, BrowserContextOptions, Page as Tab } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { recordDebate } from '../../cli/record-debate.js';
+import { eachCase } from '../../base/slow.testing.js';
 import { billDollars, exitCodes, type DebateStories, type Simulation } from '../../contract/index.js';
 import html from '../html.js';
 import { findChromium, openBrowser } from '../html/browser.testing.js';
@@ -155,10 +156,10 @@ describe('the debate', { timeout: 300_000 }, () => {
   });
 
   const commands = new Map(Object.values(stories).map(({ verdict: { command }, paid }) => [command, paid]));
-  it.each([...commands])('is shown by npx lockbench %s', { tags: ['slow'] }, async (command, paid) => {
+  eachCase([0, 4], [...commands], 'is shown by npx lockbench %s', async (command, paid) => {
     const isSimulated = command.startsWith('simulate');
     // Shorter than for people: the first stories are enough to see whether a lock holds.
-    const more = isSimulated ? ['--stories', '14'] : ['--duration', '4s'];
+    const more = isSimulated ? ['--stories', paid === paidTwice ? '60' : '14'] : ['--duration', '4s'];
     const { code, out, err } = await benchUntilHit([...command.split(' '), ...more]);
     expect(code, err).toBe(paid === paidTwice ? exitCodes.violation : exitCodes.ok);
     if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage refused a late/);

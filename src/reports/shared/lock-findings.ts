@@ -83,7 +83,10 @@ export function lockFindingText(finding: LockFinding): string {
     'locked-out': `a client was refused for ${long}, although nobody had the lock${by}. Something that an earlier call has left behind blocks it, such as a place in a queue or a flag`,
     'needs-all-servers': 'nobody gets the lock while a minority of the servers is down',
     'lost-script': `nobody gets the lock any more after Redis has forgotten its scripts, which happens at each restart${by}. If EVALSHA fails with NOSCRIPT, send the script with EVAL`,
-    crashes: `an error that nobody handles ends the program${thrown}`,
+    crashes:
+      error?.startsWith('the lock ') === true
+        ? thrown.slice(2)
+        : `an error that nobody handles ends the program${thrown}`,
     stuck: 'a call never ends if its connection dies. Set a timeout, such as commandTimeout of ioredis',
     'blocks-itself': 'keys of refused attempts block the lock until they expire. Release them after each attempt',
     'never-reconnects': 'after a connection has broken, its process never gets the lock again',
@@ -103,7 +106,24 @@ export function lockFindingText(finding: LockFinding): string {
     'other-servers': serverUseText(finding) ?? '',
     'unused-servers': serverUseText(finding) ?? '',
   };
-  return texts[name];
+  return [texts[name], ...likelyCauses(finding)].join('. ');
+}
+
+function likelyCauses({ answer, hints = [] }: LockFinding): readonly string[] {
+  const texts = {
+    'one-process':
+      'Both callers share a process. If your lock elects one process as the leader, wrap it as docs/recipes.md shows',
+    'no-fault':
+      'This happened without any fault. If it is intended: lockbench tests only locks with one holder, and no semaphores or shared locks',
+  };
+  return [
+    ...(answer === undefined
+      ? []
+      : [
+          `The likely cause: acquire returned ${answer}, and every truthy result counts as the lock. Return null if the lock is busy`,
+        ]),
+    ...hints.map((hint) => texts[hint]),
+  ];
 }
 
 /** Returns the command that plays the story of a finding again. Null if there is none. */

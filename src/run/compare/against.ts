@@ -7,11 +7,27 @@ import type { Observer } from '../../base/observer.js';
 import { ServerHosts } from '../../backends/servers.js';
 import { costOrReason } from '../../checks/shared/metrics.js';
 import { judgeFigure } from '../../checks/shared/thresholds.js';
-import { LockbenchError, exitCodes, type CostName, type LockFinding, type LockTest, type Plan, type StrategyPlan, type ThresholdPlan } from '../../contract/index.js';
+import {
+  LockbenchError,
+  exitCodes,
+  type CostName,
+  type LockFinding,
+  type LockTest,
+  type Plan,
+  type StrategyPlan,
+  type ThresholdPlan,
+} from '../../contract/index.js';
 import { testLock } from '../../preflight/lock-test.js';
 import { RunStore } from '../../record/run-folder.js';
 import { hasMistakeIn } from '../../simulation/simulate.js';
-import { againstFile, exitCodeAgainst, type AgainstDocument, type ExactPart, type RealTimePart, type Version } from './against-document.js';
+import {
+  againstFile,
+  exitCodeAgainst,
+  type AgainstDocument,
+  type ExactPart,
+  type RealTimePart,
+  type Version,
+} from './against-document.js';
 import { costChanges } from './cost-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import type { ComparePlan } from './plan.js';
@@ -78,12 +94,18 @@ async function exactPart(
 ): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
   const { baseline, candidate, revision, accepted } = plan;
   const { observer, signal } = options;
-  observer.phase(`${plan.strategy}: counting costs and looking for mistakes${baseline === null ? '' : `, now and on ${revision.name}`}`);
-  const [old, current] = await Promise.allSettled([baseline && test(baseline, plan, options), test(candidate, plan, options)]);
+  observer.phase(
+    `${plan.strategy}: counting costs and looking for mistakes${baseline === null ? '' : `, now and on ${revision.name}`}`,
+  );
+  const [old, current] = await Promise.allSettled([
+    baseline && test(baseline, plan, options),
+    test(candidate, plan, options),
+  ]);
   signal.throwIfAborted();
   if (current.status === 'rejected') throw current.reason;
   // The change may be the one that makes the lock work.
-  const isBroken = old.status === 'rejected' && old.reason instanceof LockbenchError && old.reason.code === 'BAD_PLUGIN';
+  const isBroken =
+    old.status === 'rejected' && old.reason instanceof LockbenchError && old.reason.code === 'BAD_PLUGIN';
   if (old.status === 'rejected' && !isBroken) throw old.reason;
   const [before, now] = [old.status === 'fulfilled' ? old.value : null, current.value];
   const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
@@ -94,30 +116,47 @@ async function exactPart(
     before?.costs !== undefined && now.costs !== undefined && hasMistakeIn(baseline!, story!, signal);
   for (const mistake of mistakes) if (isKnown(mistake) || (await isInStory(mistake))) oldMistakes.push(mistake);
   return {
-    whyNoBaseline: isBroken ? `the lock does not work on ${revision.name}: ${(old.reason as Error).message}` : plan.whyNoBaseline,
+    whyNoBaseline: isBroken
+      ? `the lock does not work on ${revision.name}: ${(old.reason as Error).message}`
+      : plan.whyNoBaseline,
     exact: {
       baseline: before && versionOf(before, oldMistakes),
       candidate: versionOf(now, []),
       costs: now.costs === undefined ? [] : costChanges(before?.costs ?? null, now.costs, accepted),
       newMistakes: mistakes.filter((one) => !oldMistakes.includes(one)),
       oldMistakes,
-      newNotes: now.findings.filter((one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories')),
+      newNotes: now.findings.filter(
+        (one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories'),
+      ),
       thresholds: plan.thresholds.map((one) => judgeFigure(one, costOrReason(one.metric as CostName, now.costs))),
     } satisfies ExactPart,
   };
 }
 
-function versionOf({ costs, findings, coverage, untested, usedServers }: LockTest, more: readonly LockFinding[]): Version {
+function versionOf(
+  { costs, findings, coverage, untested, usedServers }: LockTest,
+  more: readonly LockFinding[],
+): Version {
   const mistakes = [...new Set([...findings, ...more].filter(({ isMistake }) => isMistake).map(({ name }) => name))];
   const isDecided = mistakes.length > 0 || (untested.length === 0 && usedServers?.length !== 0);
   return { costs: costs ?? null, mistakes, coverage: coverage ?? null, isDecided };
 }
 
-async function test(strategy: StrategyPlan, { servers }: AgainstPlan, { observer, signal }: AgainstOptions): Promise<LockTest> {
-  const hosts = new ServerHosts({ kind: servers.servers === 'external' ? 'auto' : servers.servers, image: servers.image, persistence: 'none', keyPrefix });
+async function test(
+  strategy: StrategyPlan,
+  { servers }: AgainstPlan,
+  { observer, signal }: AgainstOptions,
+): Promise<LockTest> {
+  const hosts = new ServerHosts({
+    kind: servers.servers === 'external' ? 'auto' : servers.servers,
+    image: servers.image,
+    persistence: 'none',
+    keyPrefix,
+  });
   try {
     const { endpoints } = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
-    const onPhase = (text: string): void => void (text.includes('real time') && observer.phase(`${strategy.label}: ${text}`));
+    const onPhase = (text: string): void =>
+      void (text.includes('real time') && observer.phase(`${strategy.label}: ${text}`));
     return await testLock({ strategy, endpoints, keyPrefix, signal, hasCosts: true, onPhase });
   } finally {
     await hosts.close();

@@ -94,7 +94,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
     expect(document.exact.candidate.commandsPerGrant).toBe(document.exact.baseline.commandsPerGrant);
   });
 
-  it('finds an improvement if the baseline is slower', { tags: ['slow'] }, async ({ skip }) => {
+  it('finds an improvement if the baseline is slower', { tags: ['long'] }, async ({ skip }) => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
     const document = await validComparison(room, 'candidate', skip);

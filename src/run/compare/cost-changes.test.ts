@@ -4,9 +4,13 @@ import type { CostName, Costs } from '../../contract/index.js';
 import { costChanges } from './cost-changes.js';
 
 function verdictOf(name: CostName, ...sides: readonly (readonly number[] | undefined)[]): string {
-  const [before, now] = sides.map(
-    (values): Costs => ({ values: values ? { [name]: values } : {}, whyMissing: null, commands: [], retry: null, leaks: [] }),
-  );
+  const [before, now] = sides.map((values): Costs => ({
+    values: values ? { [name]: values } : {},
+    whyMissing: null,
+    commands: [],
+    retry: null,
+    leaks: [],
+  }));
   return costChanges(before!, now!, []).find((one) => one.name === name)!.verdict;
 }
 
@@ -26,5 +30,7 @@ it.each([
 it('sees no change in costs that only vary a lot', () => {
   const random = seededRandom(1);
   const waits = (): number[] => Array.from({ length: 8 }, () => -50e3 * Math.log(1 - random()));
-  expect(new Set(Array.from({ length: 2000 }, () => verdictOf('cost.wait', waits(), waits())))).toEqual(new Set(['same']));
+  expect(new Set(Array.from({ length: 2000 }, () => verdictOf('cost.wait', waits(), waits())))).toEqual(
+    new Set(['same']),
+  );
 });

@@ -30,7 +30,11 @@ const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly
 /** The means must differ by this number of standard errors. With 8 seeds, chance does this once in 60,000 comparisons. */
 const leastErrors = 6;
 
-export function costChanges(baseline: Costs | null, candidate: Costs, accepted: readonly string[]): readonly CostChange[] {
+export function costChanges(
+  baseline: Costs | null,
+  candidate: Costs,
+  accepted: readonly string[],
+): readonly CostChange[] {
   return costNames.map((name) => {
     const [before, now] = [baseline, candidate].map((costs) => {
       const figure = costOrReason(name, costs ?? undefined);

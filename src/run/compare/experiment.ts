@@ -48,7 +48,11 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
   const floor =
     leastChange === undefined
       ? floorOf(readCalibration(options.calibrations), environment([], {}), startedAt)
-      : { throughput: leastChange, p50: leastChange, source: `${formatPercent(leastChange)}, as always with --against` };
+      : {
+          throughput: leastChange,
+          p50: leastChange,
+          source: `${formatPercent(leastChange)}, as always with --against`,
+        };
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
   const comparisonRun = new ComparisonRun(plan, {
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },

@@ -46,7 +46,9 @@ export async function findLeaks(setup: CostSetup, isThorough: boolean): Promise<
 async function leaksAfter(setup: CostSetup, count: number, mostEvents: number): Promise<readonly Leak[] | string> {
   const replaced = new Replacements();
   try {
-    return await CostStage.play(setup, { seed: 1, mostEvents }, (stage) => play(stage, new Census(stage, replaced), count));
+    return await CostStage.play(setup, { seed: 1, mostEvents }, (stage) =>
+      play(stage, new Census(stage, replaced), count),
+    );
   } finally {
     replaced.undo();
   }

@@ -42,7 +42,9 @@ eachCase(
     const { findings, message } = await simulateLock(file, { env: 'REDIS_URL', stories: 1 });
     const found = findings.flatMap(({ leak }) => leak ?? []);
     expect(
-      found.map(({ what, perThousandJobs, origin }) => `${what} ${perThousandJobs}${origin ? ` in line ${origin.line}` : ''}`),
+      found.map(
+        ({ what, perThousandJobs, origin }) => `${what} ${perThousandJobs}${origin ? ` in line ${origin.line}` : ''}`,
+      ),
     ).toEqual(leaks);
     expect(message.includes('Note: 1,000 jobs leave 1,000 listeners behind (lock.mjs:7).')).toBe(leaks.length > 0);
   },

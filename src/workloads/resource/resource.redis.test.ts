@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result, RunResult, Verdict } from '../../contract/index.js';
@@ -15,6 +15,7 @@ import {
 import { readResource } from '../../record/resource-rows.js';
 import { eachCase } from '../../base/slow.testing.js';
 import { benchUntilHit } from '../../faults/missed.testing.js';
+import { commandOf } from '../../base/processes.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -79,7 +80,7 @@ function roomWith(name: string, token: string): string {
 
 describe('a run with the resource in a process of its own', { timeout: 180_000 }, () => {
   eachCase(
-    0,
+    [0, 3],
     ['counter', 'inventory', 'payments', 'scheduler', 'dedup', 'cache-fill'],
     'finds violations in the workload %s without a lock, and none with a lock',
     async (workload) => {
@@ -199,8 +200,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
         '--format',
         'json',
       ];
-      const isResource = (pid: number): boolean =>
-        readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('resource/server-main');
+      const isResource = (pid: number): boolean => commandOf(pid).includes('resource/server-main');
       const killed = bench([...args, '--duration', '30s']);
       await killed.says('measuring');
       await delay(500);
@@ -209,7 +209,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
       killed.kill('SIGKILL');
       await killed.ended;
       expect(await processesLeftIn(killed.room)).toEqual([]);
-      expect(existsSync(`/proc/${pid}/exe`)).toBe(false);
+      expect(commandOf(pid)).toBe('');
 
       const invalid = bench([...args, '--duration', '6s']);
       // The first progress line with figures shows that the measurement has begun.

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { readResource, resourceLogFile } from '../../record/resource-rows.js';
 import { connectResource } from './client.js';
 import { ResourceLog } from './log.js';
 import { startResource, type ResourceProcess } from './start.js';
+import { commandOf } from '../../base/processes.testing.js';
 
 const folders: string[] = [];
 afterAll(() => folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
@@ -19,8 +20,7 @@ const newFolder = (): string => {
   folders.push(folder);
   return folder;
 };
-const isRunning = (pid: number): boolean =>
-  existsSync(`/proc/${pid}`) && !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
+const isRunning = (pid: number): boolean => commandOf(pid) !== '';
 const failOnLoss = (error: LockbenchError): void => {
   throw error;
 };

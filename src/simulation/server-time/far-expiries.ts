@@ -1,0 +1,121 @@
+/**
+ * Virtual time on an unchanged server. Each expiry is stored far in the future, so the server never lets a key expire. A
+ * sweep deletes the keys whose virtual time has come. Commands that know time run through Lua code that converts their times.
+ */
+import { numberAt, request } from '../resp.js';
+import { commandScript, farMs, sweepScript, timedLibrary, timedScript } from './lua.js';
+import { needsPreloadedClock, type Ask, type ServerTime } from './server-time.js';
+
+const timedNames = /^(H?P?EXPIRE(AT|TIME)?|H?P?TTL|[HMP]?[SG]ETEX|SET|TIME|XADD|RESTORE)$/;
+/** These commands read times that the server keeps by its own clock. */
+const unsupportedNames = /^(XCLAIM|XAUTOCLAIM|XPENDING|XINFO|OBJECT|LASTSAVE|INCREX|GCRA)$/;
+const allDatabases = Array.from({ length: 16 }, (_, at) => String(at));
+
+export class FarExpiries implements ServerTime {
+  readonly expiryCommand = 'PEXPIRETIME';
+  #dueMs = Infinity;
+  /** The hash of each script with its prelude, by the user's text. Null if the script does not compile. */
+  readonly #hashes = new Map<string, string | null>();
+  /** The arity of commands that know time, as `COMMAND INFO` returns it. Null if the server does not have the command. */
+  readonly #arities = new Map<string, number | null>();
+  readonly #databases = new Set(['0']);
+  #hasFieldExpiries = false;
+  /** True if a command since the last sweep may have set an expiry. */
+  #isChanged = false;
+  /** The same for the commands that will follow the next sweep. */
+  #willChange = false;
+  #sweptMs = -1;
+  #own = { command: '', sweep: '' };
+
+  constructor(private readonly ask: Ask) {
+    this.forgetScripts();
+  }
+
+  forgetScripts(): void {
+    this.#hashes.clear();
+    this.#own = { command: this.#load(commandScript)!, sweep: this.#load(sweepScript)! };
+  }
+
+  prepare(nowMs: number): string {
+    const ms = Math.floor(nowMs);
+    const isDue = ms !== this.#sweptMs && (this.#isChanged || ms > this.#dueMs);
+    this.#isChanged = (this.#isChanged && !isDue) || this.#willChange;
+    this.#willChange = false;
+    if (!isDue) return '';
+    this.#sweptMs = ms;
+    return request('EVALSHA', this.#own.sweep, 0, ms + farMs, Number(this.#hasFieldExpiries), ...this.#databases);
+  }
+
+  prepared(answer: string): void {
+    if (!answer.startsWith(':')) throw new Error(`the server could not delete expired keys: ${answer}`);
+    const stored = numberAt(answer, 0);
+    this.#dueMs = stored < 0 ? Infinity : stored - farMs;
+  }
+
+  dueMs(): number {
+    return this.#isChanged ? this.#sweptMs : this.#dueMs;
+  }
+
+  leftMs(answer: number, nowMs: number): number {
+    return answer - farMs - Math.floor(nowMs);
+  }
+
+  rewrite(words: readonly string[], nowMs: number, script: string | undefined): readonly string[] {
+    const name = words[0]?.toUpperCase() ?? '';
+    const nowUs = String(Math.round(nowMs * 1000));
+    const hasKeyCount = (): boolean => /^\d+$/.test(words[2] ?? '') && Number(words[2]) <= words.length - 3;
+    if (script !== undefined || name.startsWith('FCALL')) {
+      const hash = script === undefined ? words[1]! : this.#hashOf(script);
+      if (hash === null || !hasKeyCount()) return words;
+      this.#willChange = true;
+      return [name.replace(/^EVAL(SHA)?/, 'EVALSHA'), hash, ...words.slice(2), nowUs];
+    }
+    if (name === 'FUNCTION' && /^LOAD$/i.test(words[1] ?? '') && words.length > 2) {
+      this.#noticeCode(words.at(-1)!);
+      return words.with(-1, timedLibrary(words.at(-1)!));
+    }
+    this.#notice(name, words);
+    if (!timedNames.test(name) || (name === 'SET' && words.length < 5) || !this.#fits(name, words.length)) return words;
+    this.#willChange = true;
+    return ['EVALSHA', this.#own.command, '0', ...words, nowUs];
+  }
+
+  #hashOf(script: string): string | null {
+    if (!this.#hashes.has(script)) {
+      this.#noticeCode(script);
+      this.#hashes.set(script, this.#load(timedScript(script)));
+    }
+    return this.#hashes.get(script)!;
+  }
+
+  #load(text: string): string | null {
+    const answer = this.ask('SCRIPT', 'LOAD', text);
+    return answer.startsWith('$') ? answer.split('\r\n')[1]! : null;
+  }
+
+  /** A script can send each command whose name it contains in quotes. */
+  #noticeCode(code: string): void {
+    for (const [, name] of code.matchAll(/['"](\w+)['"]/g))
+      // "object" is a usual word in scripts.
+      if (!/^object$/i.test(name!) || /idletime/i.test(code)) this.#notice(name!.toUpperCase(), null);
+  }
+
+  /** Finds out what the sweep must look at. `words`: null if the arguments are unknown. */
+  #notice(name: string, words: readonly string[] | null): void {
+    const isClaim = name === 'XREADGROUP' && words?.some((word) => /^CLAIM$/i.test(word)) === true;
+    if (isClaim || unsupportedNames.test(name)) throw needsPreloadedClock(`a lock that uses ${name}`);
+    if (/^H(P?EXPIRE(AT)?|[SG]ETEX)$/.test(name)) this.#hasFieldExpiries ||= this.#fits('HPEXPIRETIME', 5);
+    if (!/^(SELECT|MOVE|COPY|SWAPDB)$/.test(name)) return;
+    for (const database of allDatabases) if (words?.includes(database) ?? true) this.#databases.add(database);
+  }
+
+  /** Returns whether the server knows a command with this number of words. If not, its own error is the answer. */
+  #fits(name: string, length: number): boolean {
+    if (!this.#arities.has(name)) {
+      const [, arity] = /\r\n:(-?\d+)\r\n/.exec(this.ask('COMMAND', 'INFO', name)) ?? [];
+      this.#arities.set(name, arity === undefined ? null : Number(arity));
+    }
+    const arity = this.#arities.get(name) ?? null;
+    return arity !== null && (arity < 0 ? length >= -arity : length === arity);
+  }
+}
