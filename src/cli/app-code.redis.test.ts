@@ -143,12 +143,13 @@ describe('a machine without /proc, a compiler, taskset and apt', { timeout: 180_
   };
 
   it('finds a mistake in virtual time', { tags: ['slow'] }, async () => {
-    const { path, libraryPath } = findRedis()!;
-    const folder = makeTempFolder();
-    const start = `#!/bin/sh\nLD_LIBRARY_PATH='${libraryPath ?? ''}' exec '${path}' "$@"\n`;
-    writeFileSync(join(folder, 'redis-server'), start, { mode: 0o755 });
     const words = ['simulate', lock('broken/global-mutex'), '--stories', '22'];
-    const { code, out, err } = await bench(words, { env: bare({ PATH: folder }) }).ended;
+    const { code, out, err } = await bench(words, {
+      env: bare({
+        BENCH_REDIS_SERVER: findRedis()!.origin === 'cache' ? undefined : findRedis()!.path,
+        XDG_CACHE_HOME: process.env['XDG_CACHE_HOME'],
+      }),
+    }).ended;
     expect([code, out], err).toEqual([5, expect.stringContaining('[overwrites-lock]')]);
   });
 

@@ -52,7 +52,7 @@ describe('compare --against', { timeout: 180_000 }, () => {
     expect(firstSentence(out)).toMatch(changes['a round trip in a package'].says);
     expect(out).toContain('Packages that differ: tiny-lock 1.0.0 → 1.1.0.');
     expect(err).toContain('::error file=src/lock.mjs,line=12,');
-    expect(readFileSync(summary, 'utf8')).toMatch(/\| round trips for a free lock +\| +1 \| +2 \|/);
+    expect(readFileSync(summary, 'utf8')).toMatch(/round trips for a free lock\W+1\W+2\b/);
     expect(app.git('status', '--porcelain')).toBe('?? results.md\n');
     expect(readdirSync(app.folder).filter((name) => name.startsWith('lockbench-revision'))).toEqual([]);
     const again = await bench(['report', runFolders(app.folder)[0]!], { room: app.folder }).ended;

@@ -13,7 +13,7 @@ import { lockNames, type StoryPlan } from '../stories/story.js';
 import type { CostSetup } from './costs/cost-stage.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
-import type { ServerLink } from './server-link.js';
+import { usualConnections, type ServerLink } from './server-link.js';
 import { VirtualStage } from './virtual-stage.js';
 import { SimProcess, type TimedEvent } from './virtual-time.js';
 import { virtualUrls, World } from './world.js';
@@ -43,6 +43,7 @@ const workOfLoading = 20;
 /** A client connects within this number of turns of the event loop. */
 const turnsBeforePause = 4;
 const mostLoadingTurns = 200;
+const leakingCalls = 4;
 
 interface Played {
   readonly history: History;
@@ -188,10 +189,14 @@ export class StoryPlayer {
     const isTooLong = (): boolean =>
       work() > limit &&
       (director.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
+    // A lock that leaks connections uses them up in a long story. A lock that needs too many from its start is refused.
+    const isFull = (): boolean =>
+      director.history.calls.length > leakingCalls &&
+      world.servers.some(({ sockets }) => sockets.size > usualConnections - 3);
     stage.listen(director);
     onProbe?.(director);
     director.begin();
-    await world.run(() => director.isOver || isTooLong());
+    await world.run(() => director.isOver || isTooLong() || isFull());
     director.end(true);
     await world.end();
     const { history } = director;

@@ -18,7 +18,7 @@ for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key 
 return found`;
 /** A key that lives longer than this counts as one that never expires. */
 const yearMs = 365 * 86_400_000;
-const usualConnections = 24;
+export const usualConnections = 24;
 /** Limit for stored scripts and greetings, because a lock can put a new token into each of them. */
 const mostStored = 200;
 /** Fields of `INFO` that are the same in every run. */

@@ -5,6 +5,7 @@
 import { loadLimitMs } from '../base/load-limit.js';
 import { seededRandom, type Random } from '../base/random.js';
 import { LockbenchError } from '../contract/errors.js';
+import { watchListeners, type OnListener } from './listeners.js';
 import { Network } from './network.js';
 import { ProcessGlobals } from './process-globals.js';
 import { refuseRealWork, watchRealWork } from './real-work.js';
@@ -37,6 +38,8 @@ export class World {
   /** Returns a random number from 0 to 1, which depends only on the number of the story. */
   random: () => number = real.random;
   onCrash: (process: SimProcess, error: unknown) => void = () => {};
+  /** Receives each new listener until the next `reset`. */
+  onListener: OnListener | null = null;
   #refusal: LockbenchError | null = null;
   /** True after the last event, when the connections are closed. Clients may complain about that. */
   #hasEnded = false;
@@ -61,6 +64,7 @@ export class World {
       (address) => this.#serverAt(address) !== undefined,
       (error) => this.#refuse(error),
     );
+    watchListeners(this.#replaced, (target, event) => this.onListener?.(target, event));
     this.#replaced.publish();
   }
 
@@ -81,7 +85,7 @@ export class World {
     for (const server of this.servers) server.close();
     for (const link of this.links) link.reset();
     this.#hasEnded = false;
-    this.#refusal = null;
+    this.#refusal = this.onListener = null;
     this.time.reset();
     this.seed(random);
     this.servers = this.links.map(

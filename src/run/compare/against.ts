@@ -155,8 +155,9 @@ async function test(
   });
   try {
     const { endpoints } = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
-    const onPhase = (text: string): void =>
-      void (text.includes('real time') && observer.phase(`${strategy.label}: ${text}`));
+    const onPhase = (text: string): void => {
+      if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
+    };
     return await testLock({ strategy, endpoints, keyPrefix, signal, hasCosts: true, onPhase });
   } finally {
     await hosts.close();

@@ -1,7 +1,6 @@
 /** Finds connections, listeners, timers and data in Redis that grow with the number of jobs. */
-import { EventEmitter, getEventListeners } from 'node:events';
+import { getEventListeners, type EventEmitter } from 'node:events';
 import type { Leak, Origin } from '../../contract/index.js';
-import { Replacements } from '../replacements.js';
 import { numberAt } from '../resp.js';
 import type { WatchedTimer } from '../virtual-time.js';
 import { CostStage, usualOrigin, type CostSetup } from './cost-stage.js';
@@ -43,15 +42,8 @@ export async function findLeaks(setup: CostSetup, isThorough: boolean): Promise<
   return typeof long === 'string' ? quick : long;
 }
 
-async function leaksAfter(setup: CostSetup, count: number, mostEvents: number): Promise<readonly Leak[] | string> {
-  const replaced = new Replacements();
-  try {
-    return await CostStage.play(setup, { seed: 1, mostEvents }, (stage) =>
-      play(stage, new Census(stage, replaced), count),
-    );
-  } finally {
-    replaced.undo();
-  }
+function leaksAfter(setup: CostSetup, count: number, mostEvents: number): Promise<readonly Leak[] | string> {
+  return CostStage.play(setup, { seed: 1, mostEvents }, (stage) => play(stage, new Census(stage), count));
 }
 
 /** Plays a warm-up, two parts with one lock name, and two parts with a new name for each round. */
@@ -101,30 +93,17 @@ class Census {
   #listenerOrigins: readonly (Origin | null)[] = [];
   #timers: { readonly timer: WatchedTimer; readonly origin: Origin | null }[] = [];
 
-  constructor(
-    private readonly stage: CostStage,
-    replaced: Replacements,
-  ) {
-    const { time } = stage.setup.world;
+  constructor(private readonly stage: CostStage) {
+    const { world } = stage.setup;
+    const { time } = world;
     time.onTimer = (timer) => void this.#timers.push({ timer, origin: stage.origin() });
-    const added = (target: EventEmitter | EventTarget, event: string | symbol): void => {
+    world.onListener = (target, event) => {
       if (time.current === null) return;
       if (!this.#targets.has(target)) this.#targets.set(target, { counted: null, events: new Set(), origins: [] });
       const { events, origins, counted } = this.#targets.get(target)!;
       events.add(event);
       if (counted !== null) origins.push(stage.origin());
     };
-    const watch = (prototype: object, name: string): void => {
-      const add = Reflect.get(prototype, name) as (...args: unknown[]) => unknown;
-      replaced.replace(prototype, {
-        [name](this: EventEmitter, ...args: unknown[]) {
-          added(this, args[0] as string);
-          return add.apply(this, args);
-        },
-      });
-    };
-    for (const name of ['on', 'addListener', 'prependListener']) watch(EventEmitter.prototype, name);
-    watch(EventTarget.prototype, 'addEventListener');
   }
 
   /** The open connections to the server that has most of them. */

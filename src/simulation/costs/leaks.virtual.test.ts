@@ -23,9 +23,9 @@ eachCase(
   [
     [
       'grow',
-      `shutdown.signal.addEventListener('abort', () => token); setInterval(() => {}, 60_000); await news.subscribe(key);
+      `shutdown.signal.addEventListener('abort', () => token); redis.on('close', () => token); setInterval(() => {}, 60_000); await news.subscribe(key);
       await redis.multi().set(token, 1).rpush('history', token).exec()`,
-      ['listeners 1000 in line 7', 'timers 1000 in line 7', 'subscriptions 500', 'keys 1000', 'entries 1000'],
+      ['listeners 2000 in line 7', 'timers 1000 in line 7', 'subscriptions 500', 'keys 1000', 'entries 1000'],
     ],
     [
       'have a limit or end by themselves',
@@ -46,6 +46,6 @@ eachCase(
         ({ what, perThousandJobs, origin }) => `${what} ${perThousandJobs}${origin ? ` in line ${origin.line}` : ''}`,
       ),
     ).toEqual(leaks);
-    expect(message.includes('Note: 1,000 jobs leave 1,000 listeners behind (lock.mjs:7).')).toBe(leaks.length > 0);
+    expect(message.includes('Note: 1,000 jobs leave 2,000 listeners behind (lock.mjs:7).')).toBe(leaks.length > 0);
   },
 );
