@@ -1,12 +1,14 @@
 /**
- * `npm run bench:mistakes`: gives each test lock to every command that judges a lock file, and writes what they say into
- * results/published/mistakes.md. Ends with 1 if a verdict is wrong, or if the commands disagree. Add parts of names, such as
- * `renewal`, to try only these locks and to print their table.
+ * `npm run bench:mistakes`: gives each test lock to the commands that judge a lock file, on several kinds of servers, and
+ * writes what they say into results/published/mistakes.md. Ends with 1 if a verdict is wrong, or if the commands disagree.
+ * Add parts of names, such as `renewal`, to try only these locks and to print their table. Right rows are kept in
+ * results/mistakes.jsonl until the table is complete, so that an interrupted run can continue.
  */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { findNewestServers } from '../src/backends/shared/newest-servers.js';
 import { lockFiles, type LockFile } from '../src/cli/locks.testing.js';
 import { isMistakeName } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
@@ -17,12 +19,18 @@ const folder = mkdtempSync(join(tmpdir(), 'lockbench-mistakes-'));
 /** Nearly every lock has one of these notes. */
 const usualNotes: readonly LockFindingName[] = ['kept-after-death', 'no-renewal'];
 
-function lockbench(...words: readonly string[]): Promise<string> {
+const keptRows = join(root, 'results', 'mistakes.jsonl');
+/** The servers of `doctor --install`. Where one is missing, the usual server takes its place. */
+const [redis, valkey] = ['Redis', 'Valkey'].map((name) => findNewestServers().find((one) => one.name === name));
+/** The commands that take turns. A scorecard takes the most time. */
+const turns = ['conform', 'ci', 'conform', 'ci', 'conform', 'ci', 'scorecard'] as const;
+
+function lockbench(server: typeof redis, ...words: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) =>
     execFile(
       process.execPath,
       [join(root, 'src', 'bin.mjs'), ...words, '--quiet'],
-      { maxBuffer: 2 ** 26 },
+      { maxBuffer: 2 ** 26, env: { ...process.env, ...(server && { [server.variable]: server.path }) } },
       (error, stdout, stderr) =>
         stdout === ''
           ? reject(new Error(`lockbench ${words.join(' ')}: ${stderr}`, { cause: error }))
@@ -37,13 +45,21 @@ function mistakesIn(report: string): string {
   return [...new Set(names.filter(isMistakeName))].toSorted().join(', ');
 }
 
-async function rowOf({ name, path, options, expected }: LockFile): Promise<{ row: string; isRight: boolean }> {
+interface Row {
+  readonly name: string;
+  readonly row: string;
+  readonly isRight: boolean;
+  /** The version of the usual server. */
+  readonly version: string;
+}
+
+async function rowOf({ name, path, options, expected }: LockFile, turn: number): Promise<Row> {
   const words = Object.entries(options).flatMap(([option, value]) => [`--${option}`, value]);
   const out = mkdtempSync(join(folder, 'lock-'));
   const config = join(out, 'bench.config.json');
   writeFileSync(config, JSON.stringify({ run: { strategy: path, ...options, duration: '200ms' } }));
-  const { findings, stories } = JSON.parse(
-    await lockbench('simulate', path, ...words, '--format', 'json'),
+  const { findings, stories, versions } = JSON.parse(
+    await lockbench(undefined, 'simulate', path, ...words, '--format', 'json'),
   ) as Simulation;
   const names = (isMistake: boolean): string[] =>
     findings
@@ -58,8 +74,12 @@ async function rowOf({ name, path, options, expected }: LockFile): Promise<{ row
     ci: ['ci', '--config', config, '--out', out],
   };
   const different: string[] = [];
-  for (const [command, all] of Object.entries(others)) {
-    const said = mistakesIn(await lockbench(...all));
+  const second = turns[turn % turns.length]!;
+  for (const [command, server] of [
+    ['--strategy', redis],
+    [second, valkey],
+  ] as const) {
+    const said = mistakesIn(await lockbench(server, ...others[command]));
     if (said !== mistakes) different.push(`${command}: ${said || 'no mistake'}`);
   }
   const isExpected = expected === null ? mistakes === '' : findings.some((one) => one.name === expected);
@@ -68,22 +88,26 @@ async function rowOf({ name, path, options, expected }: LockFile): Promise<{ row
     `${mistakes || 'none'}${isExpected ? '' : ' **(wrong)**'}`,
     names(false).join(', '),
     stories,
-    different.join('; ') || 'the same',
+    different.join('; ') || `the same (${second})`,
   ];
-  return { row: `| ${cells.join(' | ')} |`, isRight: isExpected && different.length === 0 };
+  const isRight = isExpected && different.length === 0;
+  return { name, row: `| ${cells.join(' | ')} |`, isRight, version: versions['redis']! };
 }
 
 const locks = [...lockFiles('broken'), ...lockFiles('correct')].filter(
   ({ name }) => parts.length === 0 || parts.some((part) => name.includes(part)),
 );
-const rows = new Map<LockFile, Awaited<ReturnType<typeof rowOf>>>();
-const queue = [...locks];
+const lines = parts.length === 0 && existsSync(keptRows) ? readFileSync(keptRows, 'utf8').trim().split('\n') : [];
+const rows = new Map(lines.map((line) => JSON.parse(line) as Row).map((row) => [row.name, row]));
+const queue = locks.filter(({ name }) => !rows.has(name));
 try {
   await Promise.all(
     Array.from({ length: availableParallelism() }, async () => {
       for (let lock; (lock = queue.shift()) !== undefined;) {
-        rows.set(lock, await rowOf(lock));
-        process.stderr.write(`${rows.size} of ${locks.length} ${rows.get(lock)!.row}\n`);
+        const row = await rowOf(lock, locks.indexOf(lock));
+        rows.set(lock.name, row);
+        if (row.isRight && parts.length === 0) appendFileSync(keptRows, `${JSON.stringify(row)}\n`);
+        process.stderr.write(`${rows.size} of ${locks.length} ${row.row}\n`);
       }
     }),
   );
@@ -91,9 +115,13 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 const right = [...rows.values()].filter(({ isRight }) => isRight).length;
+const usual = [...rows.values()][0]?.version;
+const on = (server: typeof redis): string =>
+  server === undefined ? `Redis ${usual}` : `${server.name} ${server.version}`;
 const text = `# Test locks and their verdicts
 
-${right} of ${locks.length} locks get the right verdict from \`simulate\`, and the same mistakes from \`--strategy\`, \`conform\`, \`scorecard\` and \`ci\`.
+${right} of ${locks.length} locks get the right verdict from \`simulate\` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
+${on(valkey)}. For that one, \`conform\`, \`ci\` and \`scorecard\` take turns.
 Made by \`npm run bench:mistakes\`, with the default search. The only options for a lock are \`--env\` and \`--nodes\`.
 
 The first line of each file says what is right or wrong with it, and names the public report if there is one. The files and their labels
@@ -102,8 +130,9 @@ were written by a model. The rules of the judge were mended until they were righ
 
 | lock | mistakes | notes | stories | other commands |
 | --- | --- | --- | --: | --- |
-${locks.map((lock) => rows.get(lock)!.row).join('\n')}
+${locks.map((lock) => rows.get(lock.name)!.row).join('\n')}
 `;
 if (parts.length === 0) writeFileSync(join(root, 'results', 'published', 'mistakes.md'), text);
 else process.stdout.write(text);
+if (parts.length === 0 && right === locks.length) rmSync(keptRows);
 process.exitCode = right === locks.length ? 0 : 1;
