@@ -83,6 +83,7 @@ const restricted: readonly { readonly use: RegExp; readonly allowed: readonly st
     use: /\bprocess\.exit\(/,
     allowed: [
       'src/cli',
+      'src/base/user-code.ts',
       'src/worker/thread-entry.ts',
       'src/worker/process-entry.ts',
       'src/backends/shared/guardian-main.ts',

@@ -46,6 +46,10 @@ function sectionSchema(section: ConfigSection): Schema {
   return {
     type: 'object',
     additionalProperties: false,
+    required: section === 'compare' ? ['candidate'] : [],
+    ...(section === 'compare'
+      ? { anyOf: ['baseline', 'against'].map((name) => ({ properties: { [name]: true }, required: [name] })) }
+      : {}),
     properties: {
       name: { type: 'string', pattern: '\\S', description: 'name of this step in the output' },
       ...Object.fromEntries(fields.map(([name, field]) => [name, optionSchema(section, field)])),

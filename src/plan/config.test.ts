@@ -105,6 +105,7 @@ describe('the schema of the configuration', () => {
     expect(valid({ run: { stratgy: 'redlock' } })).toBe(false);
     expect(valid({ run: { duration: [1, 2] } })).toBe(false);
     expect(valid({ compare: { candidate: 'redlock' } })).toBe(false);
+    expect(valid({ compare: { candidate: './our-lock.mjs', against: 'main' } })).toBe(true);
   });
 
   it('accepts the configuration of this repository', () => {

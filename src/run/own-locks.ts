@@ -10,7 +10,6 @@ import {
 } from '../contract/index.js';
 import type { Observer } from '../base/observer.js';
 import { serverUseText } from '../base/server-use.js';
-import { thresholdsFor } from '../checks/shared/thresholds.js';
 import { testLock } from '../preflight/lock-test.js';
 import type { Contestant } from './by-turns.js';
 
@@ -33,7 +32,7 @@ export async function testOwnLocks(
         endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
-        hasCosts: thresholdsFor(plan, strategy).some(({ metric }) => metric in costKinds),
+        hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds),
         onPhase: (text) => observer.phase(`${strategy.label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText))

@@ -62,10 +62,10 @@ describe('a threshold', () => {
     ['wait.max', { waitUs: nothingMeasured }, 'no wait latency was measured'],
     ['violations', { verdicts: [] }, 'did not check'],
     ['violations', { verdicts: [undecided('mutual-exclusion', 'a worker died')] }, 'could not decide'],
-    ['commandsPerGrant', { commandsPerGrant: null }, 'does not count their commands'],
+    ['commandsPerGrant', { commandsPerGrant: null }, 'cannot see their commands'],
     ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'no client got the lock'],
     // Earlier versions stored 0 for lock files.
-    ['roundTripsPerGrant', { roundTripsPerGrant: 0 }, 'does not count their commands'],
+    ['roundTripsPerGrant', { roundTripsPerGrant: 0 }, 'cannot see their commands'],
     ['starved', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
     ['throughput', { throughputHz: 0, repeats: [round(1, 0)] }, 'Use a longer --duration'],
     [

@@ -149,7 +149,7 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
       'expected one of pass, fail',
     ],
     [['compare', '--baseline', 'single', '--candidate', '../../../strategies/none.js'], 'cannot be loaded'],
-    [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'strategies that are part of lockbench'],
+    [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'needs a repository'],
     [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],
   ])('%o', async (args, words) => {
     const { code, err } = await bench([...args]).ended;
