@@ -48,9 +48,13 @@ const plotsOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = 
   waiting: ['waiter'],
 };
 
-/** Mistakes come before notes. Those that may be a misunderstanding come first, because they can cause all others. */
-function rankOf({ isMistake, hints, answer }: LockFinding): number {
-  return isMistake ? ((hints ?? answer) === undefined ? 1 : 2) : 0;
+/** Returns whether the lock file may hand the lock over in a wrong way. That can cause all other mistakes. */
+function mayBeMisunderstood({ hints = [], answer }: Pick<LockFinding, 'hints' | 'answer'>): boolean {
+  return answer !== undefined || hints.includes('one-process');
+}
+
+function rankOf(finding: LockFinding): number {
+  return finding.isMistake ? 1 + Number(mayBeMisunderstood(finding)) : 0;
 }
 
 export function lockTestOf({ strategy, result, learned, usedServers, lockWords, asked }: Searched): LockTest {
@@ -70,8 +74,8 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
       strategy.accepted?.includes(finding.name) === true ? { ...finding, isMistake: false, isAccepted: true } : finding,
   );
   // A mistake without a known cause is probably the same as one whose cause is known.
-  const isExplained = ({ name, hints, answer }: LockFinding): boolean =>
-    (hints ?? answer) === undefined &&
+  const isExplained = ({ name, ...rest }: LockFinding): boolean =>
+    !mayBeMisunderstood(rest) &&
     findings.some(
       (other) =>
         other.isMistake &&
