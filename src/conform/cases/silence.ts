@@ -1,5 +1,5 @@
 import { delay, nowMs } from '../../base/clock.js';
-import { ensureBusy, ensureNothingLeft, ensureWithin, release } from '../steps.js';
+import { ensureBusy, ensureNothingLeft, ensureWithin, eventually, release } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup, ControlledServer } from '../types.js';
 import { ensure, NotApplicable, shown } from '../verify.js';
@@ -95,6 +95,13 @@ export default {
         const [one, other] = [await world.open(), await world.open()];
         for (const server of world.masters.slice(0, world.claims.toleratesDown)) await server.crash();
         await delay(30);
+        // If the leader of a cluster has crashed, the others refuse all requests until they have elected a new one.
+        if (world.topology.kind === 'cluster')
+          await eventually(async () => {
+            const outcome = await one.acquire(world.freshKey(), {});
+            if (outcome.kind === 'granted') await one.release(outcome.grant);
+            return outcome.kind === 'granted';
+          });
         const key = world.freshKey();
         const grant = await one.hold(key);
         await ensureBusy(other, key, 'Some of the servers were down');
