@@ -2,7 +2,8 @@
  * `npm run bench:mistakes`: gives each test lock to the commands that judge a lock file, on several kinds of servers, and
  * writes what they say into results/published/mistakes.md. Ends with 1 if a verdict is wrong, or if the commands disagree.
  * Add parts of names, such as `renewal`, to try only these locks and to print their table. Right rows are kept in
- * results/mistakes.jsonl until the table is complete, so that an interrupted run can continue.
+ * results/mistakes.jsonl until the table is complete, so that an interrupted run can continue. It takes about 45 minutes on
+ * two cores. With `--quick`, only `simulate` runs, and the servers take turns.
  */
 import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,12 +15,13 @@ import { isMistakeName } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
 
 const root = join(import.meta.dirname, '..', '..');
-const parts = process.argv.slice(2);
+const isQuick = process.argv.includes('--quick');
+const parts = process.argv.slice(2).filter((word) => word !== '--quick');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-mistakes-'));
 /** Nearly every lock has one of these notes. */
 const usualNotes: readonly LockFindingName[] = ['kept-after-death', 'no-renewal'];
 
-const keptRows = join(root, 'results', 'mistakes.jsonl');
+const keptRows = join(root, 'results', `mistakes${isQuick ? '-quick' : ''}.jsonl`);
 /** The servers of `doctor --install`. Where one is missing, the usual server takes its place. */
 const [redis, valkey] = ['Redis', 'Valkey'].map((name) => findNewestServers().find((one) => one.name === name));
 /** The commands that take turns. A scorecard takes the most time. */
@@ -58,8 +60,9 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
   const out = mkdtempSync(join(folder, 'lock-'));
   const config = join(out, 'bench.config.json');
   writeFileSync(config, JSON.stringify({ run: { strategy: path, ...options, duration: '200ms' } }));
+  const first = isQuick ? [undefined, redis, valkey][turn % 3] : undefined;
   const { findings, stories, versions } = JSON.parse(
-    await lockbench(undefined, 'simulate', path, ...words, '--format', 'json'),
+    await lockbench(first, 'simulate', path, ...words, '--format', 'json'),
   ) as Simulation;
   const names = (isMistake: boolean): string[] =>
     findings
@@ -75,10 +78,11 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
   };
   const different: string[] = [];
   const second = turns[turn % turns.length]!;
-  for (const [command, server] of [
+  const more = [
     ['--strategy', redis],
     [second, valkey],
-  ] as const) {
+  ] as const;
+  for (const [command, server] of isQuick ? [] : more) {
     const said = mistakesIn(await lockbench(server, ...others[command]));
     if (said !== mistakes) different.push(`${command}: ${said || 'no mistake'}`);
   }
@@ -88,7 +92,7 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
     `${mistakes || 'none'}${isExpected ? '' : ' **(wrong)**'}`,
     names(false).join(', '),
     stories,
-    different.join('; ') || `the same (${second})`,
+    isQuick ? `${first?.name ?? 'Redis'} ${versions['redis']}` : different.join('; ') || `the same (${second})`,
   ];
   const isRight = isExpected && different.length === 0;
   return { name, row: `| ${cells.join(' | ')} |`, isRight, version: versions['redis']! };
@@ -118,17 +122,18 @@ const right = [...rows.values()].filter(({ isRight }) => isRight).length;
 const usual = [...rows.values()][0]?.version;
 const on = (server: typeof redis): string =>
   server === undefined ? `Redis ${usual}` : `${server.name} ${server.version}`;
+const agreement = ` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
+${on(valkey)}. For that one, \`conform\`, \`ci\` and \`scorecard\` take turns.`;
 const text = `# Test locks and their verdicts
 
-${right} of ${locks.length} locks get the right verdict from \`simulate\` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
-${on(valkey)}. For that one, \`conform\`, \`ci\` and \`scorecard\` take turns.
-Made by \`npm run bench:mistakes\`, with the default search. The only options for a lock are \`--env\` and \`--nodes\`.
+${right} of ${locks.length} locks get the right verdict from \`simulate\`${isQuick ? '. The servers take turns, and the other commands were not run.' : agreement}
+Made by \`npm run bench:mistakes${isQuick ? ' -- --quick' : ''}\`, with the default search. The only options for a lock are \`--env\` and \`--nodes\`.
 
 The first line of each file says what is right or wrong with it, and names the public report if there is one. The files and their labels
 were written by a model. The rules of the judge were mended until they were right about these locks, so expect more misses with other locks.
 [docs/simulate.md](../../docs/simulate.md#limits) says how new locks have fared, and [docs/results.md](../../docs/results.md#your-own-lock) explains the names.
 
-| lock | mistakes | notes | stories | other commands |
+| lock | mistakes | notes | stories | ${isQuick ? 'server' : 'other commands'} |
 | --- | --- | --- | --: | --- |
 ${locks.map((lock) => rows.get(lock.name)!.row).join('\n')}
 `;
