@@ -92,7 +92,7 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
     `${mistakes || 'none'}${isExpected ? '' : ' **(wrong)**'}`,
     names(false).join(', '),
     stories,
-    isQuick ? `${first?.name ?? 'Redis'} ${versions['redis']}` : different.join('; ') || `the same (${second})`,
+    isQuick ? versions['redis'] : different.join('; ') || `the same (${second})`,
   ];
   const isRight = isExpected && different.length === 0;
   return { name, row: `| ${cells.join(' | ')} |`, isRight, version: versions['redis']! };
@@ -120,8 +120,7 @@ try {
 }
 const right = [...rows.values()].filter(({ isRight }) => isRight).length;
 const usual = [...rows.values()][0]?.version;
-const on = (server: typeof redis): string =>
-  server === undefined ? `Redis ${usual}` : `${server.name} ${server.version}`;
+const on = (server: typeof redis): string => (server === undefined ? `${usual}` : `${server.name} ${server.version}`);
 const agreement = ` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
 ${on(valkey)}. For that one, \`conform\`, \`ci\` and \`scorecard\` take turns.`;
 const text = `# Test locks and their verdicts
