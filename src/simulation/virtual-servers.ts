@@ -34,7 +34,7 @@ export async function startVirtualServers(nodes: number, hasPreloadedClock = fal
     const running = await (await hosts.hostFor('redis')).provision(independent, { clockShim: hasPreloadedClock });
     const servers = running.controls.map(({ endpoint: { host, port }, clockFile }) => ({ host, port, clockFile }));
     const redisVersion = running.servers[0]?.version ?? 'unknown';
-    const version = Number.parseFloat(redisVersion);
+    const version = Number(/\d+\.\d+/.exec(redisVersion)?.[0]);
     if (version < 7 && !hasPreloadedClock) {
       if (version < 6.2 || !clockShimAvailable().available) throw tooOld(redisVersion);
       await hosts.close();
@@ -55,7 +55,7 @@ export async function startVirtualServers(nodes: number, hasPreloadedClock = fal
 function tooOld(version: string): LockbenchError {
   return new LockbenchError(
     'NO_REDIS',
-    `virtual time needs Redis 7 or newer, or Valkey, but this server has the version ${version}`,
+    `virtual time needs Redis 7 or newer, or Valkey, but this server is ${version}`,
     'Install a newer one, and set BENCH_REDIS_SERVER=/path/to/redis-server if it is not the first one on your PATH.',
   );
 }
