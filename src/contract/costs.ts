@@ -1,4 +1,4 @@
-/** What a lock costs in virtual time, where a round trip takes 1 ms. These figures are the same on every machine. */
+/** The costs of a lock in virtual time, where a round trip takes 1 ms. These figures are the same on every machine. */
 import type { MetricUnit } from './plan.js';
 
 /** All costs, by their names for `--threshold` and `--accept`. Less is always better. */

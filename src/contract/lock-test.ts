@@ -22,7 +22,7 @@ export interface LockFinding {
   readonly place?: string;
   /** The path of the file of `place`, from the current folder. */
   readonly file?: string;
-  /** What grows with the number of jobs, for `leak`. */
+  /** The details of a finding with the name `leak`. */
   readonly leak?: Leak;
   /** A truthy result of `acquire` that may be meant as "busy", such as "{ acquired: false }". */
   readonly answer?: string;

@@ -44,7 +44,7 @@ export interface Simulated {
   readonly test: LockTest | null;
 }
 
-/** What a lock shows without faults. */
+/** The costs and the leaks of a lock, which are counted without faults. */
 interface Extras {
   costs: Costs | null;
   leaks: readonly Leak[];

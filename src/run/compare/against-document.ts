@@ -9,7 +9,7 @@ export const againstFile = 'against.json';
 /** The name with which `--accept` accepts a regression in real time. */
 export const realTimeName = 'real-time';
 
-/** What the search and the count of costs have found about one version of the lock. */
+/** The mistakes and the costs of one version of the lock. */
 export interface Version {
   /** Null if the lock cannot run in virtual time. */
   readonly costs: Costs | null;

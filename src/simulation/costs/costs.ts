@@ -121,7 +121,7 @@ async function contended(stage: CostStage): Promise<{ values: Values }> {
     const { leftMs } = jobs[at]!;
     return jobs.slice(at + 1).some(({ askedMs }) => askedMs < leftMs) ? Math.max(0, enteredMs - leftMs) : [];
   });
-  // Of two clients that ask at almost the same time, either may come first.
+  // A client does not overtake another one that has asked at almost the same time.
   const overtakes = ({ askedMs }: JobTimes, at: number): boolean =>
     jobs.slice(at + 1).some((later) => later.askedMs < askedMs - 2 * roundTripMs);
   return {

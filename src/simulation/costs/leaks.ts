@@ -8,7 +8,7 @@ import { CostStage, usualOrigin, type CostSetup } from './cost-stage.js';
 type Kind = Leak['what'];
 type Counts = Readonly<Record<Kind, number>>;
 
-/** What ends by itself within this time is no leak. */
+/** A timer or a key is no leak if it ends by itself within this time. */
 const hourMs = 3_600_000;
 /** After each part, the clients are idle for this time, so that pools shrink and timeouts end. */
 const idleMs = 65_000;
