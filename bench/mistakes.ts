@@ -73,7 +73,14 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
   const others = {
     '--strategy': ['--strategy', path, ...words, '--duration', '200ms', '--out', out],
     conform: ['conform', '--strategy', path, ...words],
-    scorecard: ['scorecard', '--strategy', path, ...words, '--out', out],
+    scorecard: [
+      'scorecard',
+      '--strategy',
+      options.nodes ? `${path}@nodes=${options.nodes}` : path,
+      ...(options.env ? ['--env', options.env] : []),
+      '--out',
+      out,
+    ],
     ci: ['ci', '--config', config, '--out', out],
   };
   const different: string[] = [];

@@ -18,7 +18,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/worker': ['src/contract', 'src/base', 'src/record', 'src/backends', 'src/workloads'],
   'src/faults': ['src/contract', 'src/base', 'src/backends', 'src/checks', 'src/worker'],
   'src/revisions': ['src/contract', 'src/base'],
-  'src/plan': ['src/contract', 'src/base', 'src/revisions', 'src/checks', 'src/faults'],
+  'src/plan': ['src/contract', 'src/base', 'src/revisions', 'src/checks', 'src/faults', 'src/preflight'],
   'src/preflight': ['src/contract', 'src/base', 'src/backends', 'src/stories', 'src/simulation'],
   'src/stories': ['src/contract', 'src/base'],
   'src/simulation': ['src/contract', 'src/base', 'src/backends', 'src/stories'],

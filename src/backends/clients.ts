@@ -17,25 +17,31 @@ const openers: { readonly [P in PortName]: () => Promise<ClientOpener<P>> } = {
   library: once(async () => (await import('./redis/library-client.js')).openLibraryClient),
 };
 
-type ClientChoice = Pick<StrategyPlan, 'backend' | 'library' | 'client'> & Partial<Pick<StrategyPlan, 'topology'>>;
+type ClientChoice = Pick<StrategyPlan, 'backend' | 'library' | 'client'> &
+  Partial<Pick<StrategyPlan, 'topology' | 'env'>>;
 
-/** Libraries get the original client objects of ioredis or node-redis. Those for other servers bring their own client. */
-function portOf(backend: StrategyPlan['backend'], library: string | null): PortName {
-  return library !== null && backend === 'redis' ? 'library' : backend;
+/**
+ * Libraries get the original client objects of ioredis or node-redis. Those for other servers bring their own client. A
+ * user's lock module takes only the addresses from the port `library`.
+ */
+function portOf({ backend, library, env }: ClientChoice): PortName {
+  return env !== undefined || (library !== null && backend === 'redis') ? 'library' : backend;
 }
 
 export async function openBackend(
-  { backend, library, client, topology }: ClientChoice,
+  choice: ClientChoice,
   endpoints: readonly NodeEndpoint[],
   settings: ClientSettings,
 ): Promise<BackendClient> {
-  const open = (await openers[portOf(backend, library)]()) as (request: ClientRequest) => Promise<BackendClient>;
+  const { client, topology } = choice;
+  const open = (await openers[portOf(choice)]()) as (request: ClientRequest) => Promise<BackendClient>;
   return open({ ...settings, client, endpoints, isRedisCluster: topology?.kind === 'redis-cluster' });
 }
 
 /** Imports the client library before it is needed, so that the first call of `openBackend` is faster. */
-export async function loadBackend({ backend, library, client }: ClientChoice): Promise<void> {
-  const loading = openers[portOf(backend, library)]();
+export async function loadBackend(choice: ClientChoice): Promise<void> {
+  const { backend, library, client } = choice;
+  const loading = openers[portOf(choice)]();
   if (backend === 'redis' && library === null && client !== null)
     await (await import('./redis/client/open.js')).loadClient(client);
   await loading;

@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import { basename } from 'node:path';
 import threads from 'node:worker_threads';
+import type { BackendName } from '../contract/index.js';
 
 export interface Connected {
   readonly host: string;
@@ -62,15 +63,23 @@ export function watchConnections(onConnect: (address: string, socket: Socket) =>
   } as typeof Socket.prototype.connect;
 }
 
+/** Returns the backend to which a client talks, by the first bytes that it sends. Null if they fit neither Redis nor PostgreSQL. */
+export function protocolOf(first: Buffer | string): BackendName | null {
+  const start = Buffer.from(first.slice(0, 16));
+  if (/^\*\d+\r\n/.test(start.toString())) return 'redis';
+  // After its length, the first message has the version 3, or the number of a request for encryption.
+  return /^0000.{4}(0003|04d2)/.test(start.toString('hex')) ? 'postgres' : null;
+}
+
 /**
- * Calls `decide` before the first data of a socket is sent or encrypted, and tells it whether this data is a Redis
- * command. If `decide` returns false, the socket never sends anything.
+ * Calls `decide` before the first data of a socket is sent or encrypted, with the protocol of this data. If `decide`
+ * returns false, the socket never sends anything.
  */
-export function beforeFirstByte(socket: Socket, decide: (isRedis: boolean) => boolean): void {
+export function beforeFirstByte(socket: Socket, decide: (protocol: BackendName | null) => boolean): void {
   const sends = (chunk: Buffer | string): boolean => {
     Reflect.deleteProperty(socket, '_write');
     Reflect.deleteProperty(socket, '_writev');
-    if (decide(/^\*\d+\r\n/.test(String(chunk.slice(0, 16))))) return true;
+    if (decide(protocolOf(chunk))) return true;
     socket._write = socket._writev = () => {};
     return false;
   };

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import {
   LockbenchError,
-  type LibraryEndpoint,
+  type Judgement,
   type LockModule,
   type ModuleLock,
   type StrategyPlan,
@@ -143,8 +143,17 @@ export function whyNoLock(lock: unknown, origin = 'the exported function returne
   return `${origin} ${found}. It must be an object with the methods acquire and release, or with the method withLock`;
 }
 
-/** Returns the address of a Redis server as a URL, such as `redis://127.0.0.1:6379`. */
-export function serverUrl({ host, port, tls, username = '', password }: LibraryEndpoint): string {
-  const login = password === undefined ? '' : `${encodeURIComponent(username)}:${encodeURIComponent(password)}@`;
-  return `${tls ? 'rediss' : 'redis'}://${login}${host.includes(':') ? `[${host}]` : host}:${port}`;
+/** Returns what every lock from a small file promises. */
+export function moduleJudgement({ kind, nodes }: StrategyPlan['topology']): Judgement {
+  return {
+    claims: {
+      exclusion: true,
+      expires: true,
+      ownerRelease: true,
+      toleratesDown: kind === 'quorum' || kind === 'cluster' ? Math.ceil(nodes / 2) - 1 : 0,
+      toleratesLoss: 0,
+      honoursWaitTime: false,
+    },
+    ttl: { minMs: 10, maxMs: 86_400_000 },
+  };
 }

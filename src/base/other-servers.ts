@@ -2,20 +2,22 @@
  * Decides whether a user's lock may use servers that lockbench has not named. The main process stores its decision in an
  * environment variable, because the lock runs in other processes and threads.
  */
-import { LockbenchError, type Topology } from '../contract/index.js';
+import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
 import { addressOf, beforeFirstByte, watchConnections, type Connected } from './connections.js';
-import { envAdvice } from './server-use.js';
+import { envAdvice, variableAdvice } from './server-use.js';
+import { productNames } from './server-variables.js';
 
 export interface OtherServer {
   /** `host:port`, or the path of a Unix socket. */
   readonly address: string;
-  readonly isRedis: boolean;
+  /** Null if it is unknown. */
+  readonly protocol: BackendName | null;
 }
 
 export interface Permission {
   /**
    * - all: the user has set `--allow-other-servers`
-   * - announced: the lock may connect after a message, except to another Redis if `--env` is set
+   * - announced: the lock may connect after a message, except to another server of its own backend if `--env` is set
    * - known: a user at a terminal has not been asked, so the lock may connect only to the addresses in `known`
    */
   readonly allows: 'all' | 'announced' | 'known';
@@ -37,25 +39,26 @@ function currentPermission(): Permission {
 
 export interface OwnLock {
   readonly label: string;
+  readonly backend: BackendName;
   /** The variables of `--env`. */
   readonly env?: readonly string[];
 }
 
 const allowAdvice = 'To put this load on that server anyway, add --allow-other-servers.';
 
-/** Returns the error for a connection to a Redis that is not the one in the variables of `--env`. Null for all others. */
-export function wrongRedisError(
-  { label, env = [] }: OwnLock,
-  { address, isRedis }: OtherServer,
+/** Returns the error for a server of the lock's backend that is not the one in the variables of `--env`. Null for all others. */
+export function wrongServerError(
+  { label, backend, env = [] }: OwnLock,
+  { address, protocol }: OtherServer,
 ): LockbenchError | null {
-  if (!isRedis || env.length === 0) return null;
+  if (protocol !== backend || env.length === 0) return null;
   return new LockbenchError(
     'OTHER_SERVER',
-    `${label} connects to the Redis at ${address}, although lockbench has put another address into ${env.join(' and ')}. Nothing was sent to ${address}`,
+    `${label} connects to the ${productNames[backend]} at ${address}, although lockbench has put another address into ${env.join(' and ')}. Nothing was sent to ${address}`,
     [
       'The usual causes:',
       `- the app loads a .env file with override: true, which replaces ${env[0]}`,
-      '- the app reads another variable, or has a second Redis client. Name all variables with --env',
+      `- the app reads another variable, or has a second ${productNames[backend]} client. Name all variables with --env`,
       '- the address is in the code or in a configuration file',
       allowAdvice,
     ].join('\n'),
@@ -71,8 +74,10 @@ export function notAllowedError({ label }: OwnLock, addresses: readonly string[]
 }
 
 /** Returns the message that comes before the first byte to other servers. */
-export function announcement({ label, env = [] }: OwnLock, addresses: readonly string[]): string {
-  const advice = env.length === 0 ? `. ${envAdvice}` : '';
+export function announcement({ label, env = [] }: OwnLock, servers: readonly OtherServer[]): string {
+  const addresses = servers.map(({ address }) => address);
+  const isPostgres = servers.every(({ protocol }) => protocol === 'postgres');
+  const advice = env.length === 0 ? `. ${isPostgres ? variableAdvice('DATABASE_URL') : envAdvice}` : '';
   return `${label} connects to ${addresses.join(' and ')}, which lockbench has not named. The test puts load on ${addresses.length === 1 ? 'this server' : 'these servers'}${advice}`;
 }
 
@@ -98,15 +103,15 @@ export function guardConnections({ lock, topology, named, announce, refuse }: Gu
     const mayBeLearned = learnsAddresses && addresses.some((one) => used.has(one));
     used.add(address);
     if (addresses.includes(address)) return true;
-    beforeFirstByte(socket, (isRedis) => {
-      if (isRedis && mayBeLearned) return true;
+    beforeFirstByte(socket, (protocol) => {
+      if (protocol === 'redis' && mayBeLearned) return true;
       const isAsked = allows !== 'known' || shown.has(address);
       const error =
         allows === 'all'
           ? null
-          : (wrongRedisError(lock, { address, isRedis }) ?? (isAsked ? null : notAllowedError(lock, [address])));
+          : (wrongServerError(lock, { address, protocol }) ?? (isAsked ? null : notAllowedError(lock, [address])));
       if (error !== null) refuse(error);
-      else if (!shown.has(address)) announce(announcement(lock, [address]));
+      else if (!shown.has(address)) announce(announcement(lock, [{ address, protocol }]));
       if (error === null) shown.add(address);
       return error === null;
     });

@@ -4,7 +4,13 @@
  */
 import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { LockbenchError, type LockModule, type LockStrategy, type StrategyPlan } from '../contract/index.js';
+import {
+  LockbenchError,
+  type BackendName,
+  type LockModule,
+  type LockStrategy,
+  type StrategyPlan,
+} from '../contract/index.js';
 import { importPlugin, lockModuleIn, lockModuleOf, nameOfFile } from './lock-file.js';
 
 export interface Named {
@@ -99,9 +105,15 @@ export async function loadPluginFile<T extends Named>(kind: PluginKind, file: st
   return (await strategyOf(file, module)) as Named as T;
 }
 
-export async function strategyOf(file: string, module: LockModule): Promise<LockStrategy> {
-  const modules = (await import(lockModules)) as { strategyOf(name: string, module: LockModule): LockStrategy };
-  return modules.strategyOf(nameOfFile(file), module);
+export async function strategyOf(
+  file: string,
+  module: LockModule,
+  backend: BackendName = 'redis',
+): Promise<LockStrategy> {
+  const modules = (await import(lockModules)) as {
+    strategyOf(name: string, module: LockModule, backend: BackendName): LockStrategy;
+  };
+  return modules.strategyOf(nameOfFile(file), module, backend);
 }
 
 /** Returns a strategy with the fields of today. Strategies for earlier versions have the field `engine`. */
@@ -111,12 +123,14 @@ async function inCurrentForm<T extends Named>(strategy: T): Promise<T> {
   return fromEarlierStrategy(strategy);
 }
 
-export type StrategySource = Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology'>;
+export type StrategySource = Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology' | 'backend'>;
 
 /** Loads a strategy. A user's lock module is loaded later, when the strategy is opened. */
-export function loadStrategy({ name, file, env, topology }: StrategySource): Promise<LockStrategy> {
+export function loadStrategy({ name, file, env, topology, backend }: StrategySource): Promise<LockStrategy> {
   if (file === null) return loadPlugin('strategy', name);
-  return env === undefined ? loadPluginFile('strategy', file) : strategyOf(file, lockModuleIn(file, env, topology));
+  return env === undefined
+    ? loadPluginFile('strategy', file)
+    : strategyOf(file, lockModuleIn(file, env, topology), backend);
 }
 
 function named<T extends Named>(kind: PluginKind, file: string, plugin: T): T {

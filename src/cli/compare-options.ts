@@ -7,6 +7,7 @@ import type { Revisions } from '../run/compare/revision.js';
 import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
 import { allOptions, optionsOf } from '../plan/command-options.js';
 import type { RawOptions } from '../plan/options.js';
+import { backendNames } from '../plan/module-backend.js';
 import { missingUnits } from '../plan/missing-units.js';
 import { clientsOf } from '../plan/resolve-client.js';
 import { resolvePlan } from '../plan/resolve.js';
@@ -171,6 +172,12 @@ async function applicable(raw: RawOptions, strategy: string, other: string): Pro
     nodes: ({ topology }) => topologiesByOption.nodes.includes(topology),
     replicas: ({ topology }) => topologiesByOption.replicas.includes(topology),
     client: (design) => clientsOf(design).length > 0,
+    backend: ({ isModule }) => isModule === true,
+    sql: ({ isModule }) => isModule === true,
+    // These addresses would also choose the backend of a user's lock.
+    ...Object.fromEntries(
+      backendNames.slice(1).map((name) => [name, ({ backend }: StrategyDescription) => backend === name]),
+    ),
   };
   const applies = (isSupported: (design: StrategyDescription) => boolean): boolean =>
     (ownDesign !== null && isSupported(ownDesign)) || otherDesign === null || !isSupported(otherDesign);
@@ -179,10 +186,10 @@ async function applicable(raw: RawOptions, strategy: string, other: string): Pro
   );
 }
 
-async function designOf(strategy: string, { env }: RawOptions): Promise<StrategyDescription | null> {
+async function designOf(strategy: string, { env, backend }: RawOptions): Promise<StrategyDescription | null> {
   const [text] = parseStrategies([strategy]);
   const { name } = text;
-  const { files, strategies } = await catalogueFor({ strategy, env });
+  const { files, strategies } = await catalogueFor({ strategy, env, backend });
   return files.get(fileKey(text))?.strategy ?? strategies.find((one) => one.name === name) ?? null;
 }
 

@@ -16,7 +16,7 @@ import type { ConformDocument } from '../conform/results.js';
 import { earlierCaseNames } from '../earlier/case-names.js';
 import { strategyWithEarlierNames } from '../base/earlier-names.js';
 import { openCatalogue } from '../plan/catalogue.js';
-import type { RawOptions } from '../plan/options.js';
+import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
 import { allClients, clientsOf } from '../plan/resolve-client.js';
 import { resolvePlan } from '../plan/resolve.js';
@@ -96,9 +96,9 @@ async function chosenContestants(given: RawOptions): Promise<readonly Contestant
   const clients = given['client'] === undefined ? undefined : textOption(given, 'client').split(',');
   for (const one of clients ?? [])
     if (!allClients.includes(one as ClientName)) throw unknownName('client', one, allClients);
-  const { env, accept, nodes, replicas, servers } = given;
+  const { nodes, replicas, servers } = given;
   const client = clients?.length === 1 ? clients[0] : undefined;
-  const raw: RawOptions = { strategy, env, accept, ttl: planTtl, nodes, replicas, servers, client };
+  const raw: RawOptions = { ...ownLockOptions(given), strategy, ttl: planTtl, nodes, replicas, servers, client };
   const texts = parseStrategies(strategy);
   const catalogue = await openCatalogue(raw);
   return resolvePlan(raw, catalogue, 0).strategies.flatMap((plan, i) => {

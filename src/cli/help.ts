@@ -128,6 +128,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     help: 'create an example file, which you can change to test your own lock',
     examples: [
       ['init our-lock.mjs', 'create the file our-lock.mjs with an example lock'],
+      ['init our-lock.mjs --backend postgres', 'the same for a lock in a PostgreSQL table'],
       ['--strategy ./our-lock.mjs', 'test the lock that is programmed in this file'],
     ],
   },

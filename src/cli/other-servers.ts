@@ -1,9 +1,10 @@
 /** Refuses, asks or warns before a user's lock sends anything to a server that lockbench has not named. */
 import { createInterface } from 'node:readline';
-import { announcement, notAllowedError, wrongRedisError, type Permission } from '../base/other-servers.js';
+import { announcement, notAllowedError, wrongServerError, type Permission } from '../base/other-servers.js';
 import { unseenText } from '../base/server-use.js';
 import { printable } from '../base/terminal-text.js';
-import type { StrategyPlan } from '../contract/index.js';
+import { productNames } from '../base/server-variables.js';
+import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
 import { lookAtLock } from '../preflight/first-look.js';
 import type { Progress } from './progress.js';
@@ -24,10 +25,21 @@ export async function permissionFor(
   const isAllowed = args['allow-other-servers'] === true;
   const hasTerminal = process.stdin.isTTY && process.stderr.isTTY;
   const files = locks.filter(({ file }) => file !== null);
-  const own = [...new Map(files.map((lock) => [lock.file, lock])).values()];
+  const own = [...new Map(files.map((lock) => [`${lock.backend} ${lock.file}`, lock])).values()];
   const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
+  for (const { lock, speaks } of looks) {
+    const { label, backend, env } = lock;
+    if (speaks !== null && speaks !== backend)
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        `${label} is a client of ${productNames[speaks]}, but would get the address of ${productNames[backend]}`,
+        `Use --backend ${speaks}.`,
+      );
+    if (env !== undefined && backend !== 'redis')
+      progress.note(`${label}: runs on ${productNames[backend]}. To choose another kind of server, set --backend`);
+  }
   for (const { lock, servers } of isAllowed ? [] : looks)
-    for (const error of servers.map((server) => wrongRedisError(lock, server))) if (error !== null) throw error;
+    for (const error of servers.map((server) => wrongServerError(lock, server))) if (error !== null) throw error;
   for (const { lock, standIns } of looks)
     if (standIns.length > 0)
       progress.note(
@@ -36,9 +48,10 @@ export async function permissionFor(
   const known: string[] = [];
   for (const { lock, servers, unseen } of isVirtual ? [] : looks) {
     if (unseen !== null) progress.note(`${lock.label}: ${unseenText(unseen)}`);
-    const addresses = servers.map(({ address }) => address).filter((address) => !known.includes(address));
+    const unknown = servers.filter(({ address }) => !known.includes(address));
+    const addresses = unknown.map(({ address }) => address);
     if (addresses.length === 0) continue;
-    const text = announcement(lock, addresses);
+    const text = announcement(lock, unknown);
     if (isAllowed || !hasTerminal) progress.note(text);
     else if (!(await agrees(text))) throw notAllowedError(lock, addresses);
     known.push(...addresses);

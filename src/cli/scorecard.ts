@@ -10,9 +10,9 @@ import { missingLibrary } from '../base/packages.js';
 import { freshSeed } from '../base/random.js';
 import { openCatalogue, type Catalogue } from '../plan/catalogue.js';
 import { optionsOf } from '../plan/command-options.js';
-import type { RawOptions } from '../plan/options.js';
+import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { parseStrategies, strategyText } from '../plan/strategy-text.js';
+import { isPath, parseStrategies, strategyText } from '../plan/strategy-text.js';
 import { scorecardPage } from '../reports/scorecard/page.js';
 import { environment } from '../run/environment.js';
 import { isSimulated } from '../run/simulated-cell.js';
@@ -48,15 +48,12 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   if (explained === null) refuseOthers(given, file);
   const chosen = explained === null ? strategiesOf(file, given) : [lockAndFault(explained)[0]];
   const reports = await chooseReports(args, false);
-  const catalogue = await openCatalogue(chosen === null ? {} : { strategy: chosen, env: given['env'] });
+  const own = ownLockOptions(given);
+  const catalogue = await openCatalogue(chosen === null ? {} : { ...own, strategy: chosen });
   if (explained !== null) return prepareExplanation(explained, catalogue, args, onPhase);
   const strategies = chosen ?? (isFull ? installedLocks(catalogue) : usual);
   // Check the names of the locks before any server starts. `resolvePlan` throws if a name is wrong.
-  const { strategies: locks } = resolvePlan(
-    { strategy: strategies, env: given['env'], accept: given['accept'] },
-    catalogue,
-    0,
-  );
+  const { strategies: locks } = resolvePlan({ ...own, strategy: strategies }, catalogue, 0);
   const seed = freshSeed();
   const out = textOption(given, 'out');
   const finished = isFull ? join(out, finishedTests) : null;
@@ -69,7 +66,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
       const card = await runScorecard({
         ...plan,
         faults: catalogue.faults,
-        resolve: (options) => resolvePlan({ ...options, env: given['env'], accept: given['accept'] }, catalogue, seed),
+        resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
         out,
         file: finished,
         startedAt: wallClock(),
@@ -90,6 +87,10 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
     },
   };
 };
+
+function isOwn(strategy: RawOptions[string]): boolean {
+  return parseStrategies([String(strategy)]).some(({ name }) => isPath(name));
+}
 
 /** Options that describe the servers of the user's own lock. */
 const serverOptions = ['topology', 'nodes', 'replicas'];
@@ -163,13 +164,16 @@ function prepareExplanation(
       `--explain: got ${JSON.stringify(text)}, expected a lock and a fault, such as redlock:clock-jump`,
       `The faults are ${catalogue.faults.map((one) => one.name).join(', ')}.`,
     );
-  const [design] = resolvePlan({ strategy }, catalogue, 0).strategies;
+  const own = ownLockOptions(args);
+  const [design] = resolvePlan({ ...own, strategy }, catalogue, 0).strategies;
   const simulated = names.find((fault) => isSimulated(design!, fault));
   if (simulated !== undefined) {
     const { explain: _, ...others } = args;
     return prepareSimulation({ ...others, _: ['simulate', strategy], fault: simulated } as Args, onPhase);
   }
-  const options = findOptions(strategy, names, catalogue.faults, (raw) => resolvePlan(raw, catalogue, 0));
+  const options = findOptions(strategy, names, catalogue.faults, (raw) =>
+    resolvePlan({ ...own, ...raw }, catalogue, 0),
+  );
   if (options === null)
     throw new LockbenchError(
       'BAD_ARGUMENT',

@@ -7,6 +7,12 @@ import { LockbenchError, type ErrorData, type Simulation } from '../contract/ind
 export interface SimulateOptions {
   /** Environment variables that get the address of the server, such as `REDIS_URL`. Default: none */
   readonly env?: string | readonly string[];
+  /** `redis`, `postgres`, `etcd` or `zookeeper`. Default: the one that the lock or the names in `env` suggest */
+  readonly backend?: string;
+  /** Path of a file with the SQL statements that create the tables of the lock. Default: none */
+  readonly sql?: string;
+  /** Set to play the stories with real processes, which takes up to a minute. Default: only for other servers than Redis */
+  readonly realTime?: boolean;
   /** Redis client, for the locks that come with lockbench. */
   readonly client?: string;
   /** Number of Redis servers. Default: 1, or 5 for Redlock */

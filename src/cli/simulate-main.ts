@@ -5,13 +5,15 @@ import { setLoading } from '../base/load-limit.js';
 import { nearest } from '../base/plugins.js';
 import { simulationText } from '../reports/simulation/page.js';
 import { removeCheckouts } from '../revisions/checkout.js';
-import { simulate } from '../simulation/simulate.js';
 import { parsedOption } from './args.js';
-import { planSimulation, simulateCommand } from './simulate-options.js';
+import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate-lock.js';
 
 const known: Readonly<Record<keyof SimulateOptions, true>> = {
   env: true,
+  backend: true,
+  sql: true,
+  realTime: true,
   client: true,
   nodes: true,
   topology: true,
@@ -39,11 +41,12 @@ function refuseUnknown(options: object): void {
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
-  const { simulation } = await planSimulation(lock, { ...options })
-    .then((plan) => simulate({ ...plan, signal: new AbortController().signal }))
+  const given = { ...options, 'real-time': options.realTime };
+  const simulation = await planSimulation(lock, given)
+    .then((plan) => runSimulation({ ...plan, signal: new AbortController().signal }))
     // The parent kills this process after the answer.
     .finally(removeCheckouts);
-  const message = simulationText(simulation, simulateCommand(lock, { ...options }));
+  const message = simulationText(simulation, simulateCommand(lock, given));
   const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
   // A test that checks only `isBroken` must not pass without a result.
   if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);

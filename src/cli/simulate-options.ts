@@ -1,19 +1,25 @@
 /** Checks the options of the command `simulate` and of the export `simulate()`. */
-import { LockbenchError } from '../contract/index.js';
+import { LockbenchError, severeTroubles, type Simulation } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { catalogueFor } from '../plan/catalogue.js';
-import type { RawOptions } from '../plan/options.js';
+import { ownLockOptions, type RawOptions } from '../plan/options.js';
+import { defaultValues } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { parseStrategies } from '../plan/strategy-text.js';
 import { troublesOf } from '../simulation/faults.js';
-import { checkSimulation, type SimulationRequest } from '../simulation/simulate.js';
+import { checkSimulation, simulate, type SimulationRequest } from '../simulation/simulate.js';
 import { faultKinds } from '../stories/faults.js';
 import { troublesOfNumber } from '../stories/lock-test.js';
 import { parseStory } from '../stories/story.js';
 import { parsedOption } from './args.js';
 
-export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onProgress'>;
+export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onProgress'> & { readonly isRealTime?: true };
+
+export async function runSimulation(request: SimulationPlan & SimulationRequest): Promise<Simulation> {
+  if (request.isRealTime !== true) return (await simulate(request)).simulation;
+  return (await import('../preflight/real-simulation.js')).simulateInRealTime(request, defaultValues);
+}
 
 /** `lock`: the path of a file, or the name of a lock of lockbench. */
 export async function planSimulation(lock: string, options: RawOptions): Promise<SimulationPlan> {
@@ -27,17 +33,32 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
       `simulate tests one lock, but got several: ${lock}`,
       'Run it once for each lock.',
     );
-  const { env, client, nodes, topology, replicas, accept, fault = [], story } = options;
+  const { client, nodes, topology, replicas, fault = [], story } = options;
   const text = story === undefined ? null : String(story).trim();
   const told = text === null || /^\d+$/.test(text) ? null : parseStory(text, Object.keys(faultKinds));
-  const raw: RawOptions = { strategy: lock, env, client, nodes, topology, replicas, accept };
+  const raw: RawOptions = { ...ownLockOptions(options), strategy: lock, client, nodes, topology, replicas };
   const strategy = resolvePlan(raw, await catalogueFor(raw), 0).strategies[0]!;
   const faults = troublesOf([fault].flat().map(String));
   const asked = faults.length === 0 ? null : faults;
-  checkSimulation(strategy, [...faults, ...(told?.faults.map(({ kind }) => faultKinds[kind]!.trouble) ?? [])]);
+  const wanted = [...faults, ...(told?.faults.map(({ kind }) => faultKinds[kind]!.trouble) ?? [])];
+  const isRealTime =
+    parsedOption(options, 'real-time') === true || (strategy.env !== undefined && strategy.backend !== 'redis');
+  const onlyVirtual = [
+    ...(strategy.env === undefined ? [`the lock ${strategy.label}`] : []),
+    ...['for', 'pairs', 'seed'].flatMap((name) => (options[name] === undefined ? [] : `--${name}`)),
+    ...wanted.filter((trouble) => severeTroubles.some((severe) => severe === trouble)),
+  ];
+  if (!isRealTime) checkSimulation(strategy, wanted);
+  else if (onlyVirtual.length > 0)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `stories in real time do not support ${onlyVirtual.join(' and ')}`,
+      'For faults of real servers, use --strategy with --fault.',
+    );
   const troubles = text === null || told !== null ? asked : troublesOfNumber(Number(text), asked);
   return {
     strategy,
+    ...(isRealTime ? { isRealTime } : {}),
     seed,
     asked,
     ...(troubles === null ? {} : { troubles }),
@@ -49,9 +70,11 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
 }
 
 /** Returns the command that plays the same stories. */
-export function simulateCommand(lock: string, { env, client, nodes, topology, replicas, fault }: RawOptions): string {
-  const options = Object.entries({ env, client, nodes, topology, replicas, fault }).flatMap(([name, value]) =>
-    [value ?? []].flat().map((one) => `--${name} ${shellQuoted(String(one))}`),
+export function simulateCommand(lock: string, given: RawOptions): string {
+  const { env, backend, sql, client, nodes, topology, replicas, fault } = given;
+  const time = parsedOption(given, 'real-time') === true ? ['--real-time'] : [];
+  const options = Object.entries({ env, backend, sql, client, nodes, topology, replicas, fault }).flatMap(
+    ([name, value]) => [value ?? []].flat().map((one) => `--${name} ${shellQuoted(String(one))}`),
   );
-  return commandLine(['simulate', shellQuoted(lock), ...options].join(' '));
+  return commandLine(['simulate', shellQuoted(lock), ...options, ...time].join(' '));
 }

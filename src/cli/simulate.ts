@@ -3,9 +3,9 @@ import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
+import { realTimePhase } from '../preflight/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
-import { simulate } from '../simulation/simulate.js';
-import { planSimulation, simulateCommand } from './simulate-options.js';
+import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
 
@@ -22,14 +22,19 @@ export const prepareSimulation: PrepareCommand = async (args) => {
   return {
     plan,
     locks: [plan.strategy],
-    isVirtual: true,
+    isVirtual: plan.isRealTime !== true,
     dispose: () => {},
     async run(progress, interruption) {
       const show = rarely((text) => progress.phase(text));
       const { strategy, story, forMs } = plan;
-      const what = story !== undefined ? 'playing one story' : 'looking for mistakes in virtual time';
+      const what =
+        story !== undefined
+          ? 'playing one story'
+          : plan.isRealTime
+            ? realTimePhase
+            : 'looking for mistakes in virtual time';
       progress.phase(`${strategy.label}: ${what}${forMs === undefined ? '' : ` for ${formatSettingMs(forMs)}`}`);
-      const { simulation } = await simulate({
+      const simulation = await runSimulation({
         ...plan,
         signal: interruption.signal,
         onProgress: (played, leftMs) =>

@@ -5,6 +5,7 @@
 import { nowMs } from '../base/clock.js';
 import type { LockTest, StrategyPlan } from '../contract/index.js';
 import { testLock } from '../preflight/lock-test.js';
+import { createTables } from '../preflight/tables.js';
 import { keyPrefix, startCaseServers, type ServerChoice } from './case-servers.js';
 import { realJobsName, type CaseResult } from './results.js';
 import type { AttemptResult } from './run-case.js';
@@ -100,13 +101,11 @@ export async function runLockFile(setup: LockFileSetup, onResult: (result: CaseR
   const startMs = nowMs();
   const lab = await startCaseServers(contestant, servers, image);
   const endpoints = lab.servers.map(({ endpoint }) => endpoint);
-  const test = await testLock({
-    strategy: contestant as StrategyPlan,
-    endpoints,
-    keyPrefix,
-    signal,
-    onPhase: (text) => setup.onPhase?.(`${contestant.label}: ${text}`),
-  }).finally(() => lab.close());
+  const strategy = contestant as StrategyPlan;
+  const onPhase = (text: string): void => setup.onPhase?.(`${contestant.label}: ${text}`);
+  const test = await createTables(strategy, endpoints)
+    .then(() => testLock({ strategy, endpoints, keyPrefix, signal, onPhase }))
+    .finally(() => lab.close());
   const fails = test.findings.some(({ isMistake }) => isMistake);
   const verdict = fails ? 'fail' : test.untested.length > 0 ? 'undecided' : 'pass';
   onResult(caseResult(realJobs, { verdict, fails, evidence: setup.sentencesOf(test).join('\n') }, nowMs() - startMs));
@@ -119,7 +118,7 @@ export async function runLockFile(setup: LockFileSetup, onResult: (result: CaseR
 function verdictOf(
   { needs, needsQuorum }: LockFileCase,
   { findings, coverage, untested }: LockTest,
-  { topology, file }: Contestant,
+  { topology, file, backend }: Contestant,
 ): readonly [AttemptResult['verdict'], string] {
   if (findings.some(({ isMistake }) => isMistake))
     return [
@@ -128,6 +127,7 @@ function verdictOf(
     ];
   if (needsQuorum === true && (topology.kind !== 'quorum' || topology.nodes < 3))
     return ['not-applicable', 'this test needs a lock on at least 3 independent servers (--nodes 3)'];
+  if (needs.includes('lost-scripts') && backend !== 'redis') return ['not-applicable', 'this test is only for Redis'];
   if (needs.includes('fast-clock') && file!.startsWith('exec:'))
     return ['not-applicable', 'lockbench cannot change the clock of a program'];
   const isPlayed = needs.some((name) => coverage?.played[name] !== undefined) && !untested.includes('faults');

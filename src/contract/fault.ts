@@ -204,6 +204,8 @@ export interface FaultContenders {
 export interface FaultLab {
   readonly fault: FaultPlan;
   readonly backend: BackendName;
+  /** True for a user's lock module. lockbench does not know how it names its data. */
+  readonly isModule?: true;
   readonly topology: Topology;
   readonly claims: Claims;
   readonly ttlMs: number;

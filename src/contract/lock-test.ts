@@ -30,11 +30,13 @@ export interface LockFinding {
   readonly hints?: readonly ('one-process' | 'no-fault')[];
   /** An error of the lock. Missing if there is none. */
   readonly error?: string;
+  /** Name of the lock's servers in sentences, such as "PostgreSQL". Missing for Redis. */
+  readonly server?: string;
   /** Addresses of servers, for `other-servers` and `unused-servers`. */
   readonly servers?: readonly string[];
   /** The story that shows the finding. Missing if it follows from the lock's usual behaviour. */
   readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<Story>;
-  /** The arguments of the command `simulate` that name the lock and its servers. Missing if the lock needs real time. */
+  /** The arguments of the command `simulate` that name the lock and its servers. Missing if there is no story. */
   readonly lockWords?: readonly string[];
   /** The reason why the lock cannot run in virtual time, for `no-stories`. */
   readonly reason?: string;
@@ -75,6 +77,8 @@ export interface LockTest {
   readonly handOverMs?: number;
   /** True if the lock extends its own lease while a job is running. */
   readonly renews: boolean;
+  /** True if the lock has no lease, but ends with the connection of its holder. Missing otherwise. */
+  readonly endsWithConnection?: true;
   /**
    * Parts of the Redis key in which a lock is stored: the text before and after the name of the lock. Null if there is
    * no such key.

@@ -66,6 +66,8 @@ export interface StrategyPlan {
    * lock module.
    */
   readonly env?: readonly string[];
+  /** Path of the SQL file that creates the tables of a user's lock. Missing if there is none. */
+  readonly sql?: string;
   /** Names of the findings that the user accepts. Missing if there are none. */
   readonly accepted?: readonly string[];
   readonly options: Options;

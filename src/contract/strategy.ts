@@ -122,6 +122,8 @@ export interface LockSession {
    * lock. Missing if the lock runs in the worker itself.
    */
   signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
+  /** Ends the leases of all current holders. It is called if a lock ends with its connection, and a connection has broken. */
+  loseLocks?(): void;
   /** Name, version and options of the Redis client, for the report. Default: those of the client of lockbench */
   readonly clientOptions?: Readonly<Record<string, unknown>>;
   /** True if the lock opens its own connections to the servers, so that its commands are not counted. Default: false */

@@ -31,7 +31,7 @@ export default {
       what: `lockbench ended a PostgreSQL session (pg_terminate_backend) while its ${describeHolder(holder)}`,
       atMs,
       // The server released the lock, although the holder had not asked for this. This counts as a loss of data.
-      lost: problem === null ? lab.targets : [],
+      lost: problem === null && lab.claims.needsNoSession !== true ? lab.targets : [],
       probe: () => Promise.resolve(problem),
     };
   },

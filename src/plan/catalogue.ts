@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import {
   LockbenchError,
+  type BackendName,
   type Fault,
   type LoadShape,
   type LockStrategy,
@@ -8,6 +9,8 @@ import {
   type Workload,
 } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
+import { backendOfVariables } from '../base/server-variables.js';
+import { backendOfModule } from './module-backend.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
@@ -18,6 +21,8 @@ import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyT
 interface OwnFile extends Pick<StrategyPlan, 'revision'> {
   readonly file: string;
   readonly strategy: StrategyDescription;
+  /** The backend whose protocol a lock module uses. Missing if that is unknown, or if it does not matter. */
+  readonly speaks?: BackendName | null;
 }
 
 export interface Catalogue {
@@ -65,7 +70,7 @@ async function loadCatalogue(
   const texts = parseStrategies(options.strategy ?? []).filter(({ name }) => isPath(name));
   for (const key of new Set(texts.map(fileKey))) {
     const same = texts.filter((text) => fileKey(text) === key);
-    files.set(key, await describe(same, options));
+    files.set(key, await withProtocol(await describe(same, options), options));
   }
   const [strategies, workloads, shapes, faults] = await Promise.all([
     plugins<LockStrategy>('strategy'),
@@ -74,6 +79,20 @@ async function loadCatalogue(
     plugins<Fault>('fault'),
   ]);
   return { strategies, files, workloads, shapes, faults };
+}
+
+async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
+  const { env = [], backend } = given;
+  if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
+  const { lookAtLock } = await import('../preflight/first-look.js');
+  const { speaks } = await lookAtLock({
+    label: own.strategy.name,
+    file: own.file,
+    env,
+    backend: backendOfModule(given),
+    topology: { kind: 'single', nodes: 1, replicas: 0 },
+  });
+  return { ...own, speaks };
 }
 
 /** `texts`: all locks that come from the same version of a file. */

@@ -1,5 +1,6 @@
 import { LockbenchError, type LockStrategy } from '../contract/index.js';
 import { documentPath } from '../base/documents.js';
+import { backendNames } from './module-backend.js';
 import { parseField, showDefault } from './read-options.js';
 
 const topologyKinds: readonly string[] = [
@@ -11,7 +12,6 @@ const topologyKinds: readonly string[] = [
   'redis-cluster',
   'cluster',
 ];
-const backends: readonly string[] = ['redis', 'postgres', 'etcd', 'zookeeper'];
 
 /** Throws if the user's own file does not export a complete strategy. `path` is its path as the user typed it. */
 export function checkStrategy(path: string, strategy: LockStrategy): LockStrategy {
@@ -19,7 +19,7 @@ export function checkStrategy(path: string, strategy: LockStrategy): LockStrateg
     typeof strategy.judge === 'function' ? '' : 'judge must be a function',
     typeof strategy.open === 'function' ? '' : 'open must be a function',
     topologyKinds.includes(strategy.topology) ? '' : `topology must be one of ${topologyKinds.join(', ')}`,
-    backends.includes(strategy.backend) ? '' : `backend must be one of ${backends.join(', ')}`,
+    backendNames.includes(strategy.backend) ? '' : `backend must be one of ${backendNames.join(', ')}`,
     typeof strategy.options === 'object' && strategy.options !== null ? '' : 'options must be an object',
   ].filter((text) => text !== '');
   for (const [key, field] of Object.entries(strategy.options ?? {})) {

@@ -123,7 +123,21 @@ const table = {
       default: '',
       // Does not split at a comma without a name on both sides, so that an empty name is reported.
       separator: /(?<=\w\s*),(?=\s*\w)/,
-      help: 'environment variables from which your own lock reads the addresses of its servers, such as REDIS_URL or REDIS_HOST,REDIS_PORT. lockbench sets them to the servers of the run',
+      help: 'environment variables from which your own lock reads the addresses of its servers, such as REDIS_URL, REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench sets them to the servers of the run',
+      commands: testing,
+    },
+    backend: {
+      kind: 'choice',
+      default: 'redis',
+      choices: ['redis', 'postgres', 'etcd', 'zookeeper'],
+      help: 'kind of server for your own lock',
+      defaultText: 'the one that your lock or the names in --env suggest, or else redis',
+      commands: [...testing, 'init'],
+      byCommand: { init: { defaultText: 'redis' } },
+    },
+    sql: {
+      ...text,
+      help: 'file with the SQL statements that create the tables of your own lock on PostgreSQL',
       commands: testing,
     },
     accept: {
@@ -518,6 +532,11 @@ type ValueOf<F> = F extends { readonly kind: 'integer' | 'number' | 'duration' }
 /** The values of all options of a run. Durations are in ms. */
 export type RunValues = { readonly [Name in keyof typeof table]: ValueOf<(typeof table)[Name]> };
 
+/** Returns the options that say how a user's own lock is set up and judged. Commands pass them on to each of their plans. */
+export function ownLockOptions({ env, backend, sql, accept }: RawOptions): RawOptions {
+  return { env, backend, sql, accept };
+}
+
 /** Options that describe a run. Plans and configuration files use them, too. */
 export const runOptions: Readonly<Record<string, Option>> = table;
 
@@ -628,6 +647,12 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
     ...text,
     help: 'play only this story, as a report prints it. A number plays the trouble with this number at every step',
     defaultText: 'all stories',
+    commands: ['simulate'],
+  },
+  'real-time': {
+    kind: 'boolean',
+    default: false,
+    help: 'play the stories with real processes. Locks on other servers than Redis always run like this',
     commands: ['simulate'],
   },
   once: {

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import {
   costNames,
@@ -15,6 +16,7 @@ import {
 import { missingLibrary } from '../base/packages.js';
 import { formatSettingMs } from '../base/units.js';
 import type { Catalogue } from './catalogue.js';
+import { backendOfModule, moduleOn } from './module-backend.js';
 import { parseField, defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { Problems } from './problems.js';
 import { clientFor, clientsOf } from './resolve-client.js';
@@ -94,6 +96,15 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
     ({ backend, client, topology }) =>
       client === null && (topology.kind === 'none' || clientsOf({ backend }).length === 0),
   );
+  const modules = plans.filter(({ env }) => env !== undefined);
+  if (given.backend !== undefined && modules.length === 0)
+    problems.refuse(
+      '--backend',
+      given.backend,
+      'this option is only for your own lock, such as --strategy ./our-lock.mjs',
+    );
+  if (given.sql !== undefined && !modules.some(({ backend }) => backend === 'postgres'))
+    problems.refuse('--sql', given.sql, 'this option is only for your own lock on PostgreSQL');
   if (given.client !== undefined && usesNoClient)
     problems.refuse('--client', given.client, 'none of the strategies uses a Redis client');
 }
@@ -118,8 +129,12 @@ function resolveStrategy(
   problems: Problems,
 ): StrategyPlan | null {
   const found = isPath(text.name) ? catalogue.files.get(fileKey(text)) : undefined;
-  const strategy = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
-  if (strategy === undefined) return null;
+  const design = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
+  if (design === undefined) return null;
+  const chosen = Object.fromEntries(text.settings.filter(([key]) => key === 'backend' && design.isModule === true));
+  const own = readOptions(chosen, problems, (key) => `--strategy ${text.name}@${key}`);
+  const strategy =
+    design.isModule === true ? moduleOn(backendOfModule({ ...given, ...own }, found?.speaks), design) : design;
   const missing = found === undefined ? missingLibrary(strategy) : null;
   if (missing !== null) throw missing;
   const { options, topology, client, retry, fencing } = settingsOf(text, given, strategy, problems);
@@ -144,6 +159,7 @@ function resolveStrategy(
     file: found?.file ?? null,
     ...(found?.revision === undefined ? {} : { revision: found.revision }),
     ...(strategy.isModule === true ? { env: given.env ?? defaultValues.env } : {}),
+    ...(strategy.isModule === true && strategy.backend === 'postgres' && given.sql ? { sql: resolve(given.sql) } : {}),
     ...(given.accept === undefined ? {} : { accepted: given.accept }),
     options,
     backend: strategy.backend,
@@ -173,7 +189,7 @@ export function settingsOf(
   const own: Record<string, string> = {};
   const chosen: Record<string, string> = {};
   for (const [key, value] of text.settings) {
-    if (key === 'git' && isPath(text.name)) continue;
+    if ((key === 'git' && isPath(text.name)) || (key === 'backend' && strategy.isModule === true)) continue;
     if (Object.hasOwn(chosen, key) || Object.hasOwn(own, key))
       problems.refuse(nameOf(key), value, 'this option is set twice');
     if (Object.hasOwn(strategy.options, key)) chosen[key] = value;

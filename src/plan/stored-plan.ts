@@ -110,6 +110,7 @@ export function storedOptions(plan: Plan): RawOptions {
   return {
     strategy: plan.strategies.map(strategyText),
     env: plan.strategies.find(({ env }) => env !== undefined)?.env,
+    sql: plan.strategies.find(({ sql }) => sql !== undefined)?.sql,
     accept: plan.strategies[0]?.accepted,
     seed: plan.seed,
     [plan.trials ? 'trials' : 'repeat']: plan.repeat,
@@ -169,6 +170,7 @@ function strategyText(strategy: StrategyPlan): string {
   const times = retry?.kind === 'fixed' ? `${retry.minMs}ms` : `${retry?.minMs}ms-${retry?.maxMs}ms`;
   const settings = [
     ...(revision === undefined ? [] : [`git=${revision.commit}`]),
+    ...(strategy.env === undefined ? [] : [`backend=${strategy.backend}`]),
     ...Object.entries(options ?? {}).map(([key, value]) => `${key}=${value}`),
     ...(client == null ? [] : [`client=${client}`]),
     ...(topologiesByOption.nodes.includes(topology?.kind) ? [`nodes=${topology.nodes}`] : []),

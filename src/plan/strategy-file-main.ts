@@ -5,12 +5,14 @@
 import type { LockStrategy } from '../contract/index.js';
 import { answerRequests } from '../base/child-process.js';
 import { after } from '../base/clock.js';
-import { addressOf, watchConnections, watchUnseenCode } from '../base/connections.js';
+import { watchConnections, watchUnseenCode } from '../base/connections.js';
 import { loadPluginFile, strategyOf } from '../base/plugins.js';
-import { serverVariables } from '../base/server-variables.js';
+import { serverUrl, serverVariables } from '../base/server-variables.js';
 import { startStandInServer } from '../base/stand-in-server.js';
 import { checkStrategy } from './check-strategy.js';
+import { backendOfModule } from './module-backend.js';
 import { Problems } from './problems.js';
+import type { GivenOptions } from './read-options.js';
 import { callJudge, settingsOf } from './resolve-strategies.js';
 import { argumentsOf, type DescribeAnswer, type DescribeRequest } from './strategy-file.js';
 
@@ -21,10 +23,10 @@ const connectWaitMs = 1000;
  * Loads the file without connections, because no server is running yet. A file that waits for a connection while it is
  * loaded must be a lock module, because lockbench connects all other strategies.
  */
-async function loadUnconnected(file: string, env: readonly string[]): Promise<LockStrategy> {
+async function loadUnconnected(file: string, given: GivenOptions): Promise<LockStrategy> {
   // A native add-on really connects to this address.
-  const url = `redis://${addressOf(await startStandInServer())}`;
-  Object.assign(process.env, serverVariables(env, { kind: 'single' }, [url]));
+  const url = serverUrl(await startStandInServer(), backendOfModule(given));
+  Object.assign(process.env, serverVariables(given.env ?? [], { kind: 'single' }, [url]));
   return new Promise((resolve, reject) => {
     const giveUp = (): void => resolve(strategyOf(file, () => Promise.reject(new Error())));
     let isWaiting = false;
@@ -45,7 +47,7 @@ async function loadUnconnected(file: string, env: readonly string[]): Promise<Lo
 }
 
 async function describe({ path, file, texts, given }: DescribeRequest): Promise<DescribeAnswer> {
-  const strategy = checkStrategy(path, await loadUnconnected(file, given.env ?? []));
+  const strategy = checkStrategy(path, await loadUnconnected(file, given));
   const { judge: _, open: __, scripts: ___, ...facts } = strategy;
   const judgements = texts.flatMap((text) => {
     // Pass a new list of problems and ignore it, because `resolvePlan` reports wrong settings later.

@@ -4,44 +4,43 @@ import { stepWallClock } from '../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../base/clock.js';
 import { watchUnseenCode } from '../base/connections.js';
 import { loadLockModule, whyNoLock } from '../base/lock-file.js';
-import { guardConnections } from '../base/other-servers.js';
-import { serverVariables } from '../base/server-variables.js';
 import { errorOf, replaceExit } from '../base/user-code.js';
 import { errorData } from '../contract/errors.js';
 import type { ModuleLock } from '../contract/index.js';
 import { runCall } from '../stories/call.js';
+import { nameServers } from './named-servers.js';
 import type { FromClient, OpenRequest, ToClient } from './protocol.js';
 
-/** Time in ms for the first call. A program in another language starts in this time. */
-const warmUpMs = { module: 5_000, program: 60_000 } as const;
+/** Time in ms for the first call. */
+const warmUpMs = 5_000;
 
-let lock: (ModuleLock & { signal?(signal: NodeJS.Signals): void }) | null = null;
+/** The methods of an `exec:` lock, which runs in programs. */
+interface Programs {
+  signal(signal: NodeJS.Signals): void;
+  start(count: number, name: string): Promise<void>;
+}
+
+let lock: ModuleLock | null = null;
+let programs: Programs | null = null;
 let hasUnseenCode = false;
 
 function report(message: FromClient): void {
   sendToParentNow(message);
 }
 
-async function open({ strategy, urls, warmUpName }: OpenRequest): Promise<void> {
-  const { file, env = [], topology } = strategy;
-  Object.assign(process.env, serverVariables(env, topology, urls));
-  const named = urls.map((url) => new URL(url)).map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
-  const connected = guardConnections({
-    lock: strategy,
-    topology,
-    named: () => named,
+async function open({ strategy, urls, warmUpName, clients }: OpenRequest): Promise<void> {
+  const connected = nameServers(strategy, urls, {
     announce: (text) => report({ kind: 'announced', text }),
     refuse: (error) => report({ kind: 'refused', error: errorData(error) }),
   });
-  const opened = await (await loadLockModule(file!))!({ urls });
+  const opened = await (await loadLockModule(strategy.file!))!({ urls });
   const wrong = whyNoLock(opened);
   if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });
   lock = opened;
+  if (strategy.file!.startsWith('exec:')) programs = opened as unknown as Programs;
+  await programs?.start(clients, warmUpName);
   const order = { name: warmUpName, ttlMs: 1000, waitMs: 0, jobMs: 1, fails: false, extendAfterMs: null };
-  await Promise.race([
-    runCall(lock, order, () => {}),
-    delay(lock.signal === undefined ? warmUpMs.module : warmUpMs.program),
-  ]);
+  await Promise.race([runCall(lock, order, () => {}), delay(warmUpMs)]);
   watchStalls((fromMs) => report({ kind: 'stalled', fromMs, untilMs: nowMs() }));
   const runsJobs = 'withLock' in lock;
   report({
@@ -54,13 +53,13 @@ async function open({ strategy, urls, warmUpName }: OpenRequest): Promise<void> 
 }
 
 function pause(ms: number): void {
-  lock?.signal?.('SIGSTOP');
+  programs?.signal('SIGSTOP');
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-  lock?.signal?.('SIGCONT');
+  programs?.signal('SIGCONT');
 }
 
 function die(): void {
-  lock?.signal?.('SIGKILL');
+  programs?.signal('SIGKILL');
   process.kill(process.pid, 'SIGKILL');
 }
 

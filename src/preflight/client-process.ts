@@ -4,7 +4,7 @@ import { Child } from '../base/child-process.js';
 import { after } from '../base/clock.js';
 import { documentPath } from '../base/documents.js';
 import { loadLimitMs } from '../base/load-limit.js';
-import { serverUrl } from '../base/lock-file.js';
+import { serverUrl } from '../base/server-variables.js';
 import { printable } from '../base/terminal-text.js';
 import type { LockError } from '../base/user-code.js';
 import { fromErrorData } from '../contract/errors.js';
@@ -17,6 +17,8 @@ import { StoryRelay, type Role } from './story-relay.js';
 export interface ClientSetup {
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
+  /** Begins the lock names of all stories. */
+  readonly namePrefix: string;
   /** False if the clients must connect to the servers directly. */
   readonly hasRelays: boolean;
   /** Receives the error of a lock that has connected to a server that it may not use. */
@@ -26,12 +28,10 @@ export interface ClientSetup {
 /** The part of a process in one story. A process without faults can have parts in several stories. */
 export interface Part extends Role {
   readonly listener: StageListener;
-  /** All lock names of the story contain this text. */
-  readonly name: string;
 }
 
 /** Time in ms for the first call, beside the time for loading. */
-const warmUpLimitMs = 90_000;
+const warmUpLimitMs = 15_000;
 /** A paused process must first let its programs go on. */
 const dieLimitMs = 5_000;
 const announced = new Set<string>();
@@ -41,16 +41,16 @@ export class ClientProcess {
   /** Resolves when the lock is ready. Rejects if the file is unusable. */
   readonly opened: Promise<Opened>;
   hasEnded = false;
-  /** True if several stories use this process. It then has no faults. */
-  isShared = false;
   relays: readonly StoryRelay[] = [];
   readonly #child: Child<ToClient, FromClient>;
   readonly #calls: ((event: CallEvent) => void)[] = [];
   #onOpened: (result: Opened | LockError) => void = () => {};
 
+  /** `clients`: the number of stories that can use this process at the same time. */
   constructor(
     private readonly setup: ClientSetup,
     warmUpName: string,
+    private readonly clients: number,
   ) {
     const main = new URL('./client-main.js', import.meta.url);
     this.#child = new Child<ToClient, FromClient>(main, (message) => this.#receive(message), {
@@ -62,18 +62,31 @@ export class ClientProcess {
     this.opened.catch(() => {});
   }
 
+  /** True if several stories use this process. It then has no faults. */
+  get isShared(): boolean {
+    return this.clients > 1;
+  }
+
   async #open(warmUpName: string): Promise<Opened> {
-    const { strategy, endpoints, hasRelays } = this.setup;
-    const roleIn = (bytes: string | null): Role | undefined =>
-      [...this.parts].find(({ name }) => !this.isShared || bytes?.includes(name) === true);
+    const { strategy, endpoints, hasRelays, namePrefix } = this.setup;
+    // Timers of an earlier story can still send requests.
+    const roleIn = (words: string | null): Role | undefined =>
+      [...this.parts].find(({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(namePrefix)));
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
     if (hasRelays)
-      this.relays = await Promise.all(endpoints.map((endpoint, server) => StoryRelay.open(endpoint, server, roleIn)));
-    const urls = (hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints).map(serverUrl);
-    this.#child.send({ kind: 'open', strategy, urls, warmUpName });
+      this.relays = await Promise.all(
+        endpoints.map((endpoint, server) => StoryRelay.open(strategy.backend, endpoint, server, roleIn)),
+      );
+    const urls = (hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints).map((one) =>
+      serverUrl(one, strategy.backend),
+    );
+    this.#child.send({ kind: 'open', strategy, urls, warmUpName, clients: this.clients });
     const openLimitMs = loadLimitMs() + warmUpLimitMs;
     const stop = after(openLimitMs, () =>
-      this.#onOpened({ text: `the lock was not ready after ${openLimitMs / 1000} s`, place: null }),
+      this.#onOpened({
+        text: `the lock was not ready after ${openLimitMs / 1000} s. If it needs more time, set --load-timeout`,
+        place: null,
+      }),
     );
     const opened = await result.finally(stop);
     if ('kind' in opened) return opened;

@@ -7,9 +7,9 @@ import { after, delay } from '../base/clock.js';
 import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../base/connections.js';
 import { standInPackages } from '../base/import-file.js';
 import { loadLockModule } from '../base/lock-file.js';
-import { serverVariables } from '../base/server-variables.js';
+import { serverUrl, serverVariables } from '../base/server-variables.js';
 import { startStandInServer } from '../base/stand-in-server.js';
-import type { ModuleLock, StrategyPlan } from '../contract/index.js';
+import type { BackendName, ModuleLock, StrategyPlan } from '../contract/index.js';
 import { moduleOfDesign } from '../simulation/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
 
@@ -25,22 +25,32 @@ async function useOnce(lock: ModuleLock): Promise<unknown> {
   return held ? lock.release(held) : null;
 }
 
-async function look(strategy: StrategyPlan): Promise<FirstLook> {
+async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
   const { file, env = [], topology, backend } = strategy;
-  const named = await Promise.all(Array.from({ length: topology.nodes + topology.replicas }, startStandInServer));
-  const urls = named.map((server) => `redis://${addressOf(server)}`);
+  let speaks: BackendName | null = null;
+  let endSoon = (): void => {};
+  const onClient = (protocol: BackendName | null): void => {
+    speaks ??= protocol;
+    // Only Redis clients get answers.
+    if (protocol !== 'redis') endSoon();
+  };
+  const named = await Promise.all(
+    Array.from({ length: topology.nodes + topology.replicas }, () => startStandInServer(onClient)),
+  );
+  const urls = named.map((server) => serverUrl(server, backend));
   Object.assign(process.env, serverVariables(env, topology, urls));
   Error.stackTraceLimit = 40;
   failOnEndlessLoop(file!);
-  const isRedisAt = new Map<string, boolean>();
+  const protocols = new Map<string, BackendName | null>();
   let unseen: string | null = null;
   let isLoaded = false;
   await new Promise<void>((done) => {
+    endSoon = () => void after(settleMs, done);
     watchConnections((address, socket) => {
       if (named.some((server) => addressOf(server) === address)) return true;
-      isRedisAt.set(address, isRedisAt.get(address) ?? false);
-      beforeFirstByte(socket, (isRedis) => {
-        isRedisAt.set(address, isRedis);
+      protocols.set(address, protocols.get(address) ?? null);
+      beforeFirstByte(socket, (protocol) => {
+        protocols.set(address, protocol);
         return false;
       });
       // The first message shows the protocol, and clients send it only when they seem to be connected.
@@ -62,7 +72,7 @@ async function look(strategy: StrategyPlan): Promise<FirstLook> {
       // Nothing can hold back the connections of such code, so the lock is not used.
       if (unseen !== null) return;
       isLoaded = true;
-      const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy) : null);
+      const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy as StrategyPlan) : null);
       if (opens !== null) await useOnce(await opens({ urls }));
     };
     // The later tests report errors of the lock.
@@ -72,7 +82,8 @@ async function look(strategy: StrategyPlan): Promise<FirstLook> {
       .then(done);
   });
   return {
-    servers: [...isRedisAt].map(([address, isRedis]) => ({ address, isRedis })),
+    servers: [...protocols].map(([address, protocol]) => ({ address, protocol })),
+    speaks,
     unseen,
     standIns: standInPackages(),
   };

@@ -3,6 +3,7 @@ import { openBackend, type BackendClient } from '../backends/clients.js';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { nowMs } from '../base/clock.js';
 import type { LibraryServers, StrategyPlan } from '../contract/index.js';
+import { aged, type FoundKey, type StoredLocks } from './stored-locks.js';
 
 /** The part of an ioredis client that is needed here. */
 interface Redis {
@@ -10,21 +11,16 @@ interface Redis {
   dbsize(): Promise<number>;
   pttl(key: string): Promise<number>;
   dump(key: string): Promise<string | null>;
+  call(name: string, ...words: string[]): Promise<unknown>;
   /** Only clients of a Redis Cluster have this method. */
   nodes?(role: 'master'): readonly Redis[];
-}
-
-export interface FoundKey {
-  readonly name: string;
-  /** The monotonic time in ms at which the key expires. Infinity if it never does. */
-  readonly endMs: number;
 }
 
 /** A server with more keys than this is not searched, because it is in use and the search would slow it down. */
 const maxKeys = 100_000;
 const keysPerScan = 1000;
 
-export class LockKeys {
+export class LockKeys implements StoredLocks {
   private constructor(
     private readonly backend: BackendClient,
     private readonly clients: readonly Redis[],
@@ -38,7 +34,7 @@ export class LockKeys {
     return new LockKeys(backend, strategy.topology.kind === 'quorum' ? clients : clients.slice(0, 1));
   }
 
-  /** Returns the keys whose names contain `text`, for each server. A Redis Cluster counts as one server. */
+  /** A Redis Cluster counts as one server. */
   find(text: string): Promise<readonly (readonly FoundKey[])[]> {
     const findOn = async (client: Redis): Promise<readonly FoundKey[]> => {
       const names = await Promise.all((client.nodes?.('master') ?? [client]).map((server) => namesOn(server, text)));
@@ -53,7 +49,6 @@ export class LockKeys {
     return Promise.all(this.clients.map((client) => findOn(client).catch(() => [])));
   }
 
-  /** Returns the value of a key on each server, and the time in ms until it expires. Empty if a server does not say it. */
   contentsOf(key: string): Promise<readonly { readonly value: string | null; readonly leftMs: number }[]> {
     const read = async (client: Redis): Promise<{ value: string | null; leftMs: number }> => {
       const [ms, value] = await Promise.all([client.pttl(key), client.dump(key).catch(() => '')]);
@@ -62,9 +57,29 @@ export class LockKeys {
     return Promise.all(this.clients.map(read)).catch(() => []);
   }
 
+  /** Only a key without an expiry can have the end of its lease in its value. */
+  async age(name: string): Promise<null> {
+    for (const [server, keys] of (await this.find(name)).entries())
+      for (const key of keys) if (key.endMs === Infinity) await ageKey(this.clients[server]!, key.name).catch(() => {});
+    return null;
+  }
+
   close(): Promise<void> {
     return this.backend.close();
   }
+}
+
+async function ageKey(client: Redis, key: string): Promise<void> {
+  const type = await client.call('TYPE', key);
+  const change = async (value: unknown, write: (older: string) => readonly [string, ...string[]]): Promise<void> => {
+    const { text } = aged(String(value));
+    if (text !== String(value)) await client.call(...write(text));
+  };
+  if (type === 'string') await change(await client.call('GET', key), (older) => ['SET', key, older, 'XX']);
+  for (const field of type === 'hash' ? ((await client.call('HKEYS', key)) as string[]) : [])
+    await change(await client.call('HGET', key, field), (older) => ['HSET', key, field, older]);
+  for (const member of type === 'zset' ? ((await client.call('ZRANGE', key, '0', '-1')) as string[]) : [])
+    await change(await client.call('ZSCORE', key, member), (older) => ['ZADD', key, 'XX', older, member]);
 }
 
 async function namesOn(server: Redis, text: string): Promise<readonly string[]> {

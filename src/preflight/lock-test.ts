@@ -1,18 +1,41 @@
 /** Searches for the mistakes of a lock from a user's file: in virtual time if that is possible, and else in real time. */
+import { ServerHosts } from '../backends/servers.js';
 import { addressOf } from '../base/connections.js';
 import { isEndlessLoop } from '../base/endless-loops.js';
 import { envAdvice, otherServersText } from '../base/server-use.js';
-import { LockbenchError, troubles, type LockFinding, type LockTest } from '../contract/index.js';
-import { simulate } from '../simulation/simulate.js';
+import { productNames } from '../base/server-variables.js';
+import {
+  LockbenchError,
+  troubles as allTroubles,
+  type LockFinding,
+  type LockTest,
+  type Plan,
+  type StrategyPlan,
+} from '../contract/index.js';
+import { lockWords } from '../simulation/refusal.js';
+import { simulate, type SimulationRequest } from '../simulation/simulate.js';
 import { lockTestOf } from '../stories/lock-test.js';
-import { Search } from '../stories/search.js';
+import { Search, type SearchResult } from '../stories/search.js';
 import { lookAtLock } from './first-look.js';
-import { LockKeys } from './lock-keys.js';
 import { RealPlayer, type RealSetup } from './real-player.js';
+import { openStoredLocks } from './stored-locks.js';
+import { createTables } from './tables.js';
 
-/** Usual duration in ms of a search in virtual time. */
-export const lockTestMs = 5_000;
-const realStories = 70;
+const usualMs = { virtual: 5_000, real: 50_000 } as const;
+
+/** Returns how long the search usually takes for a lock, in ms. */
+export function lockTestMs(strategy: StrategyPlan): number {
+  return strategy.env === undefined ? 0 : usualMs[whyRealTime(strategy) === null ? 'virtual' : 'real'];
+}
+
+/** Returns null if the lock may be able to run in virtual time. */
+function whyRealTime({ file, backend }: StrategyPlan): string | null {
+  if (backend !== 'redis') return `${productNames[backend]} cannot run in virtual time`;
+  return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
+}
+
+/** Limit for a search in real time, so that it takes less than a minute. */
+const mostRealStories = 130;
 
 export interface LockTestRequest extends RealSetup {
   /** Set to count what the lock costs, too. Default: false */
@@ -24,7 +47,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
   const { strategy, signal, hasCosts = false, onPhase } = request;
   const stories = storiesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
-  let reason = strategy.file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
+  let reason = whyRealTime(strategy);
   // In virtual time, a lock could mistake a server of the story for its own one.
   if (other !== undefined) reason ??= `a lock that connects to ${other.address} cannot run in virtual time`;
   if (reason === null)
@@ -38,8 +61,8 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
         throw error;
       reason = error.message;
     }
-  onPhase?.('looking for mistakes in real time (about 30 s)');
-  const test = await testInRealTime(request, Math.min(stories ?? realStories, 10 * realStories));
+  onPhase?.(realTimePhase);
+  const { test } = await testInRealTime(request, stories === null ? {} : { stories });
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
 }
 
@@ -47,54 +70,102 @@ function storiesPerTest(): number | null {
   const text = process.env['BENCH_STORIES']?.trim() ?? '';
   if (text === '') return null;
   const count = Number(text.replace(/[,_ ](?=\d{3}(\D|$))/g, ''));
-  if (Number.isSafeInteger(count) && count >= troubles.length) return count;
+  if (Number.isSafeInteger(count) && count >= allTroubles.length) return count;
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `BENCH_STORIES: got ${JSON.stringify(text)}, expected a whole number of at least ${troubles.length}`,
+    `BENCH_STORIES: got ${JSON.stringify(text)}, expected a whole number of at least ${allTroubles.length}`,
     'Remove this environment variable to try each fault at each step.',
   );
 }
 
-export async function testInRealTime(request: RealSetup, stories: number): Promise<LockTest> {
+type RealOptions = Partial<Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'asked' | 'onProgress'>>;
+
+export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
+
+export async function testInRealTime(
+  request: RealSetup,
+  { stories, story, troubles, asked = null, onProgress }: RealOptions,
+): Promise<{ readonly test: LockTest; readonly result: SearchResult }> {
   const { strategy, endpoints } = request;
-  const keys = await LockKeys.open(strategy, endpoints);
-  const player = new RealPlayer(request, keys);
-  const others = async (): Promise<readonly string[]> =>
-    (await lookAtLock(strategy)).servers.map(({ address }) => address);
+  const { servers } = await lookAtLock(strategy);
+  const others = servers.map(({ address }) => address);
+  const stored = await openStoredLocks(strategy, endpoints);
+  const player = new RealPlayer(request, stored, servers);
   try {
-    await player.prepare().catch(async (error: unknown) => {
-      const servers = await others();
-      if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN' || servers.length === 0) throw error;
-      throw new LockbenchError(
-        error.code,
-        `${error.message}. Note that ${otherServersText(servers)}`,
-        `${envAdvice}.`,
-        { cause: error },
-      );
+    await player.prepare().catch((error: unknown) => {
+      throw withAdvice(error, strategy, others);
     });
-    const search = new Search(player, { stories, isOver: () => false, onProgress() {} });
-    await search.run();
+    const search = new Search(player, {
+      stories: stories ?? mostRealStories,
+      isBrief: stories === undefined,
+      ...(troubles === undefined ? {} : { troubles }),
+      isOnlyFaults: asked !== null,
+      isOver: () => false,
+      onProgress: (played) => onProgress?.(played, Infinity),
+    });
+    await (story === undefined ? search.run() : search.playOne(story));
     const { learned, usedServers } = player;
-    return withServerNotes(
-      lockTestOf({ strategy, result: search.result(), learned, usedServers, lockWords: null, asked: null }),
-      request,
-      await others(),
-    );
+    const result = search.result();
+    const words = [...lockWords(strategy), ...(strategy.backend === 'redis' ? ['--real-time'] : [])];
+    const test = lockTestOf({ strategy, result, learned, usedServers, lockWords: words, asked });
+    return { test: withServerNotes(test, request, others, player.facts.serverName), result };
   } finally {
     await player.close();
-    await keys.close();
+    await stored.close?.();
+  }
+}
+
+/** Adds the likely cause to the error of a lock that does not work at all. */
+function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly string[]): unknown {
+  if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
+  const changed = (message: string, hint: string): LockbenchError =>
+    new LockbenchError(error.code, message, hint, { cause: error });
+  if (others.length > 0) return changed(`${error.message}. Note that ${otherServersText(others)}`, `${envAdvice}.`);
+  return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
+    ? changed(
+        error.message,
+        'Create the tables of your app with --sql FILE, or export a function setup from your lock file.',
+      )
+    : error;
+}
+
+/** Starts servers with the tables of a lock, and stops them after `use`. */
+export async function withOwnServers<T>(
+  strategy: StrategyPlan,
+  { servers, image }: Pick<Plan, 'servers' | 'image'>,
+  use: (setup: Omit<RealSetup, 'signal'>, version: string) => Promise<T>,
+): Promise<T> {
+  const keyPrefix = 'lockbench:';
+  const hosts = new ServerHosts({
+    kind: servers === 'external' ? 'auto' : servers,
+    image,
+    persistence: 'none',
+    keyPrefix,
+  });
+  try {
+    const running = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
+    const { endpoints } = running;
+    await createTables(strategy, endpoints);
+    return await use({ strategy, endpoints, keyPrefix }, running.servers[0]!.version);
+  } finally {
+    await hosts.close();
   }
 }
 
 /** `others`: the addresses of the lock's own servers. */
-function withServerNotes(test: LockTest, { strategy, endpoints }: RealSetup, others: readonly string[]): LockTest {
+function withServerNotes(
+  test: LockTest,
+  { strategy, endpoints }: RealSetup,
+  others: readonly string[],
+  server?: string,
+): LockTest {
   const { usedServers: used } = test;
   const unused = endpoints.filter((_, at) => used?.includes(at) === false).map(addressOf);
   // A client of a cluster or of a primary with replicas can connect to the other servers later.
   const isPlain = ['single', 'quorum'].includes(strategy.topology.kind);
   const note: LockFinding | null =
     used?.length === 0
-      ? { name: 'other-servers', isMistake: false, servers: others }
+      ? { name: 'other-servers', isMistake: false, servers: others, ...(server === undefined ? {} : { server }) }
       : isPlain && unused.length > 0
         ? { name: 'unused-servers', isMistake: false, servers: unused }
         : null;

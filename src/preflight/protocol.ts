@@ -3,12 +3,16 @@ import type { LockError } from '../base/user-code.js';
 import type { ErrorData, StrategyPlan } from '../contract/index.js';
 import type { CallEvent, CallOrder } from '../stories/call.js';
 
+export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'topology' | 'file' | 'backend'>;
+
 export interface OpenRequest {
   readonly kind: 'open';
-  readonly strategy: Pick<StrategyPlan, 'label' | 'env' | 'topology' | 'file'>;
+  readonly strategy: LockSource;
   readonly urls: readonly string[];
   /** A lock name that nobody else uses. The process takes this lock once, so that it is connected. */
   readonly warmUpName: string;
+  /** Number of clients that can use the lock at the same time. An `exec:` lock needs a program for each. */
+  readonly clients: number;
 }
 
 export type ToClient =

@@ -1,6 +1,8 @@
 /** Plays stories in real time, for locks that cannot run in virtual time. Many stories run at the same time. */
 import { delay, nowMs, watchStalls } from '../base/clock.js';
 import { addressOf } from '../base/connections.js';
+import type { OtherServer } from '../base/other-servers.js';
+import { productNames } from '../base/server-variables.js';
 import type { LockbenchError } from '../contract/index.js';
 import { Director, processesOf } from '../stories/director.js';
 import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
@@ -10,9 +12,10 @@ import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/out
 import type { Player } from '../stories/search.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import { ClientProcess, type ClientSetup } from './client-process.js';
-import { LockKeys } from './lock-keys.js';
 import type { Opened } from './protocol.js';
 import { RealStage } from './real-stage.js';
+import type { StoredLocks } from './stored-locks.js';
+import { conversations } from './story-relay.js';
 
 export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
   /** Begins the names of all locks. */
@@ -20,7 +23,9 @@ export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
   readonly signal: AbortSignal;
 }
 
-const storiesAtOnce = 8;
+const storiesAtOnce = 14;
+/** A client without faults uses the lock only for a part of its story. */
+const sharedClients = storiesAtOnce / 2;
 /** Faults last at most this time in ms. Some need longer to show that a client waits in vain. */
 const longestFaultMs: Readonly<Record<string, number>> = {
   usual: 3_500,
@@ -57,11 +62,15 @@ export class RealPlayer implements Player {
 
   constructor(
     private readonly setup: RealSetup,
-    private readonly keys: LockKeys,
+    private readonly stored: StoredLocks,
+    private readonly others: readonly OtherServer[],
   ) {
     const { strategy, endpoints, signal } = setup;
     // Clients of sentinels and clusters learn the real addresses, and a relay cannot read TLS.
-    this.#hasRelays = ['single', 'quorum'].includes(strategy.topology.kind) && endpoints.every(({ tls }) => !tls);
+    this.#hasRelays =
+      strategy.backend in conversations &&
+      ['single', 'quorum'].includes(strategy.topology.kind) &&
+      endpoints.every(({ tls }) => !tls);
     signal.addEventListener('abort', this.#stop);
   }
 
@@ -75,7 +84,16 @@ export class RealPlayer implements Player {
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
     const prober = { isVirtual: false, probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts) };
     const isProgram = this.setup.strategy.file!.startsWith('exec:');
-    const learned = await learn(prober, { servers, mayBeDown, runsJobs, canExtend: canExtend && !isProgram });
+    const protocol = this.usedServers?.length === 0 ? this.others[0]?.protocol : this.setup.strategy.backend;
+    const learned = await learn(prober, {
+      servers,
+      mayBeDown,
+      runsJobs,
+      canExtend: canExtend && !isProgram,
+      isProgram,
+      isBehindPooler: this.setup.endpoints[0]?.sharesSessions === true,
+      ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : productNames[protocol] }),
+    });
     this.learned = learned;
     if (isProgram && (await knowsExtend(prober, learned)))
       this.learned = {
@@ -101,8 +119,7 @@ export class RealPlayer implements Player {
   }
 
   canPlay({ clients, faults }: StoryPlan): boolean {
-    const { leaseMs } = this.facts;
-    const isProgram = this.setup.strategy.file!.startsWith('exec:');
+    const { leaseMs, isProgram = false } = this.facts;
     const reachesServers = this.#hasRelays && this.usedServers?.length !== 0;
     const isPossible = ({ kind }: StoryPlan['faults'][number]): boolean =>
       (reachesServers || ofProcess.test(kind)) &&
@@ -120,7 +137,7 @@ export class RealPlayer implements Player {
     const work = async (): Promise<void> => {
       for (let next = longestFirst.shift(); next !== undefined; next = longestFirst.shift()) {
         const [at, story] = next;
-        const history = await this.#play(this.#fitted(story), this.facts, false);
+        const history = await this.#play(this.#fitted(story), this.facts, 'shared');
         this.#histories.set(story, history);
         outcomes[at] = outcomeOf(story, history, {}, 0);
       }
@@ -131,7 +148,8 @@ export class RealPlayer implements Player {
 
   async tell(story: StoryPlan, isProof: boolean): Promise<Telling> {
     const history =
-      (isProof ? undefined : this.#histories.get(story)) ?? (await this.#play(this.#fitted(story), this.facts, true));
+      (isProof ? undefined : this.#histories.get(story)) ??
+      (await this.#play(this.#fitted(story), this.facts, isProof ? 'new' : 'own'));
     return tellingOf(story, history, {}, null);
   }
 
@@ -155,12 +173,12 @@ export class RealPlayer implements Player {
 
   async #probe(story: StoryPlan, facts: LockFacts): Promise<Probe> {
     const lists: Record<string, Promise<Probe['held']>> = {};
-    const history = await this.#play(story, facts, true, (director, prefix) => {
+    const history = await this.#play(story, facts, 'own', (director, prefix) => {
       director.onFirstJob = (moment) => {
         const dueMs = nowMs() + listedAfterMs[moment];
         // The lists must look as if they were made in time, and with the usual lock name.
         lists[moment] = delay(listedAfterMs[moment]).then(async () =>
-          (await this.keys.find(prefix + lockNames[0])).map((keys) =>
+          ((await this.stored.find?.(prefix + lockNames[0])) ?? []).map((keys) =>
             keys.map(({ name, endMs }) => ({
               name: name.replace(prefix, ''),
               expiresInMs: endMs === Infinity ? null : endMs - dueMs,
@@ -172,14 +190,16 @@ export class RealPlayer implements Player {
     return { history, name: lockNames[0], held: (await lists['held']) ?? [], left: (await lists['left']) ?? [] };
   }
 
-  /** `isAlone`: set to share no process with other stories. */
+  /** `kind`: whether the story shares processes with other ones, has its own ones, or has processes that nobody has used. */
   async #play(
     story: StoryPlan,
     facts: LockFacts,
-    isAlone: boolean,
+    kind: 'shared' | 'own' | 'new',
     onProbe?: (director: Director, prefix: string) => void,
   ): Promise<History> {
-    const hitsAll = story.faults.some(({ kind }) => faultKinds[kind]!.needs === 'all-processes');
+    const hitsAll = story.faults.some(
+      (fault) => faultKinds[fault.kind]!.needs === 'all-processes' || fault.kind === 'restart',
+    );
     const hit = [
       1,
       ...story.faults.map(({ process }) => process),
@@ -189,24 +209,24 @@ export class RealPlayer implements Player {
     const processes = new Map(
       numbers.map((number) => [
         number,
-        isAlone || hitsAll || hit.includes(number) ? this.#take() : this.#sharedOne(number),
+        kind === 'new'
+          ? this.#start()
+          : kind === 'own' || hitsAll || hit.includes(number)
+            ? this.#take()
+            : this.#sharedOne(number),
       ]),
     );
     await this.#checked(Promise.all([...processes.values()].map(({ opened }) => opened)));
-    const prefix = `${this.setup.keyPrefix}test${(this.#names += 1)}-`;
+    const prefix = this.#newPrefix();
     const stage = new RealStage(processes, prefix);
     const director = new Director(story, facts, stage, onProbe !== undefined);
     onProbe?.(director, prefix);
     this.#running.add(director);
-    await this.#checked(stage.play(director, facts, this.keys).finally(() => this.#running.delete(director)));
-    const { calls, faults } = director.history;
+    await this.#checked(stage.play(director, facts, this.stored).finally(() => this.#running.delete(director)));
     for (const [number, client] of processes) {
       if (client.isShared) continue;
-      const isClean =
-        faults.length === 0 &&
-        !client.hasEnded &&
-        calls.every(({ process, returnedMs }) => process !== number || returnedMs < Infinity);
-      if (isClean) this.#spare.push(client);
+      for (const relay of client.relays) relay.scripts = null;
+      if (!client.hasEnded && hasRecovered(director.history, number)) this.#spare.push(client);
       else void client.kill();
     }
     return director.history;
@@ -225,12 +245,15 @@ export class RealPlayer implements Player {
   }
 
   #sharedOne(number: number): ClientProcess {
-    if (this.#shared.get(number)?.hasEnded !== false)
-      this.#shared.set(number, Object.assign(this.#take(), { isShared: true }));
+    if (this.#shared.get(number)?.hasEnded !== false) this.#shared.set(number, this.#start(sharedClients));
     return this.#shared.get(number)!;
   }
 
-  #start(): ClientProcess {
+  #newPrefix(): string {
+    return `${this.setup.keyPrefix}test${(this.#names += 1)}-`;
+  }
+
+  #start(clients = 1): ClientProcess {
     if (this.#refusal !== null) throw this.#refusal;
     this.setup.signal.throwIfAborted();
     const onRefusal = (error: LockbenchError): void => {
@@ -238,10 +261,21 @@ export class RealPlayer implements Player {
       this.#stop();
     };
     const client = new ClientProcess(
-      { ...this.setup, hasRelays: this.#hasRelays, onRefusal },
-      `${this.setup.keyPrefix}test${(this.#names += 1)}-start`,
+      { ...this.setup, hasRelays: this.#hasRelays, namePrefix: `${this.setup.keyPrefix}test`, onRefusal },
+      `${this.#newPrefix()}start`,
+      clients,
     );
     this.#all.add(client);
     return client;
   }
+}
+
+/** Returns whether a process can play another story. Starting a new one takes more CPU time than a whole story. */
+function hasRecovered({ calls, faults, impairments, waiters }: History, process: number): boolean {
+  const own = calls.filter((call) => call.process === process);
+  // After errors, a connection can be left in a failed transaction.
+  const isChanged = faults.some((fault) => fault.process === process && /-clock$|^error/.test(fault.kind));
+  const isHit = impairments.some((one) => one.process === process && one.kind !== 'pause');
+  const works = !isHit || own.length === 0 || own.at(-1)!.hasJob;
+  return works && !isChanged && waiters.length === 0 && own.every(({ returnedMs }) => returnedMs < Infinity);
 }

@@ -1,11 +1,11 @@
 /** Plays one story with real processes. Its lock names are its own, so other stories can use the same servers. */
 import { after, delay, nowMs } from '../base/clock.js';
 import type { Director } from '../stories/director.js';
-import type { LockFacts } from '../stories/history.js';
+import type { Aging, LockFacts } from '../stories/history.js';
 import type { Stage } from '../stories/stage.js';
 import { lockNames } from '../stories/story.js';
 import type { ClientProcess, Part } from './client-process.js';
-import type { LockKeys } from './lock-keys.js';
+import type { StoredLocks } from './stored-locks.js';
 
 const lookEveryMs = 50;
 /** A slower answer does not show exactly enough when a key expires. */
@@ -25,7 +25,7 @@ export class RealStage implements Stage {
   ) {}
 
   /** Resolves at the end of the story. */
-  async play(director: Director, facts: LockFacts, keys: LockKeys): Promise<void> {
+  async play(director: Director, facts: LockFacts, stored: StoredLocks): Promise<void> {
     this.#director = director;
     const parts = [...this.processes].map(([process, client]): [ClientProcess, Part] => [
       client,
@@ -33,14 +33,29 @@ export class RealStage implements Stage {
     ]);
     for (const [client, part] of parts) client.parts.add(part);
     director.begin();
-    while (!director.isOver) await Promise.all([delay(lookEveryMs), this.#look(facts, keys)]);
+    while (!director.isOver) {
+      await Promise.all([delay(lookEveryMs), this.#look(facts, stored)]);
+      if (director.isStalled && !director.isOver) await this.#age(stored);
+    }
     for (const [client, part] of parts) client.parts.delete(part);
   }
 
-  async #look({ keys: [key] }: LockFacts, keys: LockKeys): Promise<void> {
+  async #age(stored: StoredLocks): Promise<void> {
+    if (stored.age === undefined) return;
+    const { agings, requests } = this.#director.history;
+    const aging: Aging = { atMs: nowMs(), row: null };
+    agings.push(aging);
+    aging.row = await stored.age(
+      this.prefix + lockNames[0],
+      requests.flatMap(({ commands }) => commands.map(([first]) => first)).join(' '),
+    );
+    this.#director.askAgain();
+  }
+
+  async #look({ keys: [key] }: LockFacts, stored: StoredLocks): Promise<void> {
     if (key == null) return;
     const askedMs = nowMs();
-    const contents = await keys.contentsOf(key.replace(lockNames[0], () => this.prefix + lockNames[0]));
+    const contents = await stored.contentsOf!(key.replace(lockNames[0], () => this.prefix + lockNames[0]));
     if (nowMs() > askedMs + slowestLookMs) return;
     for (const [server, { value, leftMs }] of contents.entries())
       this.#director.sawKey(0, server, value, askedMs + leftMs, null);

@@ -2,24 +2,29 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { after, nowMs } from '../base/clock.js';
-import { isGreeting } from '../simulation/command-kinds.js';
+import type { BackendName } from '../contract/index.js';
 import { KnownScripts } from '../simulation/known-scripts.js';
-import { refusal } from '../simulation/network.js';
-import { endOfReply, readRequests, request, type Commands } from '../simulation/resp.js';
 import type { Request } from '../stories/history.js';
 import type { StageListener } from '../stories/stage.js';
+import { RedisConversation, type Conversation, type Sent } from './conversation.js';
+import { PostgresConversation } from './postgres-conversation.js';
 
 /** The story that a process belongs to, and its number there. */
 export interface Role {
   readonly process: number;
   readonly listener: Pick<StageListener, 'connects' | 'arrives'>;
+  /** All lock names of the story begin with this text. */
+  readonly name: string;
 }
 
-/** Returns the story of a request, or of a new connection if `bytes` is null. */
-type RoleIn = (bytes: string | null) => Role | undefined;
+/** Returns the story of a request by its words, or of a new connection if `words` is null. */
+type RoleIn = (words: string | null) => Role | undefined;
 
-/** The server answers this with an error, and in the right order. */
-const refusedCommand = request('EVAL', 'return redis.error_reply(ARGV[1])', 0, refusal.slice(1, -2));
+/** The backends whose requests a relay can read. */
+export const conversations: Partial<Readonly<Record<BackendName, (relay: StoryRelay) => Conversation>>> = {
+  redis: (relay) => new RedisConversation(() => relay.scripts),
+  postgres: () => new PostgresConversation(),
+};
 
 /** Sends data in its order, but not before a given time. */
 class Pipe {
@@ -37,26 +42,30 @@ class Pipe {
   }
 }
 
+let links = 0;
+
 class Link {
   readonly requests = new Pipe();
   readonly answers = new Pipe();
-  /** The requests without an answer, each with the number of its missing replies. 0 if the protocol is unknown. */
-  readonly #open: { readonly request: Request | null; missing: number }[] = [];
-  #unread = '';
-  #unanswered = '';
+  readonly #number = (links += 1);
+  /** For each missing reply: its request. Null if that is no step of a story. */
+  readonly #open: (Request | null)[] = [];
   #isSilent = false;
 
   constructor(
     private readonly client: Socket,
     private readonly upstream: Socket,
     private readonly relay: StoryRelay,
+    private readonly conversation: Conversation,
   ) {
     for (const socket of [client, upstream])
       socket
         .setNoDelay()
         .setEncoding('latin1')
         .on('error', () => {});
-    client.on('data', (bytes: string) => this.#request(bytes));
+    client.on('data', (bytes: string) => {
+      for (const sent of conversation.sent(bytes)) if (!client.destroyed) this.#request(sent);
+    });
     upstream.on('data', (bytes: string) => this.#answer(bytes));
     // A late command arrives also if its sender has gone.
     client.on('close', () => this.requests.pass(() => upstream.end()));
@@ -67,63 +76,41 @@ class Link {
     this.client.resetAndDestroy();
   }
 
-  #request(chunk: string): void {
+  #request(sent: Sent): void {
     const { relay } = this;
-    const arrived = this.#unread + chunk;
-    const parsed = parse(arrived);
-    const commands = parsed?.commands ?? [[/^[\w.]*/.exec(arrived)![0] || 'a request']];
-    const bytes = arrived.slice(0, parsed?.bytes);
-    this.#unread = arrived.slice(bytes.length);
-    if (commands.length === 0) return;
-    const role = commands.every(isGreeting) ? undefined : relay.roleIn(bytes);
-    const sender = { client: null, place: null };
-    const { request: own = null, forMs = 0 } =
-      role?.listener.arrives(role.process, relay.server, commands, sender, this.#isSilent ? 'go-silent' : undefined) ??
-      {};
-    const fate = own?.fate;
+    const role = sent.commands.length === 0 ? undefined : relay.roleIn(sent.commands.flat().join(' '));
+    const { request = null, forMs = 0 } =
+      role?.listener.arrives(
+        role.process,
+        relay.server,
+        sent.commands.map((words) => words.map((word) => word.replaceAll(role.name, ''))),
+        { client: null, place: null, connection: this.#number },
+        this.#isSilent ? 'go-silent' : undefined,
+      ) ?? {};
+    if (request?.fate === 'refuse' && sent.refused === null) request.fate = null;
+    const fate = request?.fate;
     if (this.#isSilent) return;
-    if (fate === 'lose-command' || (fate === 'refuse' && parsed === null)) return this.break();
+    if (fate === 'lose-command') return this.break();
     if (fate === 'hold-command') this.requests.untilMs = nowMs() + forMs;
     if (fate === 'hold-answer') this.answers.untilMs = nowMs() + forMs;
     if (fate === 'go-silent') after(forMs, () => this.break());
     this.#isSilent = fate === 'go-silent' || fate === 'die';
-    const { scripts } = relay;
-    const known =
-      scripts === null || parsed === null
-        ? bytes
-        : commands.map((words) => request(...scripts.translate(words))).join('');
+    const bytes = fate === 'refuse' ? sent.refused! : sent.bytes;
     this.requests.pass(() => {
-      this.#open.push({ request: own, missing: parsed === null ? 0 : commands.length });
-      this.upstream.write(fate === 'refuse' ? refusedCommand.repeat(commands.length) : known, 'latin1');
+      this.#open.push(...Array<Request | null>(sent.replies).fill(request));
+      this.upstream.write(bytes, 'latin1');
     });
   }
 
   #answer(bytes: string): void {
-    const isLost = this.#open.some(({ request: one }) => one?.fate === 'lose-answer');
-    this.#unanswered += bytes;
-    for (let next = this.#open[0]; next !== undefined && this.#unanswered !== ''; next = this.#open[0]) {
-      const end = next.missing === 0 ? this.#unanswered.length : endOfReply(this.#unanswered, 0);
-      if (end < 0) break;
-      if (next.request !== null)
-        Object.assign(next.request, {
-          answers: [...next.request.answers, this.#unanswered.slice(0, end)],
-          executedMs: nowMs(),
-        });
-      this.#unanswered = this.#unanswered.slice(end);
-      if ((next.missing -= 1) <= 0) this.#open.shift();
+    const isLost = this.#open.some((request) => request?.fate === 'lose-answer');
+    for (const { text, isInTransaction } of this.conversation.answered(bytes, this.#open.length)) {
+      const request = this.#open.shift();
+      if (request != null)
+        Object.assign(request, { answers: [...request.answers, text], executedMs: nowMs(), isInTransaction });
     }
-    if (this.#open.length === 0) this.#unanswered = '';
     if (isLost) this.break();
     else if (!this.#isSilent) this.answers.pass(() => this.client.write(bytes, 'latin1'));
-  }
-}
-
-/** Returns null if the bytes are not in the Redis protocol. */
-function parse(bytes: string): { readonly commands: Commands; readonly bytes: number } | null {
-  try {
-    return readRequests(bytes);
-  } catch {
-    return null;
   }
 }
 
@@ -136,6 +123,7 @@ export class StoryRelay {
 
   private constructor(
     private readonly listening: Server,
+    backend: BackendName,
     upstream: NodeEndpoint,
     readonly server: number,
     readonly roleIn: RoleIn,
@@ -146,16 +134,16 @@ export class StoryRelay {
       this.isUsed = true;
       if (role?.listener.connects(role.process, server) === false)
         return void client.on('error', () => {}).resetAndDestroy();
-      const link = new Link(client, connect(upstream.port, upstream.host), this);
+      const link = new Link(client, connect(upstream.port, upstream.host), this, conversations[backend]!(this));
       this.#links.add(link);
       client.on('close', () => this.#links.delete(link));
     });
   }
 
-  static async open(upstream: NodeEndpoint, server: number, roleIn: RoleIn): Promise<StoryRelay> {
+  static async open(backend: BackendName, upstream: NodeEndpoint, server: number, roleIn: RoleIn): Promise<StoryRelay> {
     const listening = createServer();
     await new Promise<void>((resolve, reject) => listening.once('error', reject).listen(0, '127.0.0.1', resolve));
-    return new StoryRelay(listening, upstream, server, roleIn);
+    return new StoryRelay(listening, backend, upstream, server, roleIn);
   }
 
   holdAnswers(ms: number): void {
@@ -168,9 +156,9 @@ export class StoryRelay {
 
   /** Breaks all connections, and returns their number. */
   disconnect(): number {
-    const links = [...this.#links];
-    for (const link of links) link.break();
-    return links.length;
+    const open = [...this.#links];
+    for (const link of open) link.break();
+    return open.length;
   }
 
   close(): void {

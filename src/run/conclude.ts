@@ -109,8 +109,10 @@ export function resultOf(
   ];
 }
 
+/** Returns the largest group of servers, and one group of each other product. */
 function mostServers({ serversOf }: Rounds): Environment['servers'] {
-  return [...serversOf.values()].reduce((most, one) => (one.length > most.length ? one : most), []);
+  const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
+  return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();
 }
 
 export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: Ending): Promise<Result> {

@@ -3,6 +3,7 @@
  * never happens, the benchmark cannot show that a lock works.
  */
 import type { GrantHistory, LockStrategy, Plan, RunResult, StrategyPlan } from '../contract/index.js';
+import { omit } from '../base/omit.js';
 import { loadPlugin } from '../base/plugins.js';
 import { OverlapSweep } from '../checks/shared/overlaps.js';
 import { type BenchmarkContext, type RoundSpec, planFor } from './round-spec.js';
@@ -35,7 +36,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
   const judgement = none.judge({}, topology);
   if ('refused' in judgement) return null;
   const strategy: StrategyPlan = {
-    ...first,
+    ...omit(first, 'env'),
     label: 'none',
     name: 'none',
     file: null,

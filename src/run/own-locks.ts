@@ -1,6 +1,7 @@
 /** Tests locks from the user's own files before they are measured. */
 import {
   costKinds,
+  type Claims,
   type Evidence,
   type LockTest,
   type Plan,
@@ -55,7 +56,16 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
   const { standingSuffixes = [], renews, keyParts, findings } = test;
   const handOverMs = test.handOverMs ?? findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
   const tested = { ...strategy, handOverMs, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
-  return renews ? { ...tested, claims: { ...strategy.claims, lease: 'renewed' }, leaseKey: keyParts } : tested;
+  return { ...tested, claims: claimsOf(strategy, test), ...(renews ? { leaseKey: keyParts } : {}) };
+}
+
+export function claimsOf({ claims, backend }: StrategyPlan, { renews, endsWithConnection }: LockTest): Claims {
+  if (endsWithConnection === true) return { ...claims, lease: 'session', volatile: true };
+  return {
+    ...claims,
+    ...(renews ? { lease: 'renewed' } : {}),
+    ...(backend === 'postgres' ? { needsNoSession: true } : {}),
+  };
 }
 
 /** Returns the result of the test as a check of the run, so that it counts like all others. */

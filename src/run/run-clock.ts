@@ -28,7 +28,7 @@ export function expectedMs({ measurements, strategies, repeat, generations, oper
   if (operations !== null) return null;
   const each = measurements.map((one) => (one.windowMs + usualExtraMs[one.name]) * one.windows * one.generations);
   const lockMs = each.reduce((sum, ms) => sum + ms, generations * usualStartMs);
-  const testMs = strategies.some(({ file }) => file !== null) ? lockTestMs : 0;
+  const testMs = Math.max(...strategies.map(lockTestMs));
   return usualRestMs + testMs + lockMs * strategies.length * repeat;
 }
 

@@ -10,6 +10,7 @@ import {
   type Prediction,
   type StrategyPlan,
 } from '../contract/index.js';
+import { setupWords } from '../simulation/refusal.js';
 
 /** A column of the scorecard. */
 export interface Situation {
@@ -142,9 +143,9 @@ export function testsOf(
   });
 }
 
-function commandOf(strategy: string, { env = [] }: StrategyPlan, options: RunOptions): string {
-  const words = Object.entries(env.length === 0 ? options : { env: env.join(','), ...options }).flatMap(
-    ([name, value]) => [value].flat().map((one) => `--${name} ${String(one)}`),
+function commandOf(strategy: string, design: StrategyPlan, options: RunOptions): string {
+  const words = Object.entries(options).flatMap(([name, value]) =>
+    [value].flat().map((one) => `--${name} ${String(one)}`),
   );
-  return commandLine([`--strategy ${shellQuoted(strategy)}`, ...words].join(' '));
+  return commandLine(['--strategy', ...[strategy, ...setupWords(design)].map(shellQuoted), ...words].join(' '));
 }

@@ -8,7 +8,7 @@ import { readTextFile } from '../base/small-file.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { makeFolder } from '../record/run-folder.js';
 import { runBenchmark } from './benchmark.js';
-import { lockTestsOf } from './own-locks.js';
+import { claimsOf, lockTestsOf } from './own-locks.js';
 import { emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './scorecard-cell.js';
 import { situations, testsOf, type Resolve, type Test } from './scorecard-tests.js';
 import { isSimulated } from './simulated-cell.js';
@@ -82,7 +82,15 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       missing.set(strategy, reasonOf(error));
     }
   }
-  const tests = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolve, trials));
+  // Only its test shows which faults fit a user's lock.
+  const resolveTested: Resolve = (given) => {
+    const plan = resolve(given);
+    const test = measured.get(String(given['strategy']))?.lockTest;
+    return test === undefined
+      ? plan
+      : { ...plan, strategies: plan.strategies.map((one) => ({ ...one, claims: claimsOf(one, test) })) };
+  };
+  const tests = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
   const cells = new Map<Test, ScorecardCell>();
   for (const test of tests) {
     const why = missing.get(test.strategy);

@@ -10,6 +10,8 @@ import {
   type StrategyPlan,
   type Topology,
 } from '../contract/index.js';
+import { productNames } from '../base/server-variables.js';
+import { createTables } from '../preflight/tables.js';
 import type { RunningServers, ServerHosts } from '../backends/servers.js';
 import { sharedSessionsError, shimsFor } from '../faults/shared/fault-needs.js';
 import { PeerRelays } from '../faults/shared/peer-relays.js';
@@ -50,7 +52,7 @@ interface Group {
 
 export async function provisionAll(
   hosts: ServerHosts,
-  strategies: readonly Pick<StrategyPlan, 'backend' | 'topology'>[],
+  strategies: readonly StrategyPlan[],
   faults: readonly Fault[] = [],
 ): Promise<ServersInUse> {
   const groups: Group[] = [];
@@ -87,6 +89,12 @@ export async function provisionAll(
     const group = groupOf[at];
     return group === null ? noServers : firstOf(all[groups.indexOf(group)], serverCount(topology));
   });
+  try {
+    for (const [at, strategy] of strategies.entries()) await createTables(strategy, seen[at].endpoints);
+  } catch (cause) {
+    await stop();
+    throw cause;
+  }
   return { byStrategy: seen, all, peerRelays, stop };
 }
 
@@ -119,13 +127,6 @@ function firstOf(servers: RunningServers, count: number): RunningServers {
     unreachable: async () => (await servers.unreachable()).filter((name) => names.includes(name)),
   };
 }
-
-const productNames: Readonly<Record<BackendName, string>> = {
-  redis: 'Redis',
-  postgres: 'PostgreSQL',
-  etcd: 'etcd',
-  zookeeper: 'ZooKeeper',
-};
 
 /** Returns text such as "5 independent Redis servers". */
 export function describeServers({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): string {

@@ -1,5 +1,6 @@
 import { relative } from 'node:path';
 import { envAdvice } from '../base/server-use.js';
+import { backendOfVariables } from '../base/server-variables.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
@@ -18,22 +19,34 @@ export function otherServer(address: string): LockbenchError {
   );
 }
 
+/** Returns the options with which a user's lock finds its servers and its tables. */
+export function setupWords({ env, backend, sql }: StrategyPlan): readonly string[] {
+  if (env === undefined) return [];
+  return [
+    ...(env.length === 0 ? [] : ['--env', env.join(',')]),
+    ...(backend === (backendOfVariables(env) ?? 'redis') ? [] : ['--backend', backend]),
+    ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
+  ];
+}
+
 /** Returns the words that name a lock and its servers on the command line. */
-export function lockWords({ file, revision, label, env = [], topology }: StrategyPlan): readonly string[] {
+export function lockWords(strategy: StrategyPlan): readonly string[] {
+  const { file, revision, label, topology } = strategy;
   if (file === null) return [label];
   const own = revision?.file ?? file;
   const path = relative('', own);
   return [
     `${own.startsWith('exec:') || path.startsWith('..') ? own : `./${path}`}${revision ? `@git=${revision.name}` : ''}`,
-    ...(env.length === 0 ? [] : ['--env', env.join(',')]),
-    ...(topology.kind === 'single' ? [] : ['--topology', topology.kind]),
-    ...(topology.nodes === 1 ? [] : ['--nodes', String(topology.nodes)]),
-    ...(topology.replicas === 0 ? [] : ['--replicas', String(topology.replicas)]),
+    ...setupWords(strategy),
+    ...(topology.kind === 'single' || topology.kind === 'cluster' ? [] : ['--topology', topology.kind]),
+    ...(topology.nodes === 1 && topology.kind !== 'cluster' ? [] : ['--nodes', String(topology.nodes)]),
+    ...(topology.replicas === 0 ? [] : ['--replicas', String(topology.replicas / topology.nodes)]),
   ];
 }
 
 export function realTimeHint(strategy: StrategyPlan): string {
-  return `Test it in real time: ${commandLine(`--strategy ${lockWords(strategy).map(shellQuoted).join(' ')}`)}`;
+  const words = lockWords(strategy).map(shellQuoted).join(' ');
+  return `Test it in real time: ${commandLine(strategy.env === undefined ? `--strategy ${words}` : `simulate ${words} --real-time`)}`;
 }
 
 /** Adds the command for real time to an error of `notSimulated`. Returns all other errors as they are. */

@@ -129,7 +129,6 @@ function simulatedOf(
   { costs, leaks }: Extras,
 ): Simulated {
   const { strategy, asked = null } = request;
-  const { refusedWrites, refusal, stories } = result;
   const test =
     player &&
     lockTestOf({
@@ -140,9 +139,23 @@ function simulatedOf(
       lockWords: lockWords(strategy),
       asked,
     });
+  const simulation = {
+    ...simulationOf(strategy, test, result, player?.versions ?? {}),
+    ...(player === null ? {} : { runsCronJobsTwice: player.facts.keptMs === 0 }),
+  };
+  return { simulation, test: test && costs ? { ...test, costs } : test };
+}
+
+export function simulationOf(
+  strategy: StrategyPlan,
+  test: LockTest | null,
+  result: SearchResult,
+  versions: Simulation['versions'],
+): Simulation {
+  const { refusedWrites, refusal, stories } = result;
   const findings = test?.findings ?? [];
   const found = findings.find(({ story, isAccepted }) => story?.mistake != null && isAccepted !== true)?.story;
-  const simulation: Simulation = {
+  return {
     schemaVersion: 1,
     strategy: strategy.label,
     stories,
@@ -150,13 +163,11 @@ function simulatedOf(
     findings,
     coverage: test?.coverage ?? result.coverage,
     isDecided: stories > 0 && !result.crashesEarly && result.isConclusive,
-    ...(player === null ? {} : { runsCronJobsTwice: player.facts.keptMs === 0 }),
     staysAfterFailedJob: findings.some(({ name }) => name === 'kept-after-failure'),
     ...(refusedWrites === 0 ? {} : { refusedWrites }),
     ...(refusal === null ? {} : { refusal }),
-    versions: { node: process.version.slice(1), ...player?.versions },
+    versions: { node: process.version.slice(1), ...versions },
   };
-  return { simulation, test: test && costs ? { ...test, costs } : test };
 }
 
 /** Throws an error with the reason if the lock cannot run in virtual time, or cannot have one of the troubles. */

@@ -86,6 +86,7 @@ export class Director implements StageListener {
       deaths: [],
       waiters: [],
       steps: [],
+      agings: [],
       faults: [],
     };
     this.history = {
@@ -121,6 +122,22 @@ export class Director implements StageListener {
       this.#faults.isBlocking ||
       this.#clients.some(({ role, state }) => role === 'planned' && state === 'new');
     return isBusy ? 0 : this.stage.nowMs() - this.#busyMs;
+  }
+
+  /** True if a client has waited in vain for much of its patience, since the data of the lock was last aged. */
+  get isStalled(): boolean {
+    const { idleMs, history } = this;
+    const isAged = (history.agings.at(-1)?.atMs ?? -Infinity) > this.#busyMs;
+    const isWaiting = this.#clients.some(({ state, call }) => /calling|sleeping/.test(state) && call?.hasJob === false);
+    return isWaiting && !isAged && idleMs > 0.35 * patienceOf(history);
+  }
+
+  /** Lets the waiting clients ask again soon, and often. */
+  askAgain(): void {
+    for (const client of this.#clients.filter(({ call }) => call !== null)) {
+      client.refusals = 0;
+      if (client.state === 'sleeping') this.#sleep(client, 0);
+    }
   }
 
   begin(): void {
@@ -437,7 +454,7 @@ export class Director implements StageListener {
     const chosen = new Set(involved);
     for (const process of alive) if (chosen.size < 2) chosen.add(process);
     for (const [at, process] of [...chosen].entries()) {
-      const name = this.#clients.find(({ plan }) => plan.process === process)?.name;
+      const name = this.#clients.find(({ plan, state }) => plan.process === process && /done|idle/.test(state))?.name;
       const client = clientOf(name ?? String.fromCharCode(65 + this.#clients.length), 'last', {
         process,
         atMs: 0,

@@ -10,6 +10,8 @@ export interface Candidate {
   /** Name of the plot. Null for a random story. */
   readonly plot: string | null;
   readonly story: StoryPlan;
+  /** True if no earlier story has its fault at this kind of step. */
+  readonly isFirstOfKind?: boolean;
 }
 
 export interface PlayedPlot extends Plot {
@@ -66,7 +68,7 @@ export function singlesOf(
     ].flatMap(({ rank, faults }) =>
       faults.map((fault) => ({
         order: rank + kinds.indexOf(fault.kind) / (isBrief ? 100 : 10),
-        candidate: withFault({ plot: name, story }, fault),
+        candidate: { ...withFault({ plot: name, story }, fault), isFirstOfKind: rank <= 1 },
       })),
     );
   });

@@ -1,5 +1,6 @@
 /** Finds out from a history why two clients had the lock at the same time. It changes the name of a mistake, never the verdict. */
 import type { Finding, Leases } from './finding.js';
+import { explainBySessions } from './sessions.js';
 import { lockNames } from './story.js';
 import {
   hasFailed,
@@ -24,7 +25,8 @@ export function explainOverlap(history: History, leases: Leases, first: Job, sec
   if (history.faults.some(({ kind }) => kind === 'clock-drift')) return { name: 'server-lost-lock' };
   if (history.faults.some(({ kind }) => kind.endsWith('-clock'))) return { name: 'client-clocks' };
   if (atMs > second.enteredMs) return { name: 'false-extension' };
-  if (!knowsWriters(history, first.call.lock)) return fromOutside(history, first, second);
+  if (!knowsWriters(history, first.call.lock))
+    return explainBySessions(history, first, second) ?? fromOutside(history, first, second);
   const both = [second, first];
   const request = both.map((job) => failedAttempt(history, job)).find((one) => one !== undefined);
   if (request !== undefined) return { name: 'fails-open', request };
@@ -179,7 +181,10 @@ function fromOutside(history: History, first: Job, second: Job): Explanation {
     return earlyRelease(first, first.call.returnedMs - atOnceMs);
   for (const { call, enteredMs } of [second, first]) {
     const request = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1);
-    if (request?.fate === 'refuse' && history.facts.servers === 1) return { name: 'fails-open', request };
+    const isFailed =
+      request !== undefined &&
+      (history.isVirtual ? request.fate === 'refuse' : hasFailed(request) && request.fate !== null);
+    if (isFailed && history.facts.servers === 1) return { name: 'fails-open', request };
   }
   const short = shortLease(history, first, atMs);
   if (short.name !== 'overlap' && (short.ms ?? 0) < 0.7 * history.ttlMs) return short;

@@ -2,6 +2,7 @@
 import { LockbenchError, type LockFinding, type LockTest } from '../contract/index.js';
 import { longMs } from './faults.js';
 import { latest, majorityOf, requestsOf, type History, type Job, type LockFacts, type Request } from './history.js';
+import { leaseFromOutside } from './outside-lease.js';
 import { longTtlMs } from './plots.js';
 import { codeOf } from './recorder.js';
 import type { StoredKey } from './stage.js';
@@ -36,7 +37,10 @@ const rareMs = 60_000;
 /** In real time, no story waits for a longer lease. */
 export const longestRealLeaseMs = 3_000;
 
-export type LockShape = Pick<LockFacts, 'servers' | 'mayBeDown' | 'canExtend' | 'runsJobs'>;
+export type LockShape = Pick<
+  LockFacts,
+  'servers' | 'mayBeDown' | 'canExtend' | 'runsJobs' | 'serverName' | 'isBehindPooler' | 'isProgram'
+>;
 
 export function firstGuess(shape: LockShape): LockFacts {
   const unknown = {
@@ -78,7 +82,13 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   // Some locks notice at once that their holder has died.
   const endsAtOnce =
     !followsTtl && prober.isVirtual && (await isFreeAt(prober, guess, longTtlMs, probeJobMs, probeJobMs));
-  if (!followsTtl && !endsAtOnce && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
+  const play = async (story: StoryPlan, facts: LockFacts): Promise<History> =>
+    (await prober.probe(story, facts)).history;
+  const outside = !prober.isVirtual && lease.key === null ? await leaseFromOutside(play, first.history) : null;
+  if (outside !== null) {
+    notes.push(...outside.notes);
+    lease = { ...lease, ms: outside.ms };
+  } else if (!followsTtl && !endsAtOnce && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
   else if (!endsAtOnce) note('kept-after-death', lease.ms);
   const { key } = lease;
   const [before, ...rest] = key?.split(first.name) ?? [];
@@ -90,6 +100,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
     ttlMs,
     leaseMs: Math.round(Math.max(ttlMs, ms)),
     followsTtl,
+    ...(outside?.endsWithConnection === true ? { endsWithConnection: true } : {}),
     keys: [key, otherKey],
     showsLease: lease.showsLease,
     usesScripts: first.history.requests.some(({ signature }) => /[\da-f]{40}|FCALL/.test(signature)),
@@ -108,7 +119,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
     const { left } = await prober.probe(probeStory(facts.ttlMs, { end: 'fails' }), facts);
     if (left.flat().some(({ name }) => name === key)) note('kept-after-failure', facts.leaseMs);
   }
-  const isSkipped = !prober.isVirtual && facts.leaseMs > longestRealLeaseMs;
+  const isSkipped = !prober.isVirtual && (facts.leaseMs > longestRealLeaseMs || outside?.hasEnd === false);
   let renewal = isSkipped ? null : await renewalOf(prober, facts);
   if (
     renewal !== null &&

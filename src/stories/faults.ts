@@ -200,7 +200,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     at: both,
     lasts: pastLease,
     begin: (hit) => hit.cut([hit.process], hit.everyServer),
-    text: (who, _, time) => `${who} cannot reach Redis for ${time}`,
+    text: (who, _, time, { facts }) => `${who} cannot reach ${facts.serverName ?? 'Redis'} for ${time}`,
   },
   'outage-for-good': {
     trouble: 'lost-command',
@@ -208,7 +208,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     lasts: (_, facts) => longMs(facts),
     isForGood: true,
     begin: (hit) => hit.cut([hit.process], hit.everyServer),
-    text: (who) => `from now on, ${who} cannot reach Redis`,
+    text: (who, _, __, { facts }) => `from now on, ${who} cannot reach ${facts.serverName ?? 'Redis'}`,
   },
   'errors-for-good': {
     trouble: 'server-errors',
@@ -216,7 +216,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     lasts: (_, { leaseMs }) => Math.max(3 * leaseMs, 35_000),
     isForGood: true,
     begin: (hit) => hit.refuseAll(),
-    text: (who) => `from now on, Redis answers ${who} only with errors`,
+    text: (who, _, __, { facts }) => `from now on, ${facts.serverName ?? 'Redis'} answers ${who} only with errors`,
   },
   'fast-clock': {
     trouble: 'different-clocks',

@@ -29,6 +29,14 @@ export interface LockFacts {
   /** Number of servers that decide about the lock, and how many of them may be down. */
   readonly servers: number;
   readonly mayBeDown: number;
+  /** Name of the servers in sentences, such as "PostgreSQL". Default: Redis */
+  readonly serverName?: string;
+  /** True if the lock is free as soon as the connection of its holder has ended. Default: false */
+  readonly endsWithConnection?: boolean;
+  /** True if several connections can share one session of the server. Default: false */
+  readonly isBehindPooler?: boolean;
+  /** True if each client is a program of its own. Default: false */
+  readonly isProgram?: boolean;
 }
 
 /** One call of `withLock`, or one call of `acquire` together with its `release`. */
@@ -65,6 +73,8 @@ export type Fate = 'refuse' | 'lose-command' | 'lose-answer' | 'go-silent' | 'di
 export interface Sender {
   readonly client: string | null;
   readonly place: Place | null;
+  /** Number of the connection. Only in real time. */
+  readonly connection?: number;
 }
 
 /** Commands that a process has sent together. */
@@ -81,6 +91,8 @@ export interface Request {
   /** In the Redis protocol. Empty if the server has not executed the request. */
   answers: readonly string[];
   executedMs: number;
+  /** Whether a transaction is open after the answer. Only for PostgreSQL. */
+  isInTransaction?: boolean;
 }
 
 /** The state of the key of a lock on one server, from a change until the next one. */
@@ -123,6 +135,19 @@ export interface Step {
   readonly situation: string;
 }
 
+/** A moment in real time at which lockbench has moved the times in the stored data of the lock back by years. */
+export interface Aging {
+  readonly atMs: number;
+  /** Null if the lock is not known to be a row of a table. */
+  row: {
+    readonly table: string;
+    /** The latest time that the row had. -Infinity if it had none. */
+    readonly latestMs: number;
+    /** True if the row has no current time any more. */
+    readonly isOld: boolean;
+  } | null;
+}
+
 export interface History {
   readonly facts: LockFacts;
   readonly ttlMs: number;
@@ -144,6 +169,7 @@ export interface History {
   readonly deaths: { readonly process: number; readonly atMs: number; readonly error: LockError | null }[];
   readonly waiters: Waiter[];
   readonly steps: Step[];
+  readonly agings: Aging[];
   /** Only for the explanation. The judge does not read it. */
   readonly faults: {
     readonly atMs: number;

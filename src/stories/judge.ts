@@ -28,11 +28,16 @@ export interface Verdict {
 export function judge(history: History, strict: StrictRules = {}): Verdict {
   const leases: Leases = new Map(history.jobs.map((job) => [job, leaseOf(history, job)]));
   const late = strict.lateWrites === true ? lateJobs(history) : [];
+  // After lockbench has changed the data of the lock, two holders can be its own fault.
+  const agedMs = history.agings[0]?.atMs ?? Infinity;
+  const untouched =
+    agedMs === Infinity ? history : { ...history, jobs: history.jobs.filter((job) => job.enteredMs < agedMs) };
   const mistakes: readonly Finding[] = [
-    ...overlaps(history, leases),
-    ...history.jobs.flatMap((job) => lostRenewal(history, job, leases) ?? []),
-    ...fallingTokens(history, leases),
+    ...overlaps(untouched, leases),
+    ...untouched.jobs.flatMap((job) => lostRenewal(untouched, job, leases) ?? []),
+    ...fallingTokens(untouched, leases),
     ...unboundedLeases(history),
+    ...rowsInSeconds(history),
     ...blockedForEver(history),
     ...(strict.lateGrants === true ? lateGrants(history, leases) : []),
     ...late.flatMap(([job]) => (job.fence === null ? about('late-write', job.leftMs, job) : [])),
@@ -103,6 +108,16 @@ function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Findi
   const grows =
     last !== undefined && lifeOf(last) > 10 * Math.max(ttlMs, facts.leaseMs) && lifeOf(last) > 1.5 * lifeOf(half!);
   return grows && last.atMs - extensions[0]!.atMs > 250_000 ? [found('lease-grows', last)] : [];
+}
+
+/** Finds a row that has ended only with its stored time, which is the TTL as seconds. */
+function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Finding[] {
+  return agings.flatMap(({ atMs, row }) => {
+    const holder = jobs.findLast(({ enteredMs }) => enteredMs < atMs);
+    if (row === null || holder === undefined || holder === jobs.at(-1)) return [];
+    const ms = row.latestMs - holder.enteredMs;
+    return Math.abs(ms / (1000 * ttlMs) - 1) < 0.01 ? { ...about('wrong-unit', atMs, holder), ms } : [];
+  });
 }
 
 function lateGrants(history: History, leases: Leases): readonly Finding[] {

@@ -1,5 +1,15 @@
 /** Says for how long a client may rely on its lock. In doubt, the lease is shorter, so that no correct lock is blamed. */
-import { impairmentsOf, knowsWriters, majorityOf, statesOn, type History, type Job, type KeyState } from './history.js';
+import {
+  impairmentsOf,
+  knowsWriters,
+  majorityOf,
+  requestsOf,
+  statesOn,
+  type History,
+  type Job,
+  type KeyState,
+} from './history.js';
+import { connectionEndOf } from './sessions.js';
 
 export interface Span {
   readonly fromMs: number;
@@ -47,8 +57,13 @@ export function leaseOf(history: History, job: Job): Lease {
     { fromMs: enteredMs, untilMs: Math.max(endOf(startOf(history, job, writes, takes), job.reportedMs), renewedMs) },
     ...job.extensions.map((one) => ({ fromMs: one.returnedMs, untilMs: endOf(one.calledMs, one.reportedMs) })),
   ];
+  const lastMs = Math.min(
+    leftMs,
+    history.endMs,
+    facts.endsWithConnection === true ? connectionEndOf(history, job) : Infinity,
+  );
   return {
-    spans: spans.map(({ fromMs, untilMs }) => ({ fromMs, untilMs: Math.min(untilMs, leftMs, history.endMs) })),
+    spans: spans.map(({ fromMs, untilMs }) => ({ fromMs, untilMs: Math.min(untilMs, lastMs) })),
     takes,
     lasts: renewals.map((own) => own.at(-1) ?? null),
   };
@@ -68,7 +83,14 @@ function startOf(
     // A lock that renews can give an older lease to a new job.
     const mayBeOld =
       facts.renewal !== null && impairmentsOf(history, call.process, call.calledMs - ttlMs, leftMs).length > 0;
-    return Math.max(call.calledMs, impairedMs - unknownShare * ttlMs) - (mayBeOld ? 2 * unknownShare * ttlMs : 0);
+    // On a busy machine, a program can stand still after its request, and nobody notices it.
+    const sentMs = history.isVirtual
+      ? undefined
+      : requestsOf(history, call.process, call.calledMs, enteredMs).at(-1)?.atMs;
+    return (
+      Math.max(call.calledMs, Math.min(impairedMs, sentMs ?? Infinity) - unknownShare * ttlMs) -
+      (mayBeOld ? 2 * unknownShare * ttlMs : 0)
+    );
   }
   // After a fault, a later write can belong to another client of the same process.
   const times = (impairments.length > 0 ? writes.flat() : takes).flatMap((write) => write?.request!.atMs ?? []);

@@ -16,8 +16,8 @@ export interface Searched {
   readonly result: SearchResult;
   readonly learned: Learned;
   readonly usedServers: readonly number[] | null;
-  /** The arguments that name the lock for the command `simulate`. Null if the lock needs real time. */
-  readonly lockWords: readonly string[] | null;
+  /** The arguments that name the lock for the command `simulate`. */
+  readonly lockWords: readonly string[];
   /** The troubles that the user has chosen. Null for all usual ones. */
   readonly asked: readonly Trouble[] | null;
 }
@@ -59,7 +59,11 @@ function rankOf(finding: LockFinding): number {
 
 export function lockTestOf({ strategy, result, learned, usedServers, lockWords, asked }: Searched): LockTest {
   const { facts, notes, keyParts, standingSuffixes, handOverMs } = learned;
-  const isOnOneServer = strategy.env !== undefined && strategy.topology.kind === 'single' && asked === null;
+  const isOnOneServer =
+    strategy.env !== undefined &&
+    strategy.topology.kind === 'single' &&
+    asked === null &&
+    facts.serverName === undefined;
   const coverage = {
     ...result.coverage,
     leftOut: [...result.coverage.leftOut, ...(isOnOneServer ? ['sentinel', 'redis-cluster'] : [])],
@@ -67,7 +71,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
   const told = result.findings.map(({ story, ...finding }): LockFinding => ({
     ...finding,
     ...(story === undefined ? {} : { story: { ...story, number: numberOf(story.trouble, asked) } }),
-    ...(story === undefined || lockWords === null ? {} : { lockWords }),
+    ...(story === undefined ? {} : { lockWords }),
   }));
   const findings = [...told, ...notes.filter(({ name }) => !told.some((one) => one.name === name))].map(
     (finding): LockFinding =>
@@ -92,11 +96,13 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     findings: findings.filter((one) => !isExplained(one)).toSorted((a, b) => rankOf(b) - rankOf(a)),
     untested: [
       ...missing.map(([part]) => part as LockTestPart),
+      ...(notes.some(({ name }) => name === 'long-lease') ? (['dead-client'] as const) : []),
       ...(result.crashesEarly || !result.isConclusive ? (['faults'] as const) : []),
     ],
     coverage,
     handOverMs,
     renews: facts.renewal !== null,
+    ...(facts.endsWithConnection === true ? { endsWithConnection: true } : {}),
     keyParts,
     standingSuffixes,
     usedServers,

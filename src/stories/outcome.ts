@@ -131,6 +131,7 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
         ...(request === undefined ? {} : { command: requestText(request) }),
         ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
         ...(error == null ? {} : { error: error.text }),
+        ...(history.facts.serverName === undefined ? {} : { server: history.facts.serverName }),
         ...circumstancesOf(finding, history),
         story: storyOf(finding),
       };

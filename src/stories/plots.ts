@@ -46,8 +46,8 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
   const holder = client(2, 0);
   const waiter = client(1, 100, jobMs / 2);
   const longTtl = facts.followsTtl ? { ttlMs: Math.max(longTtlMs, facts.ttlMs) } : {};
-  const onlyIf = (condition: boolean, ...plots: readonly Plot[]): readonly Plot[] => (condition ? plots : []);
-  return [
+  const onlyIf = (condition: boolean, ...some: readonly Plot[]): readonly Plot[] => (condition ? some : []);
+  const plots = [
     plot('one-job', [1], [client(1, 0)], [2, 3]),
     plot('waiter', [1, 2], [holder, waiter]),
     ...onlyIf(
@@ -93,6 +93,11 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
         long(1, 500, keepsLease ? 2 * leaseMs : 200, { lock: 1 }),
       ],
       [2, 3],
+    ),
+    // A pool opens a second connection, and the jobs end in the other order.
+    ...onlyIf(
+      facts.endsWithConnection === true,
+      plot('two-names-at-once', [], [client(1, 0), client(1, 0, jobMs / 2, { lock: 1 })], [2]),
     ),
     // The holder releases the lock between the first and the second command of the waiter.
     plot('just-released', [1], [client(2, 0, 200), waiter], [3, 4], fault('slow-answer', 1, 200)),
@@ -146,6 +151,7 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
       keepsLease ? {} : longTtl,
     ),
   ];
+  return plots.filter(({ name }) => facts.isProgram !== true || !/in-one-process|two-names/.test(name));
 }
 
 /** Returns a story with other orders and timings than those of the plots. `kinds`: the faults to choose from. */

@@ -11,9 +11,11 @@ import {
   type Call,
   type History,
   type Job,
+  type Request,
   type Waiter,
 } from './history.js';
 import { isValidAt } from './lease.js';
+import { connectionEndOf, misplacedUnlock } from './sessions.js';
 
 /** Returns how long clients wait for a lock that nobody uses. In virtual time, this is longer than usual timeouts of a lock. */
 export function patienceOf({ facts, isVirtual }: Pick<History, 'facts' | 'isVirtual'>): number {
@@ -82,6 +84,21 @@ function endlessRenewal(history: History, idleMs: number): Finding | null {
   };
 }
 
+/** A lock can need a few requests to remove an old row and to write its own one. */
+const leastRefusals = 6;
+
+/** Many locks take a duplicate key as the sign that somebody else has the lock. */
+function isOtherError(request: Request): boolean {
+  return hasError(request) && !/duplicate key/.test(request.answers.join());
+}
+
+/** Returns the last request that has succeeded before a time. In real time, a key does not show who has written it. */
+function lastWrite({ requests }: History, atMs: number): Request | undefined {
+  return requests.findLast(
+    ({ executedMs, answers }) => executedMs <= atMs && /^(:1|\+OK)\r/.test(answers.at(-1) ?? ''),
+  );
+}
+
 /** Returns why a client has not got the lock. Null if the history does not prove anything. */
 function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number): Finding | null {
   const { endMs, calls, deaths, facts } = history;
@@ -101,12 +118,19 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
   });
   if (isImpaired(history, call.process, endMs))
     return found(call.returnedMs === Infinity ? 'stuck' : 'never-reconnects');
+  const unlock = facts.endsWithConnection === true ? misplacedUnlock(history) : undefined;
+  if (unlock !== undefined) return { ...found('unlock-on-other-connection'), request: unlock };
+  const aging = history.agings.findLast(({ atMs }) => atMs > endMs - idleMs);
+  if (aging?.row?.isOld === true && facts.endsWithConnection !== true && !hasLostConnection(history, call.process)) {
+    const answered = requestsOf(history, call.process, aging.atMs, endMs).filter((one) => one.executedMs < Infinity);
+    if (answered.length >= leastRefusals && !answered.some(isOtherError)) return found('row-never-expires');
+  }
   const span = takenSpans(history, call.lock).at(-1);
   const isRefused = requests.length >= 2;
   if (span?.untilMs === Infinity)
     return {
       ...found('never-expires'),
-      request: history.keys.findLast(({ lock }) => lock === call.lock)?.request ?? undefined,
+      request: history.keys.findLast(({ lock }) => lock === call.lock)?.request ?? lastWrite(history, span.fromMs),
     };
   // The lock has a long lease.
   if (span !== undefined && span.untilMs > endMs - ms / 2 && span.fromMs < endMs - ms) return null;
@@ -143,8 +167,22 @@ export function notesOf(history: History, leases: Leases): readonly Finding[] {
     ...calls.flatMap((call) => withoutTimeout(history, call) ?? []),
     ...history.jobs.flatMap((job) => (isValidAt(leases.get(job)!, job.leftMs) ? (keptAfter(history, job) ?? []) : [])),
     ...blockedWithoutHolder(history),
+    ...history.jobs.flatMap((job) => afterDisconnect(history, job) ?? []),
     ...history.jobs.flatMap((job) => lateStart(history, job) ?? []),
   ];
+}
+
+/** Finds a job that goes on beside the next holder, after its lock has ended with its connection. */
+function afterDisconnect(history: History, job: Job): Finding | null {
+  if (history.facts.endsWithConnection !== true) return null;
+  const lostMs = Math.max(job.enteredMs, connectionEndOf(history, job));
+  const next = history.jobs.find(
+    (one) =>
+      one !== job && one.call.lock === job.call.lock && one.enteredMs > lostMs && one.enteredMs < job.leftMs - 100,
+  );
+  return next === undefined
+    ? null
+    : { name: 'works-after-disconnect', atMs: next.enteredMs, clients: [next.call.client, job.call.client] };
 }
 
 /** Finds a call that has waited during a whole silence, without sending anything. */

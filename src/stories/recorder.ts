@@ -20,6 +20,8 @@ export function hashOf(script: string): string {
 /** Returns the name of a command, or the hash of its script. */
 function nameOf([name = '', first = '', second = '']: readonly string[]): string {
   const upper = name.toUpperCase();
+  // An SQL statement can contain its values.
+  if (upper.includes(' ')) return upper.replaceAll(/'[^']*'|(?<![\w$])-?\d+/g, '?');
   if (upper === 'SCRIPT' && second !== '') hashOf(second);
   if (!upper.startsWith('EVAL')) return upper;
   return upper.startsWith('EVALSHA') ? first.toLowerCase() : hashOf(first);

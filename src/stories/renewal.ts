@@ -51,6 +51,11 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
   const lostMs = Math.min(expiredMs, next?.enteredMs ?? Infinity);
   // A lock may give up if it tells its caller.
   if (lostMs >= leftMs || (call.returnedMs <= lostMs && call.error !== null)) return null;
+  if (facts.endsWithConnection === true && next !== undefined) {
+    const isDisturbed = impairmentsOf(history, call.process, call.calledMs, lostMs).length > 0;
+    const clients = [next.call.client, call.client];
+    return isDisturbed ? null : { atMs: lostMs, clients, ...explainOverlap(history, leases, job, next, lostMs) };
+  }
   const renewedMs = Math.min(...lease.lasts.flatMap((last) => last?.atMs ?? []));
   const isRenewed = renewedMs > enteredMs && renewedMs < Infinity;
   const sinceMs = isRenewed ? renewedMs - marginMs : Math.min(renewedMs, call.calledMs);

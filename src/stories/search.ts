@@ -40,6 +40,8 @@ export interface SearchOptions {
   /** Exact number of stories. Default: all single faults and a sample of the rest, within `work` */
   readonly stories?: number;
   readonly pairs?: number | 'all';
+  /** Set to play each fault only at the first step of each kind. Default: false */
+  readonly isBrief?: boolean;
   /** Limit for the effort of the search, in about as many commands. Default: no limit */
   readonly work?: number;
   readonly seed?: number;
@@ -162,15 +164,16 @@ export class Search {
             Math.ceil((options.stories ?? Infinity) / 2),
           );
     await this.#playPlots(plots.slice(0, early));
-    const singles = singlesOf(this.#plots, this.#kinds, facts, player.time === 'real').filter(({ story }) =>
+    const all = singlesOf(this.#plots, this.#kinds, facts, player.time === 'real').filter(({ story }) =>
       player.canPlay(story),
     );
-    this.#allSingles = singles.length;
+    this.#allSingles = all.length;
+    const singles = all.filter(({ isFirstOfKind }) => options.isBrief !== true || isFirstOfKind);
     const playSingles = (some: readonly Candidate[]): Promise<void> =>
       this.#play('singles', some, (candidate, { names, steps, hasAllFaults }) => {
         if (hasAllFaults && !names.some(isMistakeName)) this.#firsts.push({ candidate, steps });
       });
-    const first = player.time === 'virtual' ? usualSample / 2 : 0;
+    const first = player.time === 'virtual' ? usualSample / 2 : singles.length;
     await playSingles(singles.slice(0, first));
     await this.#playPlots(plots.slice(early));
     await playSingles(singles.slice(first));

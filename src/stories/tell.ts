@@ -13,6 +13,7 @@ import { leaseOf } from './lease.js';
 
 const mostEvents = 16;
 const maxCommandLength = 80;
+const maxStatementLength = 110;
 
 interface Told extends Omit<StoryEvent, 'line' | 'file'> {
   readonly place?: Place | null;
@@ -31,11 +32,22 @@ export function requestText({ commands, answers, fate }: Request): string {
   const text = shortTokens(commands.map(commandText).join('; ')).replaceAll(/\s+/g, ' ').trimEnd();
   const answer =
     fate === 'refuse' ? 'an error' : answerText(answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '');
-  return hideSecrets(`${text.length > maxCommandLength ? `${text.slice(0, maxCommandLength)}…` : text} → ${answer}`);
+  return hideSecrets(
+    `${shortened(text, /\s/.test(commands[0]?.[0] ?? '') ? maxStatementLength : maxCommandLength)} → ${answer}`,
+  );
+}
+
+function shortened(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text;
 }
 
 function commandText(words: readonly string[]): string {
   const [name = '', second = '', ...rest] = words.map((word) => Buffer.from(word, 'latin1').toString());
+  // The first word of SQL is a whole statement, and the others are its parameters.
+  if (/\s/.test(name.trim()))
+    return words.length === 1
+      ? name
+      : `${shortened(name.trim().replaceAll(/\s+/g, ' '), 60)} with ${[second, ...rest].join(', ')}`;
   // The text of a script is long, and its arguments say more.
   return (/^EVAL/i.test(name) ? [name, '…', ...rest] : [name, second, ...rest]).join(' ').trimEnd();
 }
@@ -159,6 +171,10 @@ function otherEvents(history: History): readonly Told[] {
         isKey: true,
       };
     }),
+    ...history.agings.flatMap(({ atMs, row }): Told[] => {
+      const text = `lockbench makes the row of the lock in the table ${row?.table} four years old`;
+      return row === null ? [] : [{ kind: 'trouble', atMs, text, isKey: true }];
+    }),
     ...calls.flatMap(({ client, error, returnedMs }): Told[] => {
       const text = `${client} gets an error: ${error?.text}`;
       return error === null ? [] : [{ kind: 'client', atMs: returnedMs, text, sameAs: text }];
@@ -279,6 +295,8 @@ function conclusionOf({ name, clients: [first = 'Nobody', second], ms = 0 }: Fin
       return `The lock expires only after ${time}`;
     case 'renewal-goes-on':
       return `Nobody has worked for ${time}, but the lock is extended again and again`;
+    case 'works-after-disconnect':
+      return `${second} still works, although its lock has ended with its connection`;
     case 'crashes':
       return 'In production, the program would have to be started again';
     case 'blocks-itself':
@@ -335,7 +353,7 @@ export function drawingOf(history: History, untilMs: number): Omit<Scene, 'steps
     lanes: [
       ...names.map((name) => ({ name, kind: 'client' as const })),
       ...Array.from({ length: facts.servers }, (_, at) => ({
-        name: facts.servers === 1 ? 'Redis' : `server ${at + 1}`,
+        name: facts.servers === 1 ? (facts.serverName ?? 'Redis') : `server ${at + 1}`,
         kind: 'server' as const,
       })),
     ],

@@ -35,6 +35,7 @@ const connectLimitMs = 5000;
 const settleLimitMs = 2000;
 const settleStepMs = 50;
 const closeLimitMs = 1000;
+const justBrokenMs = 1000;
 
 type Usage = Pick<WorkerReport, 'commands' | 'roundTrips' | 'nodeFailures' | 'backlog'>;
 
@@ -45,6 +46,8 @@ export interface Connection {
   readonly clientOptions: Readonly<Record<string, unknown>>;
   /** Returns whether an error means that a command of a published lock library failed. */
   isFailedCommand(error: unknown): boolean;
+  /** Returns whether a connection of a user's lock has broken a moment ago. */
+  hasJustBroken(): boolean;
   meter(): () => Usage;
   /**
    * Waits until all locks are released on the servers, up to a time limit. Returns the number of releases that are
@@ -58,24 +61,35 @@ export interface Connection {
 export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<Connection> {
   const { plan, strategy, endpoints, index, traceFile } = task;
   const design = loaded ?? (await loadStrategy(strategy));
+  const clientName = `${plan.keyPrefix}w${index}`;
   const opened = await openBackend(strategy, endpoints, {
     connectTimeoutMs,
     readyWaitMs,
-    clientName: `${plan.keyPrefix}w${index}`,
+    clientName,
     scripts: design.scripts ?? [],
   });
   checkOpenFiles();
   const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
   if (design.isModule === true) watchLockFile(task);
-  const traffic = design.isModule === true ? new LockTraffic(endpoints) : null;
+  // Faults find the PostgreSQL sessions of a worker by this name.
+  if (design.isModule === true && strategy.backend === 'postgres') process.env['PGAPPNAME'] = clientName;
+  const traffic = design.isModule === true ? new LockTraffic(endpoints, strategy.backend) : null;
   const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
   const session = await openSession(design, task, recordedClient(opened, recorder));
+  let brokenMs = -Infinity;
+  if (traffic !== null)
+    traffic.onBreak = () => {
+      brokenMs = nowMs();
+      // lockbench does not know which lock belongs to which connection.
+      if (strategy.claims.lease === 'session') session.loseLocks?.();
+    };
   return {
     session,
     recorder,
     clientOptions: clientOptionsOf(task, opened, design, session),
     isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
+    hasJustBroken: () => nowMs() < brokenMs + justBrokenMs,
     meter() {
       const meter = traffic ?? opened.meter;
       const { commands, roundTrips } = meter;

@@ -92,7 +92,7 @@ function sendFrames(frames: FrameSource, { window }: Control, { operations, mach
   return () => stop();
 }
 
-exitWithParent();
+exitWithParent(undefined, (error) => rounds.survives(error));
 let onWindowMessage: ReturnType<typeof startRound> = () => {};
 process.once('message', (plugins: WorkerPlugins) => {
   process.on('message', (message: ToWorker<ProcessTask>) => {

@@ -10,6 +10,7 @@ import { WorkerRound } from './work.js';
 
 export class RoundRunner {
   #connecting: Promise<Connection> | null = null;
+  #connection: Connection | null = null;
   #work: WorkerRound | null = null;
   readonly #waiting = new Set<Contender>();
   #task: WorkerTask | null = null;
@@ -31,6 +32,16 @@ export class RoundRunner {
     else this.#work?.tell(message);
   }
 
+  /**
+   * Returns whether the worker goes on after an error that nobody has handled. A client of PostgreSQL throws such an error
+   * if its connection breaks. The report says so, but the records of this worker are still needed.
+   */
+  survives(error: unknown): boolean {
+    if (this.#task?.strategy.backend !== 'postgres' || this.#connection?.hasJustBroken() !== true) return false;
+    this.#work?.notHandled(error instanceof Error ? error : new Error(String(error)), false);
+    return true;
+  }
+
   async #connect(task: WorkerTask): Promise<Connection> {
     if (task.strategy.file !== null) shortenClientWarnings();
     if (task.strategy.env !== undefined) this.#guard(task);
@@ -38,8 +49,9 @@ export class RoundRunner {
     // Without a listener, Node would end this worker, and the run would say nothing about the lock.
     process.on('unhandledRejection', (error) => {
       if (!connection.isFailedCommand(error)) throw error;
-      this.#work?.notHandled(error as Error);
+      this.#work?.notHandled(error as Error, true);
     });
+    this.#connection = connection;
     return connection;
   }
 

@@ -99,10 +99,13 @@ export class Tally {
     this.errorSamples.set(name, `the strategy threw ${hideSecrets(message)}`);
   }
 
-  notHandled({ message }: Error): void {
+  notHandled({ message }: Error, isRejection: boolean): void {
+    const text = hideSecrets(message);
     this.errorSamples.set(
       'not handled',
-      `a command failed, and the library does not handle this error (${hideSecrets(message)}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`,
+      isRejection
+        ? `a command failed, and the library does not handle this error (${text}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`
+        : `a connection broke, and the lock does not handle this error (${text}). This would end your program. Listen for "error" on the pool and on each client`,
     );
   }
 

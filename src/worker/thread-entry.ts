@@ -7,12 +7,18 @@ const send = (message: FromWorker): void => parentPort!.postMessage(message);
 const port: Port = { send, sendNow: send, currentCounters: () => null, block: blockThread, killProcess: null };
 
 const endWorker = (): void => process.exit();
-const rounds = new RoundRunner((error) => {
+const fail = (error: unknown): void => {
   send({ kind: 'failed', error: errorData(error) });
   endWorker();
-}, endWorker);
+};
+const rounds = new RoundRunner(fail, endWorker);
 parentPort!.on('message', (message: ToWorker) => {
   if (message.kind === 'task') rounds.begin(message.task, port);
   else rounds.tell(message);
 });
-void preloadPlugins(workerData as WorkerPlugins);
+const plugins = workerData as WorkerPlugins;
+if (plugins.strategy.env !== undefined && plugins.strategy.backend === 'postgres')
+  process.on('uncaughtException', (error) => {
+    if (!rounds.survives(error)) fail(error);
+  });
+void preloadPlugins(plugins);

@@ -69,8 +69,8 @@ export class WorkerRound {
   }
 
   /** Records that the lock library ignored the failure of one of its commands. */
-  notHandled(error: Error): void {
-    this.#context?.tally.notHandled(error);
+  notHandled(error: Error, isRejection: boolean): void {
+    this.#context?.tally.notHandled(error, isRejection);
   }
 
   async run(connecting: Promise<Connection>): Promise<void> {

@@ -1,7 +1,7 @@
 /** The lock `redis.lock.Lock` of the Python package redis-py. Source: redis-py documentation, "Lock". */
 import type { LockStrategy } from '../../src/contract/index.js';
 import { openPythonLock } from '../shared/python-program.js';
-import { serverUrl } from '../../src/base/lock-file.js';
+import { serverUrl } from '../../src/base/server-variables.js';
 
 const library = 'python3-redis';
 
@@ -18,5 +18,8 @@ export default {
     ttl: { minMs: 10, maxMs: 86_400_000 },
   }),
   open: ({ endpoints }, env) =>
-    openPythonLock({ file: 'redis_py.py', library, urls: endpoints.map(serverUrl), canExtend: true }, env),
+    openPythonLock(
+      { file: 'redis_py.py', library, urls: endpoints.map((one) => serverUrl(one)), canExtend: true },
+      env,
+    ),
 } satisfies LockStrategy<'library'>;

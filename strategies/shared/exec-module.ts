@@ -126,9 +126,13 @@ export function execModule(
     };
     return {
       processRoundTripUs: await roundTripUs(echo),
-      async start(count) {
+      async start(count, name) {
         while (all.length < count) idle.push(start());
-        await Promise.all(all.map((process) => process.ask({ do: 'start' })));
+        await Promise.all(
+          all.map((process, at) =>
+            name === undefined ? process.ask({ do: 'start' }) : useOnce(process, `${name}-${at}`),
+          ),
+        );
       },
       async acquire(key, ttlMs, waitMs) {
         const process = take();
@@ -136,7 +140,7 @@ export function execModule(
         let answer: Answer;
         try {
           answer = await process.ask({ do: 'acquire', key, ttlMs, waitMs });
-          isHeld = answer.lock !== undefined && answer.lock !== null && answer.lock !== false;
+          isHeld = hasLock(answer);
         } finally {
           if (!isHeld) idle.push(process);
         }
@@ -173,6 +177,16 @@ export function execModule(
       close: () => all.forEach((one) => one.close()),
     };
   };
+}
+
+function hasLock({ lock }: Answer): boolean {
+  return lock !== undefined && lock !== null && lock !== false;
+}
+
+/** Any answer shows that a program is ready. Its errors are reported when it is used. */
+async function useOnce(process: LockProcess, key: string): Promise<void> {
+  const answer: Answer = await process.ask({ do: 'acquire', key, ttlMs: 1000, waitMs: 0 }).catch(() => ({}));
+  if (hasLock(answer)) await process.ask({ do: 'release', key, lock: answer.lock }).catch(() => {});
 }
 
 const echoRequests = 100;

@@ -4,13 +4,13 @@
 import type {
   AcquireOutcome,
   AcquireRequest,
+  BackendName,
   Backlog,
   ExtendOutcome,
   Failure,
   Grant,
   HandleLock,
   JobLock,
-  Judgement,
   LibraryServers,
   LockFacts,
   LockModule,
@@ -18,10 +18,10 @@ import type {
   LockStrategy,
   ReleaseOutcome,
   StrategyEnv,
-  Topology,
 } from '../../src/contract/index.js';
 import { monotonicMs } from '../../src/base/client-clock.js';
-import { serverUrl, whyNoLock } from '../../src/base/lock-file.js';
+import { moduleJudgement, whyNoLock } from '../../src/base/lock-file.js';
+import { serverUrl } from '../../src/base/server-variables.js';
 import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { Lease, letGo } from './lease.js';
@@ -37,8 +37,11 @@ const waitedShare = 0.5;
 export interface ProgramLock extends HandleLock {
   /** Shortest time in µs for a request to a process that has no lock. Null if it could not be measured. */
   readonly processRoundTripUs: number | null;
-  /** Starts this number of processes, and waits until they are ready. Only for the programs in `strategies/python`. */
-  start(count: number): Promise<void>;
+  /**
+   * Starts this number of processes, and waits until they are ready. To show this, each takes and releases a lock whose name
+   * begins with `name`. The programs in `strategies/python` need no name.
+   */
+  start(count: number, name?: string): Promise<void>;
   release(lock: unknown): Promise<{ readonly lost: boolean }>;
   /** Sends a signal to all processes. */
   signal(signal: NodeJS.Signals): void;
@@ -55,9 +58,9 @@ interface Redis {
   pttl(key: string): Promise<number>;
 }
 
-export function strategyOf(name: string, module: LockModule): LockStrategy<'library'> {
+export function strategyOf(name: string, module: LockModule, backend: BackendName = 'redis'): LockStrategy<'library'> {
   const openLock = async ({ endpoints }: LibraryServers): Promise<HandleLock> => {
-    const lock = await module({ urls: endpoints.map(serverUrl) });
+    const lock = await module({ urls: endpoints.map((endpoint) => serverUrl(endpoint, backend)) });
     const wrong = whyNoLock(lock);
     if (wrong !== null) throw new TypeError(wrong);
     return 'withLock' in lock ? handlesOf(lock) : lock;
@@ -72,30 +75,21 @@ export function strategyOf(name: string, module: LockModule): LockStrategy<'libr
     topology: 'single',
     topologies: ['quorum', 'replicated', 'sentinel', 'redis-cluster'],
     options: {},
-    judge: (_, topology) => judge(topology),
+    judge: (_, topology) => moduleJudgement(topology),
     async open(servers, env) {
       const lock = await openLock(servers);
+      if (isProgram(lock)) await lock.start(env.clients ?? 1, `${env.keyPrefix ?? ''}start-${env.token()}`);
       if (env.leaseKey === undefined) return new ModuleSession(lock, env);
-      const clients = (await servers.connect({ ioredis: {}, nodeRedis: {}, reconnectMs: null })) as readonly Redis[];
+      const options = { ioredis: {}, nodeRedis: {}, reconnectMs: null };
+      const clients = (env.leaseKey === null ? [] : await servers.connect(options)) as readonly Redis[];
       const leases = new RenewedLeases(env, (key) => Promise.all(clients.map((client) => client.pttl(key))));
       return new ModuleSession(lock, env, {}, leases);
     },
   };
 }
 
-function judge({ kind, nodes }: Topology): Judgement {
-  const spare = kind === 'quorum' ? Math.ceil(nodes / 2) - 1 : 0;
-  return {
-    claims: {
-      exclusion: true,
-      expires: true,
-      ownerRelease: true,
-      toleratesDown: spare,
-      toleratesLoss: 0,
-      honoursWaitTime: false,
-    },
-    ttl: { minMs: 10, maxMs: 86_400_000 },
-  };
+export function isProgram(lock: object): lock is ProgramLock {
+  return 'processRoundTripUs' in lock;
 }
 
 interface RunningJob {
@@ -142,6 +136,7 @@ export class ModuleSession implements LockSession {
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly hasOwnConnections = true;
   readonly #calls = new Set<Promise<unknown>>();
+  readonly #held = new Set<ModuleLease>();
   #peak = 0;
 
   constructor(
@@ -152,7 +147,7 @@ export class ModuleSession implements LockSession {
     private readonly leases?: RenewedLeases,
   ) {
     this.clientOptions = clientOptions;
-    if ('signal' in lock) {
+    if (isProgram(lock)) {
       this.signalProcesses = (signal) => lock.signal(signal);
       this.clientOptions = { ...clientOptions, processRoundTripUs: lock.processRoundTripUs };
     }
@@ -185,6 +180,7 @@ export class ModuleSession implements LockSession {
           grant.isOver(this.env.nowMs());
         });
       void this.leases?.follow(grant, request.ttlMs);
+      this.#held.add(grant);
       return { kind: 'granted', grant, decidedMs };
     });
   }
@@ -194,9 +190,10 @@ export class ModuleSession implements LockSession {
     // A lock of the user does not say whether it was lost.
     const isOver = lease.hasEnded(this.env.nowMs());
     letGo(grant);
+    this.#held.delete(lease);
     try {
       const answer = await this.#call(this.lock.release(lease.lock));
-      const isLost = 'signal' in this.lock ? (answer as { lost: boolean }).lost : isOver;
+      const isLost = isProgram(this.lock) ? (answer as { lost: boolean }).lost : isOver;
       return { kind: isLost ? 'lost' : 'released' };
     } catch (error) {
       return { kind: 'unknown', failure: failureOf(error) };
@@ -217,6 +214,13 @@ export class ModuleSession implements LockSession {
     }
     lease.validUntilMs = startMs + ttlMs;
     return { kind: 'extended', validUntilMs: lease.validUntilMs };
+  }
+
+  loseLocks(): void {
+    for (const lease of this.#held) {
+      lease.shorten(this.env.nowMs());
+      lease.lose();
+    }
   }
 
   async quiesce(): Promise<void> {

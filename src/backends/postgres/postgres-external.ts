@@ -47,7 +47,7 @@ async function withPooling(endpoint: NodeEndpoint, { clients }: ServerSettings):
   return sharesSessions ? { ...endpoint, sharesSessions } : endpoint;
 }
 
-type Lock = Pick<StrategyPlan, 'label' | 'claims'>;
+type Lock = Pick<StrategyPlan, 'label' | 'claims' | 'env'>;
 
 /** Opens `count` connections at the same time, and returns whether some of them share a session. */
 async function openTogether(endpoint: NodeEndpoint, count: number, locks: readonly Lock[]): Promise<boolean> {
@@ -101,7 +101,8 @@ class Visitor {
 function refuseLocksWithSession({ host, port }: NodeEndpoint, locks: readonly Lock[]): void {
   const labelsOf = (needsNoSession: boolean): string =>
     locks
-      .filter(({ claims }) => (claims.needsNoSession ?? false) === needsNoSession)
+      // For a user's own lock, the test shows whether it works behind a pooler.
+      .filter(({ claims, env }) => (claims.needsNoSession ?? env !== undefined) === needsNoSession)
       .map(({ label }) => label)
       .join(',');
   const [refused, possible] = [labelsOf(false), labelsOf(true)];

@@ -112,7 +112,7 @@ export interface ServerSettings {
   readonly clients?: Pick<Plan, 'workers' | 'contenders'> & {
     readonly ttlMs?: number;
     readonly strategies: readonly (Pick<StrategyPlan, 'backend' | 'label' | 'claims'> &
-      Partial<Pick<StrategyPlan, 'name' | 'file'>>)[];
+      Partial<Pick<StrategyPlan, 'name' | 'file' | 'env'>>)[];
   };
   /** Shows a message to the user, for example that another lockbench run uses the same servers. */
   readonly note?: (text: string) => void;

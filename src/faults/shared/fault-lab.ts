@@ -155,7 +155,10 @@ function newFaultRun(
     const found = await catchInAnyWorker(contenders, event, nth, action, timeoutMs);
     if (found === null) return null;
     // A lock from the user's own file does not tell lockbench which token it has stored on the servers.
-    const caught = strategy.file !== null && strategy.library !== null ? { ...found, token: null } : found;
+    const caught =
+      strategy.file !== null && (strategy.library !== null || strategy.env !== undefined)
+        ? { ...found, token: null }
+        : found;
     if (action.kind !== 'keep-inside') {
       stopped.push(caught.name);
       return caught;
@@ -171,6 +174,7 @@ function newFaultRun(
   const lab: FaultLab = {
     fault,
     backend: strategy.backend,
+    ...(strategy.env === undefined ? {} : { isModule: true }),
     topology: strategy.topology,
     claims: strategy.claims,
     ttlMs: plan.ttlMs,

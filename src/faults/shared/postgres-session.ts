@@ -14,13 +14,36 @@ export interface EndedSessions {
   readonly problem: string | null;
 }
 
-export function endSessionOf({ key }: AffectedContender, lab: FaultLab): Promise<EndedSessions> {
-  return endSessions(lab, sessionsOfLock, lab.keyPrefix + key);
+/** A user's own lock has names that lockbench does not know, so all sessions of its worker are ended. */
+export async function endSessionOf(holder: AffectedContender, lab: FaultLab): Promise<EndedSessions> {
+  const name = lab.keyPrefix + holder.key;
+  const isKnown = ((await lab.servers[0].call(sessionsOfLock, name)) as readonly unknown[]).length > 0;
+  return isKnown ? endSessions(lab, sessionsOfLock, name) : endSessionsOfWorker(holder, lab);
 }
 
 /** Ends all PostgreSQL sessions of a worker. The name of a session contains the number of its worker. */
 export function endSessionsOfWorker({ worker }: AffectedContender, lab: FaultLab): Promise<EndedSessions> {
   return endSessions(lab, sessionsOfWorker, `${lab.keyPrefix}w${worker}`);
+}
+
+const sessionsWithLock = `${sessionsOfWorker} AND (state = 'idle in transaction'
+  OR pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted))`;
+const tablesOfWorker = `SELECT DISTINCT pg_class.oid::regclass::text FROM pg_class, pg_stat_activity
+  WHERE application_name = $1 AND relkind = 'r' AND pg_relation_size(pg_class.oid) < 20000000 AND strpos(query, relname) > 0`;
+
+/** Returns whether a worker has a lock in one of its sessions, or has just used a table with a row for its key. */
+export async function storesOwnLock({ worker, key }: AffectedContender, lab: FaultLab): Promise<boolean> {
+  const rowsOf = async (sql: string, value: string): Promise<readonly (readonly [string])[]> =>
+    (await lab.servers[0].call(sql, value)) as unknown as readonly (readonly [string])[];
+  const name = `${lab.keyPrefix}w${worker}`;
+  if ((await rowsOf(sessionsWithLock, name)).length > 0) return true;
+  for (const [table] of await rowsOf(tablesOfWorker, name))
+    if (
+      (await rowsOf(`SELECT 1 FROM ${table} AS stored WHERE strpos(stored::text, $1) > 0`, lab.keyPrefix + key))
+        .length > 0
+    )
+      return true;
+  return false;
 }
 
 async function endSessions(lab: FaultLab, which: string, name: string): Promise<EndedSessions> {

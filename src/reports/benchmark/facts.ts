@@ -63,12 +63,17 @@ function otherTtls(runs: readonly RunResult[]): readonly string[] {
 export function setupFacts({ runs, environment }: Result): readonly Fact[] {
   return sharedFacts(runs, (run) => {
     if (run.topology.kind === 'none') return ['no server', ...resourceTexts(run)].join('; ');
+    if (run.lockTest?.usedServers?.length === 0)
+      return ['servers that lockbench has not named', ...resourceTexts(run)].join('; ');
     const library = libraryOf(run);
     const version = environment.clients[library];
     const { package: published } = run.clientOptions;
     const design = typeof published === 'string' ? `${published} on ` : '';
     const name = library === 'node:http2' ? 'HTTP/2 of Node.js' : library;
-    const client = `connected with ${design}${version === undefined ? name : `${name} ${version}`}`;
+    const client =
+      run.lockTest !== undefined
+        ? 'connected with its own client'
+        : `connected with ${design}${version === undefined ? name : `${name} ${version}`}`;
     return [topologyText(run), ...latencyTexts(run), durabilityText(run), client, ...resourceTexts(run)].join('; ');
   });
 }

@@ -48,7 +48,10 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
           text: `To repeat this run with the same seed (${seed}):`,
           command: commandLine(`--plan ${shellQuoted(`${folder}/plan.json`)}`),
         };
-  const servers = [...new Set(environment.servers.map(({ version }) => version))].join(', ');
+  const isElsewhere = runs.length > 0 && runs.every(({ lockTest }) => lockTest?.usedServers?.length === 0);
+  const servers = isElsewhere
+    ? 'servers that lockbench has not named'
+    : [...new Set(environment.servers.map(({ version }) => version))].join(', ');
   return {
     title: 'lockbench',
     outcome: outcomeOf(exitCode, !runs.some((run) => heldTwice(run) === 'not decided')),

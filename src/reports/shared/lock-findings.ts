@@ -36,7 +36,8 @@ export function leakText(leak: Leak): string {
 
 /** Returns what was found, without the name of the lock. */
 export function lockFindingText(finding: LockFinding): string {
-  const { ms, command, place, error, story, reason } = finding;
+  const { ms, command, place, error, story, reason, server = 'Redis' } = finding;
+  const forRedis = (cure: string): string => (server === 'Redis' ? `. ${cure}` : '');
   const time = formatMs(ms ?? 0);
   const sent = [place, command].filter((one) => one !== undefined).join(': ');
   /** The command that has caused the finding, in brackets. */
@@ -47,8 +48,8 @@ export function lockFindingText(finding: LockFinding): string {
   const name = finding.name === 'story' ? (story?.mistake ?? 'overlap') : finding.name;
   const texts: Readonly<Record<Exclude<LockFindingName, 'story'>, string>> = {
     overlap: `${twice}, although the lease of the first one had not ended`,
-    'fails-open': `${twice}, because a client began its job although Redis had failed or not answered${by}. Run the job only if Redis has confirmed the lock. If you want this behaviour, add --accept fails-open`,
-    'no-command': `${twice}, because a client began its job without asking Redis, although its process did not have the lock`,
+    'fails-open': `${twice}, because a client began its job although ${server} had failed or not answered${by}. Run the job only if ${server} has confirmed the lock. If you want this behaviour, add --accept fails-open`,
+    'no-command': `${twice}, because a client began its job without asking ${server}, although its process did not have the lock`,
     'not-refused': `${twice}, because a client began its job${(ms ?? 0) > 500 ? ` after waiting for ${time}` : ''}, although its commands had not taken the lock${by}`,
     'shared-token': `${twice}, because both had the same token, so the second one passed as the holder${by}. Use a new random token for each call`,
     'no-majority': `${twice}, because a client began its job with the lock on only a minority of the servers. It needs more than half of all servers, also if some do not answer`,
@@ -60,13 +61,15 @@ export function lockFindingText(finding: LockFinding): string {
     'overwrites-lock': `${twice}, because a command took the lock although another client had it${by}${isPlainSet ? '. Test and take the lock in one step: SET key token NX PX 10000' : ''}`,
     'short-lease': `${twice}, because a command let the key live for only ${time}, which is less than the TTL${by}`,
     'false-extension': `${twice}, because extend reported success, although its client did not have the lock for another TTL`,
-    'client-clocks': `${twice}, because the clocks of the app servers differ. Let Redis decide when a lock expires, and not the clocks of the clients`,
+    'client-clocks': `${twice}, because the clocks of the app servers differ. Let ${server} decide when a lock expires, and not the clocks of the clients`,
+    'shared-session': `${twice}, because both used the same PostgreSQL session, and a session can take its own advisory lock again${by}. Each holder needs a connection of its own for the whole job, such as pool.connect() gives, and no pooler in transaction mode`,
+    'no-transaction': `${twice}, because the lock lasts only until the end of its transaction, and no transaction was open during the job${by}. Send BEGIN first on the same connection, and COMMIT after the job`,
     'server-lost-lock': `${twice}, because a server forgot the lock before its lease had ended. Only fencing tokens protect the data then`,
     'granted-late':
       'a client got the lock, although its lease had already ended. Read the clock again when the answer arrives, and give the lock back if too little time is left',
     'late-write':
       'a client wrote its result after the next client had got the lock. No lock can prevent this. Let the storage check fencing tokens',
-    'renewal-stops': `the lock stopped extending its lease while the job was running${command === undefined ? ', although Redis answered' : `, after one renewal had failed${by}. Go on after an error`}`,
+    'renewal-stops': `the lock stopped extending its lease while the job was running${command === undefined ? `, although ${server} answered` : `, after one renewal had failed${by}. Go on after an error`}`,
     'renewal-missing-after-wait': 'after a client had waited for the lock, its lease was not extended in time',
     'renewal-without-effect': `a job lost its lock, because the renewal has no effect${by}`,
     'renewal-too-rare': `a job that takes longer than the TTL loses the lock, because the lease is extended only every ${long}. Extend it several times per TTL, such as every third of the TTL`,
@@ -74,20 +77,22 @@ export function lockFindingText(finding: LockFinding): string {
       'a fencing token was not larger than the one before, so the storage cannot know which client is the newest',
     'fence-expires': `the fencing tokens began again after a pause of ${time}. The storage then refuses the new client. A counter of fencing tokens must never expire`,
     'never-expires': `the lock never expires, so nobody gets it again if its client does not release it${by === '' ? '' : `. This command left the key without an expiry${by}`}. Set the expiry in the command that takes the lock: SET key token NX PX 10000`,
+    'row-never-expires': `the row of the lock never expires, so nobody gets the lock again if its client dies. Clients were refused also after lockbench had made the row four years old${by}. Store the end of the lease, and let the statement that takes the lock replace an expired row. If a periodic job deletes old rows, add --accept row-never-expires`,
     'lease-grows': `each renewal makes the lease longer${by}. After a long job, the lock of a dead client stays for ${time}. Set the time that is left to one TTL`,
-    'wrong-unit': `the lock of a dead client stays for ${long}, because the TTL is in milliseconds, but the lock uses it as seconds${by}. In Redis, use PX and PEXPIRE, and not EX and EXPIRE`,
+    'wrong-unit': `the lock of a dead client stays for ${long}, because the TTL is in milliseconds, but the lock uses it as seconds${by}${forRedis('In Redis, use PX and PEXPIRE, and not EX and EXPIRE')}`,
     'renewal-goes-on': `the lock is still extended although nobody works, so nobody else gets it again${by}`,
     'never-released': `after a job has failed, its lock is extended for ever${by}. Stop the renewal and release the lock in a finally block`,
     'extended-by-others': `a lock that nobody releases never expires as long as clients ask for it, because each refused attempt extends it${by}. Only the attempt that gets the lock may set its expiry`,
     'never-granted': `a client waited for ${long} without asking again, although nobody had the lock`,
     'locked-out': `a client was refused for ${long}, although nobody had the lock${by}. Something that an earlier call has left behind blocks it, such as a place in a queue or a flag`,
+    'unlock-on-other-connection': `the lock stays after its job, because lock and unlock were sent on different connections of a pool${by}. Only the session that has an advisory lock can release it. Use one connection for both, such as pool.connect() gives, and no pooler in transaction mode`,
     'needs-all-servers': 'nobody gets the lock while a minority of the servers is down',
     'lost-script': `nobody gets the lock any more after Redis has forgotten its scripts, which happens at each restart${by}. If EVALSHA fails with NOSCRIPT, send the script with EVAL`,
     crashes:
       error?.startsWith('the lock ') === true
         ? thrown.slice(2)
         : `an error that nobody handles ends the program${thrown}`,
-    stuck: 'a call never ends if its connection dies. Set a timeout, such as commandTimeout of ioredis',
+    stuck: `a call never ends if its connection dies. Set a timeout${server === 'Redis' ? ', such as commandTimeout of ioredis' : server === 'PostgreSQL' ? ', such as query_timeout of pg' : ''}`,
     'blocks-itself': 'keys of refused attempts block the lock until they expire. Release them after each attempt',
     'never-reconnects': 'after a connection has broken, its process never gets the lock again',
     'release-fails': `after a fault is over, the release still fails, so locks stay until they expire${by}`,
@@ -95,6 +100,9 @@ export function lockFindingText(finding: LockFinding): string {
     'kept-after-job': `after a job has ended, the lock stays for another ${time}${by}`,
     'kept-after-failure': `if a job fails, its lock stays for ${time}. Release it in a finally block`,
     'kept-after-death': `if a client dies, its lock is free again after ${time}`,
+    'long-lease': `if a client dies, its lock stays for more than ${time}, although the TTL is shorter`,
+    'works-after-disconnect':
+      'the lock ends with its connection. After a connection had broken, its job went on beside the next holder. Only fencing tokens protect the data then',
     'lost-wake-up': `a waiting client missed the message about a release, and slept for ${time}`,
     'slow-recovery': `after a fault, clients were refused for ${time}, although nobody had the lock`,
     leak: finding.leak === undefined ? '' : leakText(finding.leak),

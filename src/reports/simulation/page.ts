@@ -8,6 +8,7 @@ import {
   type Story,
   type StoryEvent,
 } from '../../contract/index.js';
+import { productNames } from '../../base/server-variables.js';
 import { formatCount } from '../../base/units.js';
 import { coverageText, eventText, lockFindingText, noteTexts, untestedText } from '../shared/lock-findings.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
@@ -78,7 +79,9 @@ export function simulationText(simulation: Simulation, command: string): string 
 
 export function simulationPage(simulation: Simulation, exitCode: number, command: string): Page {
   const { strategy, found, findings, refusal, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
-  const list = Object.entries(versions).map(([name, version]) => (name === 'redis' ? version : `${name} ${version}`));
+  const list = Object.entries(versions).map(([name, version]) =>
+    name in productNames ? version : `${name} ${version}`,
+  );
   const mistakes = mistakesOf(simulation);
   const told = findings.filter(({ story }) => story !== undefined);
   const [first] = mistakes;
@@ -87,9 +90,9 @@ export function simulationPage(simulation: Simulation, exitCode: number, command
     outcome: outcomeOf(exitCode, exitCode === exitCodes.ok),
     answer: answerOf(simulation, command),
     intro: [
-      `Played in virtual time (${list.join(', ')}).`,
+      `Played in ${coverage.time} time (${list.join(', ')}).`,
       ...(first === undefined || coverage.steps === 0 ? [] : [`${strategy}: ${coverageText(coverage, true)}.`]),
-      'Lost data and wrong clocks of servers need --fault.',
+      `Lost data and wrong clocks of servers need ${coverage.time === 'real' ? '--strategy with ' : ''}--fault.`,
       ...(runsCronJobsTwice === true ? [cronNote] : []),
     ],
     blocks: [

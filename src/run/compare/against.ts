@@ -4,7 +4,6 @@
  */
 import { wallClock } from '../../base/clock.js';
 import type { Observer } from '../../base/observer.js';
-import { ServerHosts } from '../../backends/servers.js';
 import { costOrReason } from '../../checks/shared/metrics.js';
 import { judgeFigure } from '../../checks/shared/thresholds.js';
 import {
@@ -17,7 +16,7 @@ import {
   type StrategyPlan,
   type ThresholdPlan,
 } from '../../contract/index.js';
-import { testLock } from '../../preflight/lock-test.js';
+import { testLock, withOwnServers } from '../../preflight/lock-test.js';
 import { RunStore } from '../../record/run-folder.js';
 import { hasMistakeIn } from '../../simulation/simulate.js';
 import {
@@ -56,7 +55,6 @@ export interface AgainstOptions {
 
 /** In real time, only large changes count, because this part must not fail a build by chance. */
 const leastChange = 0.25;
-const keyPrefix = 'against:';
 
 export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions): Promise<AgainstDocument> {
   const { observer, signal } = options;
@@ -142,26 +140,15 @@ function versionOf(
   return { costs: costs ?? null, mistakes, coverage: coverage ?? null, isDecided };
 }
 
-async function test(
+function test(
   strategy: StrategyPlan,
   { servers }: AgainstPlan,
   { observer, signal }: AgainstOptions,
 ): Promise<LockTest> {
-  const hosts = new ServerHosts({
-    kind: servers.servers === 'external' ? 'auto' : servers.servers,
-    image: servers.image,
-    persistence: 'none',
-    keyPrefix,
-  });
-  try {
-    const { endpoints } = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
-    const onPhase = (text: string): void => {
-      if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
-    };
-    return await testLock({ strategy, endpoints, keyPrefix, signal, hasCosts: true, onPhase });
-  } finally {
-    await hosts.close();
-  }
+  const onPhase = (text: string): void => {
+    if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
+  };
+  return withOwnServers(strategy, servers, (setup) => testLock({ ...setup, signal, hasCosts: true, onPhase }));
 }
 
 async function realTimePart({ keys, plan, ...rest }: RealTimePlan, options: AgainstOptions): Promise<RealTimePart> {

@@ -1,0 +1,61 @@
+/**
+ * Reads the messages between PostgreSQL and a user's client. Each message has a letter for its type, its length, and its
+ * body. Texts have one character for each byte (latin1). Source: PostgreSQL documentation, "Frontend/Backend Protocol".
+ */
+
+export interface WireMessage {
+  readonly type: string;
+  readonly body: string;
+  /** The whole message. */
+  readonly bytes: string;
+}
+
+export function integerAt(bytes: string, at: number, size: 2 | 4): number {
+  let value = 0;
+  for (let i = 0; i < size; i += 1) value = (value << 8) | bytes.charCodeAt(at + i);
+  return value;
+}
+
+/** Returns the complete messages at the start of `bytes`. */
+export function messagesIn(bytes: string): readonly WireMessage[] {
+  const messages: WireMessage[] = [];
+  for (let at = 0; at + 5 <= bytes.length;) {
+    const end = at + 1 + integerAt(bytes, at + 1, 4);
+    if (end > bytes.length || end < at + 5) break;
+    messages.push({ type: bytes[at]!, body: bytes.slice(at + 5, end), bytes: bytes.slice(at, end) });
+    at = end;
+  }
+  return messages;
+}
+
+export function wireMessage(type: string, body: string): string {
+  const length = Buffer.alloc(4);
+  length.writeInt32BE(body.length + 4);
+  return `${type}${length.toString('latin1')}${body}`;
+}
+
+/** Counts the statements that a client sends: simple queries (Q) and executions of prepared ones (E). */
+export function statementsIn(bytes: string): number {
+  return messagesIn(bytes).filter(({ type }) => type === 'Q' || type === 'E').length;
+}
+
+export interface ServerError {
+  /** True if the server ends the session. */
+  readonly isFatal: boolean;
+  readonly code: string;
+  readonly message: string;
+}
+
+/** Reads the body of an error message, in which each field begins with a letter. */
+export function serverErrorOf(body: string): ServerError {
+  const fields = new Map(body.split('\0').map((field) => [field[0], field.slice(1)]));
+  const severity = fields.get('V') ?? fields.get('S');
+  return { isFatal: severity !== 'ERROR', code: fields.get('C') ?? '', message: fields.get('M') ?? '' };
+}
+
+const codeField = Buffer.from('\0C');
+
+export function errorsIn(chunk: Buffer): readonly ServerError[] {
+  if (!chunk.includes(codeField)) return [];
+  return messagesIn(chunk.toString('latin1')).flatMap(({ type, body }) => (type === 'E' ? serverErrorOf(body) : []));
+}

@@ -1,0 +1,25 @@
+/** Chooses the kind of server for a lock from a user's file. */
+import { moduleJudgement } from '../base/lock-file.js';
+import { backendOfVariables } from '../base/server-variables.js';
+import type { BackendName } from '../contract/index.js';
+import type { GivenOptions } from './read-options.js';
+import type { StrategyDescription } from './strategy-file.js';
+import { isPath, parseStrategies } from './strategy-text.js';
+
+export const backendNames = ['redis', 'postgres', 'etcd', 'zookeeper'] as const satisfies readonly BackendName[];
+
+/** `spoken`: the backend whose protocol the lock has used. Null if that is unknown. */
+export function backendOfModule(given: GivenOptions, spoken: BackendName | null = null): BackendName {
+  const [addressed, ...more] = backendNames.filter((name) => Boolean(given[name]));
+  // Otherwise, the addresses can be meant for a lock of lockbench.
+  const isAlone = parseStrategies(given.strategy ?? []).every(({ name }) => isPath(name));
+  const named = isAlone && more.length === 0 ? addressed : undefined;
+  return given.backend ?? spoken ?? backendOfVariables(given.env ?? []) ?? named ?? 'redis';
+}
+
+export function moduleOn(backend: BackendName, module: StrategyDescription): StrategyDescription {
+  const judged: StrategyDescription = { ...module, judge: (_, topology) => moduleJudgement(topology) };
+  if (backend === 'redis') return judged;
+  const { library: _, ...others } = judged;
+  return { ...others, backend, topology: backend === 'postgres' ? 'single' : 'cluster', topologies: [] };
+}
