@@ -63,6 +63,7 @@ const longest = [
   'cli/track-record.redis',
   'cli/conform-lock-file.redis',
   'cli/postgres.postgres',
+  'cli/own-postgres-lock.postgres',
   'cli/swarm',
   'libraries/python.zookeeper',
 ];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { serverVariables } from './server-variables.js';
+import { serverUrl, serverVariables } from './server-variables.js';
 
 const urls = ['redis://10.0.0.1:7001', 'redis://[::1]:7002', 'redis://c:7003'];
 
@@ -15,4 +15,21 @@ it.each([
   ['only the primary', 'replicated', 3, { REDIS_URL: 'redis://10.0.0.1:7001' }],
 ] as const)('an app gets %s', (_, kind, count, expected) => {
   expect(serverVariables(Object.keys(expected), { kind }, urls.slice(0, count))).toEqual(expected);
+});
+
+it('an app on PostgreSQL gets its login, and all variables of libpq if it names one', () => {
+  const url = serverUrl(
+    { host: '::1', port: 5433, tls: false, username: 'a b', password: 'p@/:', database: 'shop' },
+    'postgres',
+  );
+  expect(serverVariables(['DATABASE_URL', 'DB_NAME', 'PGHOST'], { kind: 'single' }, [url])).toEqual({
+    DATABASE_URL: 'postgres://a%20b:p%40%2F%3A@[::1]:5433/shop',
+    DB_NAME: 'shop',
+    PGHOST: '::1',
+    PGPORT: '5433',
+    PGUSER: 'a b',
+    PGPASSWORD: 'p@/:',
+    PGDATABASE: 'shop',
+    PGSSLMODE: 'disable',
+  });
 });

@@ -58,7 +58,38 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'watchdog-30s': 'renewal-stops',
 };
 
+/** The locks that need real time, with the mistake of each. */
+export const realTimeLocks: readonly (readonly [
+  lock: string,
+  expected: LockFindingName | null,
+  ...options: string[],
+])[] = [
+  ['postgres/advisory-on-pool.mjs', 'shared-session', '--env', 'PG_URL'],
+  ['postgres/row-never-expires.mjs', 'row-never-expires', '--env', 'DATABASE_URL'],
+  ['postgres/outside-transaction.mjs', 'no-transaction', '--env', 'PG_URL'],
+  ['postgres/unlock-on-pool.mjs', 'unlock-on-other-connection', '--env', 'PGHOST'],
+  ['postgres/row-without-owner.mjs', 'late-release', '--env', 'DATABASE_URL', '--sql', 'postgres/tables.sql'],
+  ['postgres/advisory.mjs', null],
+  ['postgres/outside-transaction-repaired.mjs', null, '--env', 'PG_URL'],
+  ['postgres/row-for-30s.mjs', null, '--env', 'DATABASE_URL', '--sql', 'postgres/tables.sql'],
+  ...['php programs/twins.php', 'python3 programs/twins.py'].flatMap((program) =>
+    (
+      [
+        ['setnx', 'never-expires'],
+        ['nottl', 'never-expires'],
+        ['getdel', 'late-release'],
+        ['del', 'late-release'],
+        ['correct', null],
+      ] as const
+    ).map(([kind, mistake]) => [`exec:${program} ${kind}`, mistake] as const),
+  ),
+  ['exec:php programs/no-ttl-but-tidy.php', 'never-expires'],
+  ['exec:sh programs/slow-start.sh', null],
+];
+
 const folder = new URL('../../../src/stories/locks/', import.meta.url);
+/** The paths in `realTimeLocks` begin here. */
+export const locksFolder = fileURLToPath(folder);
 
 export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
   return readdirSync(new URL(kind, folder)).map((file) => {

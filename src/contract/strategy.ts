@@ -54,6 +54,8 @@ export interface StrategyEnv {
    * the lease ends. Null if there is no such key. Missing if the lock does not extend its lease by itself.
    */
   readonly leaseKey?: readonly [before: string, after: string] | null;
+  /** True if a user's own lock lasts as long as the connection of its holder. Missing otherwise. */
+  readonly hasNoLease?: true;
 }
 
 export interface LockStrategy<P extends PortName = PortName, O = Options> {

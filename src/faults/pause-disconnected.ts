@@ -26,9 +26,11 @@ export default {
         why: 'The storage refuses the write, because its fencing token is too old.',
       },
       {
+        locks: ['postgres'],
         outcome: 'BROKEN',
         why: 'The server ends the session of the paused client, and grants the lock to another client.',
       },
+      { outcome: 'late write', why: 'The lease ends during the pause, and nothing refuses the write.' },
     ],
   },
   needs: { resource: true, ownSessions: true },

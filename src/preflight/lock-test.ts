@@ -63,6 +63,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
     }
   onPhase?.(realTimePhase);
   const { test } = await testInRealTime(request, stories === null ? {} : { stories });
+  signal.throwIfAborted();
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
 }
 
@@ -103,7 +104,10 @@ export async function testInRealTime(
       isOver: () => false,
       onProgress: (played) => onProgress?.(played, Infinity),
     });
-    await (story === undefined ? search.run() : search.playOne(story));
+    await (story === undefined ? search.run() : search.playOne(story)).catch((error: unknown) => {
+      // An interrupted search keeps what it has found.
+      if (!request.signal.aborted) throw error;
+    });
     const { learned, usedServers } = player;
     const result = search.result();
     const words = [...lockWords(strategy), ...(strategy.backend === 'redis' ? ['--real-time'] : [])];

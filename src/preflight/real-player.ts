@@ -226,7 +226,8 @@ export class RealPlayer implements Player {
     for (const [number, client] of processes) {
       if (client.isShared) continue;
       for (const relay of client.relays) relay.scripts = null;
-      if (!client.hasEnded && hasRecovered(director.history, number)) this.#spare.push(client);
+      if (!client.hasEnded && this.#spare.length < storiesAtOnce && hasRecovered(director.history, number))
+        this.#spare.push(client);
       else void client.kill();
     }
     return director.history;

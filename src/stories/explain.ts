@@ -23,10 +23,11 @@ const atOnceMs = 20;
 /** `atMs`: the first moment in which both jobs had a valid lease. */
 export function explainOverlap(history: History, leases: Leases, first: Job, second: Job, atMs: number): Explanation {
   if (history.faults.some(({ kind }) => kind === 'clock-drift')) return { name: 'server-lost-lock' };
+  const bySessions = history.isVirtual ? null : explainBySessions(history, first, second);
+  if (bySessions !== null) return bySessions;
   if (history.faults.some(({ kind }) => kind.endsWith('-clock'))) return { name: 'client-clocks' };
   if (atMs > second.enteredMs) return { name: 'false-extension' };
-  if (!knowsWriters(history, first.call.lock))
-    return explainBySessions(history, first, second) ?? fromOutside(history, first, second);
+  if (!knowsWriters(history, first.call.lock)) return fromOutside(history, first, second);
   const both = [second, first];
   const request = both.map((job) => failedAttempt(history, job)).find((one) => one !== undefined);
   if (request !== undefined) return { name: 'fails-open', request };

@@ -94,10 +94,16 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
       ],
       [2, 3],
     ),
-    // A pool opens a second connection, and the jobs end in the other order.
+    // A pool needs a second connection while the first one waits for its answer.
     ...onlyIf(
       facts.endsWithConnection === true,
-      plot('two-names-at-once', [], [client(1, 0), client(1, 0, jobMs / 2, { lock: 1 })], [2]),
+      plot(
+        'two-names-at-once',
+        [],
+        [client(1, 0, jobMs / 2, { lock: 1 }), client(1, 80, 2 * jobMs)],
+        [2],
+        fault('slow-answer', 1, 300),
+      ),
     ),
     // The holder releases the lock between the first and the second command of the waiter.
     plot('just-released', [1], [client(2, 0, 200), waiter], [3, 4], fault('slow-answer', 1, 200)),

@@ -307,13 +307,13 @@ export class Search {
   async #followUp(name: LockFindingName, story: StoryPlan, isRandom: boolean): Promise<void> {
     const { player, options } = this;
     const suspicions = this.#suspicions.get(name) ?? 0;
-    if (this.#findings.has(name) || suspicions >= 3) return;
+    if (this.#findings.has(name) || suspicions >= 3 || this.#counts.unproven >= mostUnproven) return;
     this.#suspicions.set(name, suspicions + 1);
     if (name === 'unusual-name') return void this.#findings.set(name, { name, isMistake: false });
     const isMistake = isMistakeName(name);
     const isSame = (other: LockFindingName): boolean =>
       isMistake ? isMistakeName(other) && mistakeRules[other] === mistakeRules[name] : other === name;
-    const isKept = player.time === 'real' || (!isRandom && (options.isUnread === true || !isMistake));
+    const isKept = !isRandom && (options.isUnread === true || !isMistake);
     const shortest = isKept ? { story, name } : await this.#shorten(story, name, isSame);
     if (
       this.#findings.has(shortest.name) ||
@@ -339,14 +339,17 @@ export class Search {
   ): Promise<{ story: StoryPlan; name: LockFindingName }> {
     let shortest = { story, name };
     let work = 0;
-    for (let rest = [...shorterStories(story)]; rest.length > 0 && work < shorteningWork;) {
+    // In real time, each try takes seconds. Only a needless fault could lead to a wrong explanation.
+    const shorterThan = (one: StoryPlan): StoryPlan[] =>
+      shorterStories(one).filter(({ faults }) => this.player.time === 'virtual' || faults.length < one.faults.length);
+    for (let rest = shorterThan(story); rest.length > 0 && work < shorteningWork;) {
       const shorter = rest.shift()!;
       const [outcome] = await this.player.play([shorter], false);
       work += outcome!.work;
       const found = outcome!.names.find(isSame);
       if (found === undefined) continue;
       shortest = { story: shorter, name: found };
-      rest = [...shorterStories(shorter)];
+      rest = shorterThan(shorter);
     }
     return shortest;
   }

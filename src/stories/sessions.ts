@@ -77,7 +77,9 @@ export function misplacedUnlock(history: History): Request | undefined {
       does(unlock, request) &&
       isFalse(request) &&
       !deaths.some(({ process }) => process === request.process) &&
-      impairmentsOf(history, request.process, -Infinity, endMs).every(({ kind }) => kind === 'pause') &&
+      impairmentsOf(history, request.process, -Infinity, endMs).every(
+        ({ kind }) => kind === 'pause' || kind === 'slow',
+      ) &&
       requestsOf(history, request.process, -Infinity, request.atMs).some(
         (take) =>
           succeeds(forSession, take) &&

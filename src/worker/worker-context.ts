@@ -108,6 +108,7 @@ export function loadSpec(task: WorkerTask, startMs: number, purpose: string): Lo
 }
 
 export function realEnv(task: WorkerTask): StrategyEnv {
+  const { leaseKey, claims } = task.strategy;
   return {
     nowMs,
     after,
@@ -117,7 +118,7 @@ export function realEnv(task: WorkerTask): StrategyEnv {
     retry: retryPolicy(task.strategy.retry),
     clients: task.plan.contenders,
     keyPrefix: task.plan.keyPrefix,
-    ...(task.strategy.leaseKey === undefined ? {} : { leaseKey: task.strategy.leaseKey }),
+    ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey }),
   };
 }
 

@@ -167,8 +167,8 @@ export class ModuleSession implements LockSession {
       if (!lock) return { kind: 'refused', why: 'busy' };
       const decidedMs = this.env.nowMs();
       const { expiresAt, fence } = typeof lock === 'object' ? (lock as LockFacts) : {};
-      const validUntilMs =
-        typeof expiresAt === 'number' ? monotonicMs(expiresAt) : leaseEndMs(startMs, decidedMs, request.ttlMs);
+      const assumedMs = this.env.hasNoLease === true ? Infinity : leaseEndMs(startMs, decidedMs, request.ttlMs);
+      const validUntilMs = typeof expiresAt === 'number' ? monotonicMs(expiresAt) : assumedMs;
       const token = fence === undefined ? undefined : BigInt(fence);
       const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, lock, token);
       if (isRenewed(lock))

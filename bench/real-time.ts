@@ -1,0 +1,131 @@
+/**
+ * `npm run bench:real-time`: gives the test locks to the search in real time, several at once, and writes what it finds into
+ * results/published/real-time.md. Ends with 1 if a correct lock is blamed, or if a lock that needs real time gets a wrong
+ * verdict. Add parts of names, such as `postgres`, to try only these locks and to print their rows. Right rows are kept in
+ * results/real-time.jsonl until the table is complete, so that an interrupted run can continue.
+ */
+import { execFile } from 'node:child_process';
+import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { lockFiles, locksFolder, realTimeLocks } from '../src/cli/locks.testing.js';
+import { isMistakeName, mistakeRules } from '../src/contract/finding-names.js';
+import type { LockFindingName, Simulation } from '../src/contract/index.js';
+
+const root = join(import.meta.dirname, '..', '..');
+const keptRows = join(root, 'results', 'real-time.jsonl');
+const parts = process.argv.slice(2);
+/** A search mostly waits. */
+const atOnce = 3 * availableParallelism();
+
+interface Lock {
+  readonly name: string;
+  readonly words: readonly string[];
+  readonly expected: LockFindingName | null;
+  /** True if the lock can run in virtual time, too. */
+  readonly isForced: boolean;
+}
+
+interface Row {
+  readonly name: string;
+  readonly mistakes: readonly LockFindingName[];
+  readonly stories: number;
+  readonly isDecided: boolean;
+}
+
+const own = realTimeLocks.map(([name, expected, ...options]): Lock => ({
+  name,
+  words: [name.startsWith('exec:') ? name : `./${name}`, ...options],
+  expected,
+  isForced: false,
+}));
+const forced = [...lockFiles('correct'), ...lockFiles('broken')]
+  .filter(
+    ({ name, options, expected }) => !options.nodes && (name.startsWith('correct') || isMistakeName(expected ?? '')),
+  )
+  .map(({ name, path, options: { env }, expected }): Lock => ({
+    name,
+    words: [path, ...(env === undefined ? [] : ['--env', env])],
+    expected,
+    isForced: true,
+  }));
+const locks = [...own, ...forced].filter(({ name }) => parts.length === 0 || parts.some((part) => name.includes(part)));
+
+function search({ name, words }: Lock): Promise<Row> {
+  const command = [join(root, 'src', 'bin.mjs'), 'simulate', ...words, '--real-time', '--format', 'json', '--quiet'];
+  return new Promise((resolve) =>
+    execFile(process.execPath, command, { cwd: locksFolder, maxBuffer: 2 ** 26 }, (_, stdout, stderr) => {
+      if (stdout === '') process.stderr.write(`${name}: ${stderr}`);
+      const { findings = [], stories = 0, isDecided = false } = JSON.parse(stdout || '{}') as Partial<Simulation>;
+      const mistakes = findings.filter(({ isMistake }) => isMistake);
+      for (const one of mistakes) process.stderr.write(`${name}: ${one.name} in ${one.story?.text}\n`);
+      resolve({ name, mistakes: mistakes.map((one) => one.name), stories, isDecided });
+    }),
+  );
+}
+
+function isRight({ expected, isForced }: Lock, { mistakes, stories }: Row): boolean {
+  if (stories === 0) return false;
+  return expected === null ? mistakes.length === 0 : isForced || mistakes.includes(expected);
+}
+
+const lines = parts.length === 0 && existsSync(keptRows) ? readFileSync(keptRows, 'utf8').trim().split('\n') : [];
+const rows = new Map(lines.map((line) => JSON.parse(line) as Row).map((row) => [row.name, row]));
+const queue = locks.filter(({ name }) => !rows.has(name));
+await Promise.all(
+  Array.from({ length: atOnce }, async () => {
+    for (let lock; (lock = queue.shift()) !== undefined;) {
+      const row = await search(lock);
+      rows.set(lock.name, row);
+      if (isRight(lock, row) && parts.length === 0) appendFileSync(keptRows, `${JSON.stringify(row)}\n`);
+      process.stderr.write(
+        `${rows.size} of ${locks.length} ${isRight(lock, row) ? '' : 'WRONG '}${JSON.stringify(row)}\n`,
+      );
+    }
+  }),
+);
+
+const rowOf = ({ name }: Lock): Row => rows.get(name)!;
+const found = (lock: Lock): string =>
+  rowOf(lock).mistakes.join(', ') || (rowOf(lock).isDecided ? 'none' : 'not decided');
+const table = (some: readonly Lock[], title: string): string =>
+  [
+    `| lock | ${title} | found in real time | stories |`,
+    '| --- | --- | --- | --: |',
+    ...some.map((one) => `| ${one.name} | ${one.expected ?? 'none'} | ${found(one)} | ${rowOf(one).stories} |`),
+  ].join('\n');
+const ruleOf = (name: LockFindingName | null): string | null =>
+  name !== null && isMistakeName(name) ? mistakeRules[name] : null;
+const wrong = locks.filter((lock) => !isRight(lock, rowOf(lock)));
+if (parts.length > 0) process.stdout.write(`${table(locks, 'mistake')}\n`);
+else {
+  const [correct, broken] = [true, false].map((is) => forced.filter(({ expected }) => (expected === null) === is)) as [
+    Lock[],
+    Lock[],
+  ];
+  const caught = broken.filter((lock) => rowOf(lock).mistakes.length > 0);
+  const sameRule = caught.filter((lock) => rowOf(lock).mistakes.some((name) => ruleOf(name) === ruleOf(lock.expected)));
+  const missed = broken.filter((lock) => !caught.includes(lock));
+  const undecided = correct.filter((lock) => !rowOf(lock).isDecided);
+  const text = `# What the search finds in real time
+
+Made by \`npm run bench:real-time\`, with ${atOnce} searches at once on ${availableParallelism()} cores, so the machine was busy. The locks are in
+[src/stories/locks](../../src/stories/locks). The files and their labels were written by a model.
+
+## PostgreSQL and other languages
+
+${own.filter((lock) => !wrong.includes(lock)).length} of ${own.length} locks get the right verdict.
+
+${table(own, 'mistake')}
+
+## Locks on one Redis, forced into real time
+
+${correct.filter((lock) => wrong.includes(lock)).length} of ${correct.length} correct locks were blamed, and ${undecided.length} had no result. Of ${broken.length} broken locks, ${caught.length} were found, ${sameRule.length} of them by the
+same rule as in virtual time. **Only virtual time found the first ${missed.length} of this table.**
+
+${table([...missed, ...caught], 'found in virtual time')}
+`;
+  writeFileSync(join(root, 'results', 'published', 'real-time.md'), text);
+  if (wrong.length === 0) rmSync(keptRows);
+}
+process.exitCode = wrong.length === 0 ? 0 : 1;

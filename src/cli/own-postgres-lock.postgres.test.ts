@@ -1,0 +1,115 @@
+/** Locks of users on PostgreSQL, and in other languages. `npm run bench:real-time` gives them to whole searches. */
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { runsPgbouncer, startPgbouncer } from '../backends/postgres/pgbouncer.testing.js';
+import { postgres, runsPostgres, skipped } from '../backends/postgres/postgres.testing.js';
+import { eachCase } from '../base/slow.testing.js';
+import type { Plan, Result, Simulation } from '../contract/index.js';
+import { locksFolder, realTimeLocks } from './locks.testing.js';
+import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
+
+afterAll(removeTempFolders);
+
+const room = makeTempFolder();
+cpSync(locksFolder, room, { recursive: true });
+const run = (...words: string[]): Promise<Ended> => bench(words, { room, env: { BENCH_STORIES: '11' } }).ended;
+const oneJob = 'ttl=1000,p1@0+400,p2@rival,p3@rival';
+const deadHolder = 'ttl=1000,p2@0+50:dies,p1@100+200';
+
+describe('the server of a lock', () => {
+  eachCase(
+    1,
+    [
+      ['postgres', './postgres/advisory.mjs'],
+      ['postgres', 'exec:true', '--env', 'PGHOST'],
+      ['postgres', 'exec:true', '--postgres', 'localhost:1'],
+      ['redis', './correct/plain.mjs', '--env', 'DATABASE_URL'],
+      ['etcd', 'exec:true', '--backend', 'etcd'],
+    ],
+    'is %s for %s %s',
+    async (backend, ...words) => {
+      const { out, err } = await run('--strategy', ...words, '--dry-run');
+      expect((JSON.parse(out || '{}') as Plan).strategies, err).toMatchObject([{ backend }]);
+    },
+  );
+
+  it('must fit its protocol', { tags: ['slow'] }, async () => {
+    const { code, err } = await run('--strategy', './postgres/advisory.mjs', '--backend', 'redis');
+    expect([code, err]).toEqual([2, expect.stringContaining('Use --backend postgres')]);
+  });
+});
+
+describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
+  eachCase(
+    [0, 2],
+    [
+      ['outside-transaction.mjs', oneJob],
+      ['row-never-expires.mjs', deadHolder],
+      ['advisory-on-pool.mjs', 'ttl=1000,p1@0+800,p1@300+200'],
+      ['unlock-on-pool.mjs', 'ttl=1000,p1@0+200:lock2,p1@80+800,p2@rival,slow-answer@p1.1+300'],
+      ['row-without-owner.mjs', 'ttl=1000,p1@0+1250,p2@rival,p3@rival'],
+      ['row-for-30s.mjs', deadHolder],
+      ['outside-transaction-repaired.mjs', `${oneJob},outage@p1.3+1000`],
+      ['twins.py getdel', `${oneJob},late-command@p1.4+850`],
+      ['twins.py nottl', deadHolder],
+    ],
+    'gets its verdict: %s in %s',
+    async (name, story) => {
+      const [lock, expected, ...options] = realTimeLocks.find(([one]) => one.endsWith(name))!;
+      const path = lock.startsWith('exec:') ? lock : `./${lock}`;
+      const { out, err } = await run('simulate', path, ...options, '--real-time', '--story', story, '--format', 'json');
+      const { findings } = JSON.parse(out || '{}') as Partial<Simulation>;
+      expect(
+        findings?.filter(({ isMistake }) => isMistake).map((one) => one.name),
+        err,
+      ).toEqual(expected === null ? [] : [expected]);
+    },
+  );
+
+  it('is written by init, creates its table, and is measured', { tags: ['slow'] }, async () => {
+    await run('init', 'new.mjs', '--backend', 'postgres');
+    const { code, out, err } = await run(
+      '--strategy',
+      './new.mjs',
+      '--keys',
+      '1',
+      '--duration',
+      '1s',
+      '--format',
+      'json',
+    );
+    expect(code, err).toBe(0);
+    expect(err).toMatch(/^new: runs on PostgreSQL/);
+    const [result] = (JSON.parse(out) as Result).runs;
+    expect(result).toMatchObject({ backend: 'postgres', lockTest: { usedServers: [0], coverage: { time: 'real' } } });
+    expect(result!.commandsPerGrant).toBeGreaterThan(1.5);
+  });
+
+  it('is told the line of a wrong SQL file, and the way to its tables', { tags: ['long'] }, async () => {
+    writeFileSync(join(room, 'wrong.sql'), '\ufeff-- 表\r\nCREATE TABEL locks ();\r\n');
+    const lock = ['simulate', './postgres/row-for-30s.mjs', '--env', 'DATABASE_URL'];
+    const [wrong, missing] = await Promise.all([run(...lock, '--sql', 'wrong.sql'), run(...lock)]);
+    expect([wrong.code, wrong.err]).toEqual([2, expect.stringContaining('wrong.sql:2: syntax error')]);
+    expect([missing.code, missing.err]).toEqual([2, expect.stringMatching(/"job_locks" does not exist[^]*--sql FILE/)]);
+  });
+
+  it.skipIf(!runsPgbouncer)('shares its session behind a pooler', { tags: ['long'] }, async () => {
+    const { servers, close } = await postgres();
+    const pooler = await startPgbouncer(servers.endpoints[0]!, ['pool_mode = transaction']);
+    const address = `postgres://lockbench@127.0.0.1:${pooler.endpoint.port}/postgres`;
+    const { code, out, err } = await run(
+      '--strategy',
+      './postgres/unlock-on-pool.mjs',
+      '--env',
+      'PGHOST',
+      '--postgres',
+      address,
+      '--duration',
+      '1s',
+    )
+      .finally(() => pooler.close())
+      .finally(close);
+    expect([code, out], err).toEqual([5, expect.stringContaining('[shared-session]')]);
+  });
+});
