@@ -15,8 +15,8 @@ import type { LockFindingName, Simulation } from '../src/contract/index.js';
 const root = join(import.meta.dirname, '..', '..');
 const keptRows = join(root, 'results', 'real-time.jsonl');
 const parts = process.argv.slice(2);
-/** A search mostly waits. */
-const atOnce = 3 * availableParallelism();
+/** A search waits for more than half of its time. */
+const atOnce = 2 * availableParallelism();
 
 interface Lock {
   readonly name: string;

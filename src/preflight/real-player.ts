@@ -272,10 +272,11 @@ export class RealPlayer implements Player {
 }
 
 /** Returns whether a process can play another story. Starting a new one takes more CPU time than a whole story. */
-function hasRecovered({ calls, faults, impairments, waiters }: History, process: number): boolean {
+function hasRecovered({ calls, faults, impairments, waiters, facts }: History, process: number): boolean {
   const own = calls.filter((call) => call.process === process);
-  // After errors, a connection can be left in a failed transaction.
-  const isChanged = faults.some((fault) => fault.process === process && /-clock$|^error/.test(fault.kind));
+  // After errors, a connection to PostgreSQL can be left in a failed transaction.
+  const lasting = facts.serverName === undefined ? /-clock$/ : /-clock$|^error/;
+  const isChanged = faults.some((fault) => fault.process === process && lasting.test(fault.kind));
   const isHit = impairments.some((one) => one.process === process && one.kind !== 'pause');
   const works = !isHit || own.length === 0 || own.at(-1)!.hasJob;
   return works && !isChanged && waiters.length === 0 && own.every(({ returnedMs }) => returnedMs < Infinity);

@@ -49,6 +49,17 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
   const onlyIf = (condition: boolean, ...some: readonly Plot[]): readonly Plot[] => (condition ? some : []);
   const plots = [
     plot('one-job', [1], [client(1, 0)], [2, 3]),
+    // A pool needs a second connection while the first one waits for its answer.
+    ...onlyIf(
+      facts.endsWithConnection === true,
+      plot(
+        'two-names-at-once',
+        [],
+        [client(1, 0, jobMs / 2, { lock: 1 }), client(1, 80, 2 * jobMs)],
+        [2],
+        fault('slow-answer', 1, 300),
+      ),
+    ),
     plot('waiter', [1, 2], [holder, waiter]),
     ...onlyIf(
       servers > 2,
@@ -93,17 +104,6 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
         long(1, 500, keepsLease ? 2 * leaseMs : 200, { lock: 1 }),
       ],
       [2, 3],
-    ),
-    // A pool needs a second connection while the first one waits for its answer.
-    ...onlyIf(
-      facts.endsWithConnection === true,
-      plot(
-        'two-names-at-once',
-        [],
-        [client(1, 0, jobMs / 2, { lock: 1 }), client(1, 80, 2 * jobMs)],
-        [2],
-        fault('slow-answer', 1, 300),
-      ),
     ),
     // The holder releases the lock between the first and the second command of the waiter.
     plot('just-released', [1], [client(2, 0, 200), waiter], [3, 4], fault('slow-answer', 1, 200)),
