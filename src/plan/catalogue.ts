@@ -85,14 +85,13 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
   const { env = [], backend } = given;
   if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
   const { lookAtLock } = await import('../preflight/first-look.js');
-  const { speaks } = await lookAtLock({
-    label: own.strategy.name,
-    file: own.file,
-    env,
-    backend: backendOfModule(given),
-    topology: { kind: 'single', nodes: 1, replicas: 0 },
-  });
-  return { ...own, speaks };
+  // A Redis client does not understand the address of another kind of server, and would not connect.
+  for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {
+    const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
+    const { speaks } = await lookAtLock({ label: own.strategy.name, file: own.file, env, backend: guess, topology });
+    if (speaks !== null) return { ...own, speaks };
+  }
+  return own;
 }
 
 /** `texts`: all locks that come from the same version of a file. */

@@ -18,7 +18,7 @@ import { lockTestOf } from '../stories/lock-test.js';
 import { Search, type SearchResult } from '../stories/search.js';
 import { lookAtLock } from './first-look.js';
 import { RealPlayer, type RealSetup } from './real-player.js';
-import { openStoredLocks } from './stored-locks.js';
+import type { StoredLocks } from './stored-locks.js';
 import { createTables } from './tables.js';
 
 const usualMs = { virtual: 5_000, real: 50_000 } as const;
@@ -79,6 +79,11 @@ function storiesPerTest(): number | null {
   );
 }
 
+async function openStoredLocks({ strategy, endpoints }: RealSetup): Promise<StoredLocks> {
+  if (strategy.backend === 'redis') return (await import('./lock-keys.js')).LockKeys.open(strategy, endpoints);
+  return strategy.backend === 'postgres' ? (await import('./lock-rows.js')).lockRows(endpoints[0]!) : {};
+}
+
 type RealOptions = Partial<Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'asked' | 'onProgress'>>;
 
 export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
@@ -87,10 +92,10 @@ export async function testInRealTime(
   request: RealSetup,
   { stories, story, troubles, asked = null, onProgress }: RealOptions,
 ): Promise<{ readonly test: LockTest; readonly result: SearchResult }> {
-  const { strategy, endpoints } = request;
+  const { strategy } = request;
   const { servers } = await lookAtLock(strategy);
   const others = servers.map(({ address }) => address);
-  const stored = await openStoredLocks(strategy, endpoints);
+  const stored = await openStoredLocks(request);
   const player = new RealPlayer(request, stored, servers);
   try {
     await player.prepare().catch((error: unknown) => {

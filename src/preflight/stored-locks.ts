@@ -1,7 +1,5 @@
 /** Looks at the data that a lock keeps on its servers. */
-import type { NodeEndpoint } from '../backends/shared/endpoint.js';
 import { nowMs, wallClock } from '../base/clock.js';
-import type { StrategyPlan } from '../contract/index.js';
 import type { Aging } from '../stories/history.js';
 
 export interface FoundKey {
@@ -21,14 +19,6 @@ export interface StoredLocks {
    */
   age?(name: string, commands: string): Promise<Aging['row']>;
   close?(): Promise<void>;
-}
-
-export async function openStoredLocks(
-  strategy: StrategyPlan,
-  endpoints: readonly NodeEndpoint[],
-): Promise<StoredLocks> {
-  if (strategy.backend === 'redis') return (await import('./lock-keys.js')).LockKeys.open(strategy, endpoints);
-  return strategy.backend === 'postgres' ? (await import('./lock-rows.js')).lockRows(endpoints[0]!) : {};
 }
 
 /** After four years, 29 February exists again. */

@@ -1,5 +1,5 @@
 /** Reads from a history how a lock uses the sessions and transactions of PostgreSQL. */
-import type { Finding } from './finding.js';
+import type { LockFindingName } from '../contract/index.js';
 import { hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
 
 const forSession = /\bpg_(try_)?advisory_lock\s*\(/i;
@@ -53,7 +53,11 @@ export function connectionEndOf(history: History, { call, enteredMs, leftMs }: J
 }
 
 /** Explains two holders by their sessions. Null if these are not the cause. */
-export function explainBySessions(history: History, first: Job, second: Job): Pick<Finding, 'name' | 'request'> | null {
+export function explainBySessions(
+  history: History,
+  first: Job,
+  second: Job,
+): { readonly name: LockFindingName; readonly request: Request } | null {
   const atMs = second.enteredMs;
   const [firsts, seconds] = [first, second].map((job) => takesOf(history, job, forSession));
   for (const request of seconds!) {
