@@ -112,3 +112,13 @@ function cancellable(cancel: Cancel, begin: (wake: () => void) => () => void): P
     });
   });
 }
+
+/** Returns the time of day after `ms`, or before a negative time. */
+export function wallClockIn(ms: number): Date {
+  return new Date(wallClock().getTime() + ms);
+}
+
+/** Returns the time of day in UTC, such as "14:03:21", `ms` after a time in ISO 8601. */
+export function timeOfDay(start: string, ms: number): string {
+  return new Date(Date.parse(start) + ms).toISOString().slice(11, 19);
+}

@@ -13,7 +13,15 @@ export interface Tick {
   readonly total?: number;
   readonly grants: number;
   readonly rateHz: number;
+  /** Missing if the run has no `--rate`. */
+  readonly wantedHz?: number;
+  /** The percentiles and the errors are those of the last five seconds. Comparisons have only the p99. */
+  readonly p50Us?: number | null;
+  readonly p90Us?: number | null;
   readonly p99Us: number | null;
+  readonly errors?: number;
+  /** The rate in each of the last seconds. */
+  readonly recentHz?: readonly number[];
   /** Null instead of 0 if the workers are processes. Violations between them are found only after the measurement. */
   readonly violations: number | null;
   /** One item for each machine that runs workers. Missing if all of them run on this machine. */

@@ -75,7 +75,7 @@ export function formatFigure(value: Figure, unit: MetricUnit): string {
   }
 }
 
-const durationPattern = /^(\d+(?:\.\d+)?|\.\d+) ?(us|µs|μs|ms|s|m|h)?$/;
+const durationPattern = /^(\d+(?:\.\d+)?|\.\d+) ?(us|µs|μs|ms|s|m|min|h)?$/;
 const unitsMs: Readonly<Record<string, readonly [exponent: number, factor: number]>> = {
   us: [-3, 1],
   µs: [-3, 1],
@@ -83,6 +83,7 @@ const unitsMs: Readonly<Record<string, readonly [exponent: number, factor: numbe
   ms: [0, 1],
   s: [3, 1],
   m: [3, 60],
+  min: [3, 60],
   h: [3, 3600],
 };
 

@@ -145,7 +145,7 @@ const barLeast = 6;
 const machineLimit = 8;
 
 function tickText(state: Tick): string {
-  return `${printable(state.label)}: ${timeText(state)}, ${rateText(state)}, ${violationsText(state.violations)}${machinesText(state)}`;
+  return `${printable(state.label)}: ${timeText(state)}, ${rateText(state)}, ${errorsText(state)}${violationsText(state.violations)}${machinesText(state)}`;
 }
 
 /** Returns text such as `; app-1 210/s p50 1.2ms, app-2 95/s p50 21ms`. Empty if there is only this machine. */
@@ -166,12 +166,22 @@ function tickPieces(state: Tick, columns: number): readonly Piece[] {
   const found = violationsText(state.violations);
   const long = ` ${timeText(state)}  ${rateText(state)}  `;
   const short = ` ${remainingText(state)}  ${formatRate(state.rateHz)}  `;
-  const figures = name.length + long.length + found.length <= columns ? long : short;
-  const freeColumns = Math.min(barLimit, columns - name.length - figures.length - found.length - 2);
+  const medium = ` ${remainingText(state)}  ${rateText(state)}  `;
+  const errors = errorsText(state);
+  const { recentHz = [] } = state;
+  const roomBeside = (text: string): number => columns - name.length - text.length - errors.length - found.length;
+  // The curve says more than the time that has passed.
+  const wanted =
+    recentHz.length < 2 ? [long] : [long, medium].filter((text) => text === medium || roomBeside(text) > barLimit);
+  const figures = wanted.find((text) => roomBeside(text) >= 0) ?? short;
+  const freeColumns = Math.min(barLimit, roomBeside(figures) - 2);
+  const drawing = (): string =>
+    recentHz.length < 2 ? bar(doneRatio(state), freeColumns) : curve(recentHz, freeColumns);
   return [
     { text: name, ink: 'bold' },
-    ...(freeColumns < barLeast ? [] : [{ text: `  ${bar(doneRatio(state), freeColumns)}`, ink: 'green' as const }]),
+    ...(freeColumns < barLeast ? [] : [{ text: `  ${drawing()}`, ink: 'green' as const }]),
     { text: figures },
+    ...(errors === '' ? [] : [{ text: errors, ink: 'red' as const }]),
     state.violations ? { text: found, ink: 'red' } : { text: found },
     { text: machinesText(state), ink: 'dim' },
   ];
@@ -210,8 +220,21 @@ function seconds(ms: number): string {
   return ms < 1_000_000 ? `${(ms / 1e3).toFixed(1)}s` : formatMs(ms);
 }
 
-function rateText({ rateHz, p99Us }: Tick): string {
-  return `${formatRate(rateHz)}, p99 ${formatUs(p99Us)}`;
+/** Returns the rate, the median, and the highest percentile that has enough samples. */
+function rateText({ rateHz, wantedHz, p50Us, p90Us = null, p99Us }: Tick): string {
+  const rate = `${formatRate(rateHz)}${wantedHz === undefined ? '' : ` of ${formatCount(wantedHz)}`}`;
+  const high = p99Us === null && p90Us !== null ? `p90 ${formatUs(p90Us)}` : `p99 ${formatUs(p99Us)}`;
+  return `${rate}, ${p50Us === undefined ? '' : `p50 ${formatUs(p50Us)}, `}${high}`;
+}
+
+function errorsText({ errors = 0 }: Tick): string {
+  return errors === 0 ? '' : `${formatCount(errors)} ${errors === 1 ? 'error' : 'errors'}, `;
+}
+
+function curve(ratesHz: readonly number[], width: number): string {
+  const shown = ratesHz.slice(-width);
+  const topHz = Math.max(...shown);
+  return shown.map((hz) => (hz === 0 ? '·' : '▁▂▃▄▅▆▇█'[Math.ceil((8 * hz) / topHz) - 1])).join('');
 }
 
 function violationsText(violations: number | null): string {

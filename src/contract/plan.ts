@@ -157,6 +157,8 @@ export interface Plan {
    * when its previous operation has finished.
    */
   readonly rateHz: number | null;
+  /** The rate at the end of a ramp, which begins with `rateHz`. Missing if the rate is constant. */
+  readonly rampToHz?: number;
   /** Total measured time in ms for each lock design. */
   readonly durationMs: number;
   readonly measurements: readonly Measurement[];

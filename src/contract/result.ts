@@ -48,14 +48,48 @@ export interface SeriesPoint {
   /** End of the time interval that this point describes, in ms since the start of the measurement. */
   readonly tMs: number;
   readonly grants: number;
+  /** Requests per second that `--rate` asks for. Missing without this option. */
+  readonly wantedHz?: number;
+  /** Requests that ended without the lock. Missing in results of older versions, like all optional fields below. */
+  readonly failed?: number;
+  /** Commands that failed, and errors that the lock threw. */
+  readonly errors?: number;
+  /** Percentiles of the response time. If one point has too few samples, several points in a row share the value. */
   readonly p50Us: number | null;
+  readonly p90Us?: number | null;
   readonly p99Us: number | null;
+  readonly limitedBy?: Resources['limitedBy'];
   readonly violations: number;
   /**
    * Time of the first violation in this interval, in ms since the start of the measurement. Null if there was no
    * violation.
    */
   readonly violationMs: number | null;
+}
+
+/** A time in which no client got a lock. Its times count from the start of the measurement. */
+export interface Outage {
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Names of the servers that did not answer lockbench either. They are not asked in runs with faults. */
+  readonly silentServers: readonly string[];
+}
+
+/** The place in a ramp from which on a threshold fails. */
+export interface RampLimit {
+  readonly threshold: string;
+  readonly atMs: number;
+  readonly rateHz: number;
+  /** The first value that fails, in us. */
+  readonly observed: number;
+}
+
+/** The times of the events in one measurement. */
+export interface Course {
+  /** Time of day at its start, in ISO 8601. */
+  readonly startedAt: string;
+  readonly outages: readonly Outage[];
+  readonly limits: readonly RampLimit[];
 }
 
 export interface NodeFailure {
@@ -156,7 +190,14 @@ export interface RunResult {
   readonly contenders: number;
   readonly keys: number;
   readonly keyChoice: KeyChoice;
-  readonly load: { readonly shape: string; readonly targetHz: number | null; readonly achievedHz: number | null };
+  readonly load: {
+    readonly shape: string;
+    /** In a ramp, this is the first rate. */
+    readonly targetHz: number | null;
+    readonly achievedHz: number | null;
+    /** The last rate of a ramp. Missing in all other runs. */
+    readonly rampToHz?: number;
+  };
   readonly workload: string;
   readonly resource: ResourcePath;
   readonly fencing: Fencing;
@@ -260,9 +301,13 @@ export interface RunResult {
   readonly incidents: readonly string[];
   /**
    * Measured values over time. If the measurement was repeated, the values are from the first repetition with a
-   * violation, or from the first repetition if there was no violation.
+   * violation, or else with a server that did not answer, or else from the first one.
    */
   readonly series: readonly SeriesPoint[];
+  /** Describes the same repetition as `series`. Missing in results of older versions. */
+  readonly course?: Course;
+  /** The points of all repetitions in a row. Missing unless each one is too short for a chart. */
+  readonly joinedSeries?: readonly SeriesPoint[];
   readonly seriesRound: number;
   readonly repeats: readonly RepeatResult[];
   /** Speed of a lock that no other contender wants. Null if this was not measured. */

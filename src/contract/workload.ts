@@ -68,6 +68,8 @@ export interface Arrivals {
 
 export interface LoadSpec {
   readonly rateHz: number | null;
+  /** Returns the rate at a time on the monotonic clock. Missing unless the run is a ramp. */
+  readonly rampHz?: (atMs: number) => number;
   readonly thinkMs: number;
   readonly workers: number;
   readonly workerIndex: number;

@@ -59,8 +59,9 @@ function sectionSchema(section: ConfigSection): Schema {
 
 function optionSchema(section: ConfigSection, field: Option): Schema {
   const description = descriptionOf(field);
-  const { keyword } = field;
-  const value = keyword === undefined ? valueSchema(field) : { anyOf: [valueSchema(field), { const: keyword }] };
+  const { otherTexts: pattern } = field;
+  const value =
+    pattern === undefined ? valueSchema(field) : { anyOf: [valueSchema(field), { type: 'string', pattern }] };
   if (field.kind !== 'texts' && !canVary(section, field)) return { description, ...value };
   return { description, anyOf: [value, { type: 'array', minItems: 1, items: value }] };
 }
@@ -76,7 +77,7 @@ function valueSchema(field: OptionField | TextField): Schema {
     case 'duration':
       return {
         anyOf: [
-          { type: 'string', pattern: '^\\d+(\\.\\d+)?(us|ms|s|m|h)?$' },
+          { type: 'string', pattern: '^\\d+(\\.\\d+)?(us|ms|s|m|min|h)?$' },
           { type: 'number', minimum: field.minMs, maximum: field.maxMs },
         ],
       };

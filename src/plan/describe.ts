@@ -12,7 +12,7 @@ export function describePlan(plan: Plan): string[] {
     `${clientsText(plan)}. ` +
       (plan.rateHz === null
         ? `Each client holds a lock for ${holdText(plan)} and then pauses for ${formatSettingMs(plan.thinkMs)}`
-        : `Together, they ask for ${plan.rateHz} locks per second and hold each lock for ${holdText(plan)}`),
+        : `Together, they ask for ${plan.rateHz}${plan.rampToHz === undefined ? '' : `, rising to ${plan.rampToHz}`} locks per second and hold each lock for ${holdText(plan)}`),
     `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : ''}`,
     `${formatSettingMs(plan.warmupMs)} warm-up, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),

@@ -63,8 +63,8 @@ type Entry = (OptionField | TextField) & {
    * another meaning. Missing for options that change how a run measures, and not what it measures, such as `--seed`.
    */
   readonly severalValues?: 'commas' | 'repeated';
-  /** A word that the option accepts instead of a number. */
-  readonly keyword?: string;
+  /** A pattern for the texts that the option accepts instead of a number. */
+  readonly otherTexts?: string;
   /** False for options that depend on who starts the command, and who reads its output. Default: true */
   readonly isInConfigFile?: boolean;
   /** Set if the option can be combined with `--plan`, because it does not change what is measured. */
@@ -322,12 +322,18 @@ const table = {
       default: 0,
       min: 0.001,
       max: 1_000_000,
-      help: 'number of lock requests per second. New requests start on time, even if earlier requests are not finished. max searches for the highest rate that meets --threshold',
+      help: 'number of lock requests per second. New requests start on time, even if earlier requests are not finished. 100..5000 raises the rate during the run. max searches for the highest rate that meets --threshold',
       defaultText: 'none',
       severalValues: 'commas',
-      keyword: 'max',
+      otherTexts: '^(max|[0-9.]+[.][.][0-9.]+)$',
     },
-    duration: { ...duration, default: 10_000, minMs: 10, help: 'length of the measurement' },
+    duration: {
+      ...duration,
+      default: 10_000,
+      minMs: 10,
+      help: 'length of the measurement',
+      defaultText: '10s, or 60s for a ramp',
+    },
     warmup: { ...duration, default: 1000, help: 'how long clients use the locks before the measurement starts' },
     operations: {
       kind: 'integer',

@@ -33,6 +33,7 @@ const settlingMs = 1000;
  * measurement.
  */
 const shortWarmupMs = 300;
+const usualRampMs = 60_000;
 const maxLatencyMs = 10_000;
 /**
  * Maximum length of the option `--key-prefix` for PostgreSQL. Names of PostgreSQL sessions contain the prefix, and
@@ -43,7 +44,13 @@ const maxContenders = 65_535;
 
 export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number, external: Addresses = {}): Plan {
   const problems = new Problems();
-  const chosen = readOptions(raw, problems);
+  const { first, last } = splitRamp(raw['rate']);
+  const chosen = readOptions({ ...raw, rate: first }, problems);
+  const rampToHz = readOptions({ rate: last }, problems).rate;
+  if (rampToHz !== undefined && rampToHz <= chosen.rate!)
+    problems.add('--rate', String(raw['rate']), 'a ramp from a low rate to a higher one, such as 100..5000');
+  if (rampToHz !== undefined && chosen.operations !== undefined)
+    problems.refuse('--operations', String(chosen.operations), 'a ramp needs a fixed length. Use --duration');
   const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems);
   const given: GivenOptions = Object.assign({}, ...faults.map(({ fault }) => fault.defaults), chosen);
   const options: RunValues = { ...defaultValues, ...given };
@@ -66,7 +73,8 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const { duration } = raw;
   if (typeof duration === 'string' && /^\d+$/.test(duration) && Number(duration) < minMsWithoutUnit)
     problems.add('--duration', duration, 'a duration with a unit, such as 10s or 10ms');
-  const durationMs = given.duration ?? defaultDurationMs(given, faults);
+  const durationMs =
+    given.duration ?? Math.max(defaultDurationMs(given, faults), rampToHz === undefined ? 0 : usualRampMs);
   const named = namedServers(given, external);
   checkFaults(faults, { strategies, namedServers: named, persistence, workers, resource, durationMs }, problems);
   const extendEveryMs = resolveExtensions(given, problems);
@@ -97,6 +105,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     holder: options.holder,
     load,
     rateHz,
+    ...(rampToHz === undefined ? {} : { rampToHz }),
     durationMs,
     warmupMs: options.warmup,
     operations: given.operations ?? null,
@@ -119,6 +128,15 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const warmupMs =
     given.warmup ?? (hasDefaultMeasurements || measured.generations > 1 ? shortWarmupMs : defaultValues.warmup);
   return deepFreeze({ ...settings, ...measured, warmupMs });
+}
+
+/** Splits the value of `--rate` if it is a ramp, such as `100..5000`. */
+function splitRamp(rate: RawOptions[string]): {
+  readonly first: RawOptions[string];
+  readonly last?: string | undefined;
+} {
+  const [, first = rate, last] = /^\s*([\d.]*\d)\s*(?:\.{2,3}|[-–…])\s*(\S+)\s*$/.exec(String(rate)) ?? [];
+  return { first, last };
 }
 
 function resolveLoad(given: GivenOptions, catalogue: Catalogue, problems: Problems): Pick<Plan, 'load' | 'rateHz'> {

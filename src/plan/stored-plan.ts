@@ -131,7 +131,7 @@ export function storedOptions(plan: Plan): RawOptions {
     fencing: plan.fencing,
     holder: plan.holder,
     load: plan.load,
-    rate: plan.rateHz ?? undefined,
+    rate: plan.rampToHz === undefined ? (plan.rateHz ?? undefined) : `${plan.rateHz}..${plan.rampToHz}`,
     duration: plan.durationMs,
     warmup: plan.warmupMs,
     operations: plan.operations ?? undefined,

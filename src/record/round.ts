@@ -6,6 +6,7 @@ import {
   latencyNames,
   type Backlog,
   type Counters,
+  type Course,
   type History,
   type LatencyName,
   type Measurement,
@@ -53,6 +54,8 @@ export interface Round {
   readonly unheld: RunResult['unheld'];
   readonly resources: Resources;
   readonly series: readonly SeriesPoint[];
+  /** Missing in results of older versions. */
+  readonly course?: Course;
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly interrupted: boolean;

@@ -78,8 +78,12 @@ export const liveIndex = {
   lastIntendedNs: 2,
   /** Index of a counter: measured lock requests that have no answer yet. */
   pending: 3,
+  /** Commands that got an error or no answer. This counter and the next one are updated ten times per second. */
+  failedCommands: 4,
+  /** Time in which the event loop of the worker was busy. */
+  busyMs: 5,
 } as const;
-const liveLength = 4;
+const liveLength = 6;
 
 const doubleBytes = 8;
 const wordBytes = 4;

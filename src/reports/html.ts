@@ -1,7 +1,7 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
 import { shellQuoted } from '../base/shell-text.js';
 import { commandLine } from '../base/command-line.js';
-import type { Block, Finding, Page, Reporter, Trend } from './shared/page.js';
+import type { Block, Finding, Page, Reporter, Timeline, Trend } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
 import { percentileChart, trendChart } from './html/curves.js';
@@ -54,7 +54,7 @@ export default {
             ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}
             ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
           </header>
-          ${first.map((block) => blockOf(block, labels))} ${chartsOf(page, labels)}
+          ${first.map((block) => blockOf(block, labels))} ${calmCharts(page, labels)} ${chartsOf(page, labels)}
           ${others.map((block) => blockOf(block, labels))} ${everyFigure(page, labels)}
           ${
             intro.length === 0
@@ -92,6 +92,32 @@ function section(title: string, content: Part, hint = ''): Part {
   return html`<h2>${prose(title)}</h2>
     ${hint === '' ? nothing : html`<p class="hint">${prose(hint)}</p>`}
     <div class="card" tabindex="0" role="group" aria-label="${title}">${content}</div>`;
+}
+
+function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
+  const hints = [
+    one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
+    (one.outages ?? []).length === 0 ? '' : 'In a red area, no client got a lock.',
+    one.isJoined === true ? 'All rounds stand in a row, without the times between them.' : '',
+  ];
+  return section(
+    `${one.label} over time`,
+    timelineChart(one, colourOf(labels.indexOf(one.label))),
+    hints.filter(Boolean).join(' '),
+  );
+}
+
+/** Runs without events look alike, so only the first one is open. */
+function calmCharts({ overTime = [] }: Page, labels: readonly string[]): readonly Part[] {
+  const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
+  if (more.length === 0) return [first ?? nothing];
+  return [
+    first!,
+    html`<details>
+      <summary><h2>The other ${plural(more.length, 'lock')} over time</h2></summary>
+      ${more}
+    </details>`,
+  ];
 }
 
 function chartsOf({ histograms, shares = [], trends = [] }: Page, labels: readonly string[]): readonly Part[] {
@@ -147,13 +173,7 @@ function blockOf(block: Block, labels: readonly string[]): Part {
     case 'matrix':
       return section('Verdicts', matrixOf(block));
     case 'timeline':
-      return html`${block.contestants.map((one) =>
-        section(
-          `${one.label} over time`,
-          timelineChart(one, colourOf(labels.indexOf(one.label))),
-          one.faults.length === 0 ? '' : 'The shaded area shows how long the fault lasted.',
-        ),
-      )}`;
+      return html`${block.contestants.map((one) => overTimeSection(one, labels))}`;
     case 'facts': {
       const facts = html`<ul>
         ${block.facts.map(

@@ -200,6 +200,8 @@ class Benchmark {
       if (signal.aborted) return;
       this.lockTests = await testOwnLocks(plan, placed, this.lockTests, observer, signal);
       contestants = placed.map((one) => ({ ...one, strategy: withTest(one.strategy, this.lockTests) }));
+      const isLong = plan.operations === null && plan.durationMs >= longRunMs;
+      if (isLong) observer.event?.(`the figures of each second are written to ${this.context.store.where}/seconds.csv`);
       observer.phase(`${labels}: measuring`);
       for (let generation = 0; generation < plan.generations && !signal.aborted; generation += 1) {
         const started = startedWorkers;
@@ -305,6 +307,8 @@ class Benchmark {
   }
 
   async #whyHopeless({ strategies }: Group, remaining: readonly Group[]): Promise<string | null> {
+    // Each lock of a ramp has ended at its own limit.
+    if (this.context.plan.rampToHz !== undefined) return null;
     if (!this.context.plan.abortOnFail || (remaining.length === 0 && !this.#reachedLimit)) return null;
     const [{ resultOf }, { whyHopeless }] = await Promise.all([lateModules(), import('./early-end.js')]);
     const rounds = remaining.flatMap((group) => group.strategies.map(({ label }) => ({ label, repeat: group.repeat })));
@@ -316,6 +320,9 @@ class Benchmark {
     return null;
   }
 }
+
+/** People watch a run of this length in ms with other tools. */
+const longRunMs = 30_000;
 
 /** If a run is interrupted, shorter measurements than these are left out, because they say nothing about the lock. */
 const leastFreeMs = 100;

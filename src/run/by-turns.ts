@@ -82,6 +82,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
             serverLinks,
             startedWorkers: startedWorkers[at],
             logFile: store.logFile,
+            secondsFolder: store.where,
             historyFolder:
               measurement.name === 'free'
                 ? null

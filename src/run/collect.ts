@@ -33,7 +33,11 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
       waits: reports.flatMap((report) => report.waits),
       windowNs: [openNs, closeNs],
       lost: [...measured.lost, ...missingFolder(spec, reports)],
-      silentServers: new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
+      // A lock without timeouts does not notice a silent server.
+      silentServers: Math.max(
+        new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
+        new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
+      ),
       ...left,
       disturbances: [...measured.disturbances, ...left.disturbances],
       doubts: [...left.doubts, ...missingCommands(spec, nodeFailures)],

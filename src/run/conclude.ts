@@ -174,7 +174,7 @@ function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
     .map(
       (run) =>
         `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${run.load.targetHz} ` +
-        `times per second, but reached only ${run.load.achievedHz?.toFixed(0)}. Use a lower --rate or more --contenders`,
+        `times per second, but reached only ${run.load.achievedHz?.toFixed(0)}`,
     );
   const empty = runs
     .filter((run) => run.grants === 0 && run.repeats.length > 0)

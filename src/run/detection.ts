@@ -49,7 +49,9 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     leastTtlMs: 0,
     redisKeys: {},
   };
-  const own = planFor(parts.plan, parts.plan.measurements.find(({ name }) => name !== 'free')!.name, strategy);
+  const measured = planFor(parts.plan, parts.plan.measurements.find(({ name }) => name !== 'free')!.name, strategy);
+  // Clients compete most at the end of a ramp.
+  const own = { ...omit(measured, 'rampToHz'), rateHz: measured.rampToHz ?? measured.rateHz };
   const startedWorkers = startWorkers(own, strategy, parts.machines);
   const spec: RoundSpec = {
     ...parts,
@@ -62,6 +64,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     serverLinks: direct([]),
     startedWorkers,
     logFile: parts.store.logFile,
+    secondsFolder: null,
     observer: silent,
     doubleGrantLimit: Infinity,
   };

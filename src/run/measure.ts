@@ -8,7 +8,7 @@ import type { WorkerPool } from '../worker/worker-pool.js';
 import type { FaultSchedule } from '../faults/shared/fault-schedule.js';
 import type { RoundSpec } from './round-spec.js';
 import { sampleUsage, type UsageSample } from './usage.js';
-import type { Watcher } from './watcher.js';
+import type { Watcher } from './live/watcher.js';
 import { isUnanswered } from '../record/counters.js';
 
 const pollMs = 20;
@@ -39,11 +39,11 @@ export interface Measured {
   readonly standstillMs: number;
   readonly disturbances: readonly string[];
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
-  /** True if the measurement ended early, because two clients held the same lock too often. */
+  /** True if the measurement ended early, because two clients held the same lock too often, or a ramp broke a threshold. */
   readonly reachedLimit: boolean;
 }
 
-export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series'> {
+export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series' | 'course'> {
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
   readonly measured: Measured;
@@ -55,7 +55,7 @@ export async function measure(
   workerPool: WorkerPool,
   watcher: Watcher,
   schedule: FaultSchedule,
-): Promise<Measured> {
+): Promise<Measured & Pick<Round, 'series' | 'course'>> {
   const { plan, servers, signal } = spec;
   const { window } = controlOf(shared);
   // Reads the CPU time of servers in containers or on other machines. The servers must report it themselves, because
@@ -95,7 +95,7 @@ export async function measure(
   window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
   const end = sampleUsage(servers.families);
   await workerPool.waitForCounters(window[windowIndex.closeNs]);
-  watcher.end();
+  const overTime = watcher.end();
   const faults = await schedule.end();
   if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
   const answers = await workerPool.stop();
@@ -104,6 +104,7 @@ export async function measure(
   // Ignore pauses of workers if the plan has faults, because faults can pause workers on purpose.
   const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
   return {
+    ...overTime,
     begin: begin ?? end,
     end,
     serverCpuMs: cpuAfterMs.map((ms, i) => ms - cpuBeforeMs[i]),
@@ -117,6 +118,7 @@ export async function measure(
 }
 
 function hasReachedLimit(spec: RoundSpec, watcher: Watcher, window: Float64Array): boolean {
+  if (spec.plan.abortOnFail && watcher.isPastLimit) return true;
   return nowNs() >= window[windowIndex.openNs] + leastWindowMs * 1e6 && watcher.doubleGrants >= spec.doubleGrantLimit;
 }
 

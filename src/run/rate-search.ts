@@ -4,10 +4,12 @@
  */
 import { exitCodes, mostSeriousExitCode, type Plan, type Result, type RunResult } from '../contract/index.js';
 import { invalidity } from '../checks/shared/run-validity.js';
-import type { FinishedRuns, PlannedStudy, Study, StudyRun } from './study.js';
+import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
 
 /** The first rate of the search, in requests per second. Ten seconds give enough requests for a p99. */
 export const firstHz = 200;
+/** Other programs may need the user's own servers, so the search begins more carefully there. */
+const firstOwnHz = 25;
 const lowestHz = 1;
 const highestHz = 1_000_000;
 /** The search ends if the rate that fails is at most 10 % higher than the rate that is met. */
@@ -48,10 +50,11 @@ export function rateRangeOf(runs: readonly StudyRun[], strategy: string): RateRa
 }
 
 /** Returns the next rate to measure, or null if the search is complete. */
-function nextRate(range: RateRange): number | null {
+function nextRate(range: RateRange, plan: Plan): number | null {
   const lowHz = lowEnd(range);
   const highHz = range.missed?.rateHz ?? null;
-  if (highHz === null) return lowHz === 0 ? firstHz : 2 * lowHz <= highestHz ? 2 * lowHz : null;
+  if (highHz === null)
+    return lowHz === 0 ? (usesOwnServers(plan) ? firstOwnHz : firstHz) : 2 * lowHz <= highestHz ? 2 * lowHz : null;
   if (lowHz === 0) return highHz > lowestHz ? Math.max(lowestHz, rounded(highHz / 2)) : null;
   return highHz / lowHz <= precision ? null : rounded(Math.sqrt(lowHz * highHz));
 }
@@ -85,9 +88,9 @@ export function rateSearch(id: string, plan: Plan): PlannedStudy {
       if (runs.some(({ result }) => result === null)) return null;
       const open = labels
         .map((label) => ({ label, range: rateRangeOf(runs, label) }))
-        .filter(({ range }) => nextRate(range) !== null);
+        .filter(({ range }) => nextRate(range, plan) !== null);
       if (open.length === 0) return null;
-      const rateHz = nextRate(open[0].range)!;
+      const rateHz = nextRate(open[0].range, plan)!;
       const wanted = open
         .filter(({ range }) => rateHz > lowEnd(range) && rateHz < (range.missed?.rateHz ?? Infinity))
         .map(({ label }) => label);

@@ -17,6 +17,8 @@ export interface RoundSpec {
   readonly historyFolder: string | null;
   /** File for the output of a user's lock. */
   readonly logFile: string;
+  /** Folder for the files with the figures of each second. Null if they are not written. */
+  readonly secondsFolder: string | null;
   readonly servers: RunningServers;
   readonly startedWorkers: readonly StartedWorker[];
   readonly machines: Machines | null;

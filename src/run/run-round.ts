@@ -23,7 +23,7 @@ import { FaultSchedule } from '../faults/shared/fault-schedule.js';
 import { measure, remarks, type MeasuredRound } from './measure.js';
 import type { RoundSpec } from './round-spec.js';
 import { contenderFaults } from '../faults/shared/contender-faults.js';
-import { Watcher } from './watcher.js';
+import { Watcher } from './live/watcher.js';
 import type { ServerLinks } from '../faults/shared/server-links.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
@@ -62,14 +62,13 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     schedule = scheduleOf(spec, shared, serverLinks, workerPool);
     const clientOptions = await workerPool.ready();
     await schedule.prepare();
-    const watcher = new Watcher(
+    const { series, course, ...measured } = await measure(
+      spec,
       shared,
-      spec.strategy.label,
-      plan,
-      spec.observer,
-      spec.machines?.members.map(({ name }) => name),
+      workerPool,
+      new Watcher(shared, spec),
+      schedule,
     );
-    const measured = await measure(spec, shared, workerPool, watcher, schedule);
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
     // writes.
     const { lost } = (await resource?.stop()) ?? { lost: [] };
@@ -80,7 +79,8 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
       measured: { ...measured, lost: [...measured.lost, ...lost] },
       incidents,
       clientOptions,
-      series: watcher.series,
+      series,
+      ...(course === undefined ? {} : { course }),
     };
   } finally {
     stopListening();

@@ -125,6 +125,7 @@ function firstOf(servers: RunningServers, count: number): RunningServers {
     },
     cpuMs: async () => (await servers.cpuMs()).slice(0, count),
     unreachable: async () => (await servers.unreachable()).filter((name) => names.includes(name)),
+    silent: async () => (await servers.silent()).filter((name) => names.includes(name)),
   };
 }
 
@@ -162,6 +163,7 @@ export const noServers: RunningServers = {
   keysLeft: () => Promise.resolve([]),
   disturbances: () => Promise.resolve({ changes: [], doubts: [] }),
   unreachable: () => Promise.resolve([]),
+  silent: () => Promise.resolve([]),
   leader: () => Promise.resolve(null),
   removeKeys: () => Promise.resolve(),
   stop: () => Promise.resolve(),

@@ -101,12 +101,21 @@ export function findUnfinished(out: string, id: string): Study | null {
   return null;
 }
 
-/** Returns a study that measures each of the runs once, in random order. */
+export function usesOwnServers({ external }: Plan): boolean {
+  return Object.keys(external).length > 0;
+}
+
+/** Returns a study that measures each of the runs once. On the user's own servers, the load grows. Otherwise, the order is random. */
 export function allRuns(
   { id, seed, options }: Pick<Study, 'id' | 'seed' | 'options'>,
   runs: readonly Omit<StudyStep, 'later'>[],
 ): PlannedStudy {
-  const order = shuffled(runs, seededRandom(seed, 'order of the study'));
+  const random = shuffled(runs, seededRandom(seed, 'order of the study'));
+  const loadOf = ({ rateHz, workers, contenders, thinkMs, holdMs }: Plan): number =>
+    rateHz ?? (1000 * workers * contenders) / Math.max(0.1, thinkMs + holdMs);
+  const order = runs.some(({ plan }) => usesOwnServers(plan))
+    ? random.toSorted((a, b) => loadOf(a.plan) - loadOf(b.plan))
+    : random;
   return {
     id,
     seed,

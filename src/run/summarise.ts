@@ -57,7 +57,10 @@ export function summarise(
   const { wait, ...latencyUs } = latency;
   const repeats = rounds.map(repeatResult);
   const durationMs = sum(rounds, ({ round }) => windowMs(round));
-  const shown = rounds.find((_, at) => repeats[at].violations > 0) ?? rounds[0];
+  const shown =
+    rounds.find((_, at) => repeats[at].violations > 0) ??
+    rounds.find(({ round }) => round.course?.outages.some(({ silentServers }) => silentServers.length > 0)) ??
+    rounds[0];
   const combined = combineRounds(rounds.map(({ round }) => round));
   const faults = rounds.flatMap(({ round }) => round.history.faults);
   // An attempt that ended with an error of the lock can have failed for any reason.
@@ -84,6 +87,7 @@ export function summarise(
       shape: plan.load,
       targetHz: plan.rateHz,
       achievedHz: plan.rateHz === null ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs,
+      ...(plan.rampToHz === undefined ? {} : { rampToHz: plan.rampToHz }),
     },
     workload: plan.workload,
     resource: plan.resource,
@@ -146,6 +150,8 @@ export function summarise(
       ),
     ],
     series: shown?.round.series ?? [],
+    ...(shown?.round.course === undefined ? {} : { course: shown.round.course }),
+    ...(faults.length === 0 ? joinedSeries(rounds.map(({ round }) => round.series)) : {}),
     seriesRound: shown?.round.round ?? 1,
     repeats,
     freeKey,
@@ -166,6 +172,27 @@ export function isJudged({
   readonly history: { readonly counters: Pick<Counters, 'grants' | 'errors'> };
 }): boolean {
   return measurement !== 'late' || counters.grants > 0 || (counters.errors === 0 && nodeFailures.every(isUnanswered));
+}
+
+/** Locks that take turns have many short measurements. */
+const leastPoints = 5;
+const mostJoinedPoints = 120;
+
+function joinedSeries(all: readonly Round['series'][]): Pick<RunResult, 'joinedSeries'> {
+  if (all.length < 2 || all.some(({ length }) => length >= leastPoints) || all.flat().length > mostJoinedPoints)
+    return {};
+  let endMs = 0;
+  return {
+    joinedSeries: all.flatMap((series) => {
+      const startMs = endMs;
+      endMs += series.at(-1)?.tMs ?? 0;
+      return series.map(({ tMs, violationMs, ...point }) => ({
+        ...point,
+        tMs: startMs + tMs,
+        violationMs: violationMs === null ? null : startMs + violationMs,
+      }));
+    }),
+  };
 }
 
 function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult['lateHolders'] {

@@ -66,10 +66,7 @@ export function resourcesUsed({ begin, end, windowMs, grants, reports, serverCpu
     ...passed.map((times) => (times === null ? NaN : times.queuedNs / 1e6)),
     ...reports.map((report) => (report.queuedNs === null ? NaN : report.queuedNs / 1e6)),
   ];
-  const busy =
-    begin.machine !== null && end.machine !== null && end.machine.total > begin.machine.total
-      ? (end.machine.busy - begin.machine.busy) / (end.machine.total - begin.machine.total)
-      : null;
+  const busy = machineBusyRatio(begin, end);
   const utilisation = reports.length > 0 ? Math.max(...reports.map((report) => report.eventLoopUtilisation)) : null;
   const delays = reports.flatMap((report) => report.eventLoopDelayUsP99 ?? []);
   const perGrant = (totalMs: number | null): number | null =>
@@ -84,6 +81,23 @@ export function resourcesUsed({ begin, end, windowMs, grants, reports, serverCpu
     eventLoopDelayUsP99: delays.length > 0 ? Math.max(...delays) : null,
     pacerCpuRatio: pacerCpuMs.length > 0 && windowMs > 0 ? sumOf(pacerCpuMs) / windowMs : null,
   };
+}
+
+function machineBusyRatio({ machine: before }: UsageSample, { machine: after }: UsageSample): number | null {
+  return before === null || after === null || after.total <= before.total
+    ? null
+    : (after.busy - before.busy) / (after.total - before.total);
+}
+
+/** Returns the limit of a part of a measurement. `utilisation`: the highest share of this time in which a worker was busy. */
+export function limitBetween(
+  begin: UsageSample,
+  end: UsageSample,
+  ms: number,
+  utilisation: number,
+): Resources['limitedBy'] {
+  const serversMs = end.servers.map((times, i) => (between(begin.servers[i], times)?.cpuNs ?? NaN) / 1e6);
+  return limitedBy(null, utilisation, largestShare(serversMs, ms), machineBusyRatio(begin, end));
 }
 
 function limitedBy(

@@ -11,6 +11,7 @@ import type { WorkerReport } from './protocol.js';
  */
 const resolutionMs = 10;
 const checkEveryMs = 20;
+const checksPerReport = 5;
 /**
  * If a timer is late, the worker was either busy or paused. It was paused if it used the CPU for less than half of the
  * time.
@@ -38,9 +39,14 @@ interface Sample {
 
 /**
  * Measures how busy this thread is, until the returned function is called. `pacerThread`: id of the thread that starts
- * operations on time. Null if the run has no such thread.
+ * operations on time. Null if the run has no such thread. `onBusy` gets the time in ms in which the event loop was busy so far,
+ * ten times per second.
  */
-export function watchThread(window: Float64Array, pacerThread: number | null): () => ThreadUsage {
+export function watchThread(
+  window: Float64Array,
+  pacerThread: number | null,
+  onBusy: (ms: number) => void,
+): () => ThreadUsage {
   const sample = (): Sample => ({
     loop: performance.eventLoopUtilization(),
     times: threadTimes(),
@@ -53,6 +59,7 @@ export function watchThread(window: Float64Array, pacerThread: number | null): (
   let stopChecking = (): void => {};
   let lastCheck = { atMs: nowMs(), cpuMs: cpuMs() };
   let standstillMs = 0;
+  let checks = 0;
   const check = (): void => {
     const now = nowNs();
     const last = lastCheck;
@@ -60,6 +67,7 @@ export function watchThread(window: Float64Array, pacerThread: number | null): (
     const passedMs = lastCheck.atMs - last.atMs;
     if (lastCheck.cpuMs - last.cpuMs < busyShare * passedMs)
       standstillMs = Math.max(standstillMs, passedMs - checkEveryMs);
+    if (checks++ % checksPerReport === 0) onBusy(performance.eventLoopUtilization().active);
     if (!opened && now >= window[windowIndex.openNs]) {
       opened = true;
       begin = sample();

@@ -5,7 +5,7 @@ import { errorData } from '../contract/errors.js';
 import { loadPlugin } from '../base/plugins.js';
 import { setClientClockRate, stepWallClock } from '../base/client-clock.js';
 import type { WriterEnd } from '../record/history-writer.js';
-import { windowIndex } from '../record/shared.js';
+import { liveIndex, windowIndex } from '../record/shared.js';
 import type { Connection } from './connection.js';
 import { Contender } from './contender.js';
 import { keyChooser } from './keys.js';
@@ -143,7 +143,11 @@ export class WorkerRound {
       const nextKey = keyChooser(plan.keyChoice, plan.keys, id, randomOf(task, `keys ${i}`));
       this.#contenders.push(new Contender(context, id, { arrivals, open: shape.open, until }, nextKey));
     }
-    this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null);
+    this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null, (busyMs) => {
+      const { live } = context.columns;
+      live[liveIndex.busyMs] = busyMs;
+      live[liveIndex.failedCommands] = this.#takeUsage!().nodeFailures.reduce((sum, { count }) => sum + count, 0);
+    });
     await this.#waitForContenders(context.tally);
     return (untilMs) => oneSchedule?.missed(untilMs) ?? [];
   }

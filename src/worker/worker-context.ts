@@ -12,11 +12,12 @@ import type {
 } from '../contract/index.js';
 import { after, nowMs, sleep } from '../base/clock.js';
 import { loadPlugin } from '../base/plugins.js';
+import { wantedHz } from '../base/ramp.js';
 import { seededRandom, tokenSource, type Random } from '../base/random.js';
 import { retryPolicy } from '../base/retry.js';
 import { ConflictDetector } from '../record/cell.js';
 import { HistoryWriter, type WriterEnd } from '../record/history-writer.js';
-import { controlOf, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
+import { controlOf, windowIndex, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
 import { WaitLog } from '../record/waits.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import { keyNames } from './keys.js';
@@ -103,8 +104,12 @@ export function randomOf({ plan, strategy, measurement, round, index }: WorkerTa
 }
 
 export function loadSpec(task: WorkerTask, startMs: number, purpose: string): LoadSpec {
-  const { rateHz, thinkMs, workers } = task.plan;
-  return { rateHz, thinkMs, workers, workerIndex: task.index, startMs, random: randomOf(task, purpose) };
+  const { plan, shared } = task;
+  const { rateHz, thinkMs, workers } = plan;
+  const spec = { rateHz, thinkMs, workers, workerIndex: task.index, startMs, random: randomOf(task, purpose) };
+  if (plan.rampToHz === undefined) return spec;
+  const openMs = controlOf(shared).window[windowIndex.openNs] / 1e6;
+  return { ...spec, rampHz: (atMs) => wantedHz(plan, atMs - openMs, atMs - openMs)! };
 }
 
 export function realEnv(task: WorkerTask): StrategyEnv {

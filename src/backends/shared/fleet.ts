@@ -5,6 +5,7 @@ import type { LeaseRules } from './lease-rules.js';
 import type { Role } from './roles.js';
 
 export const adminLimitMs = 2_000;
+const silenceMs = 500;
 
 export interface Member extends Role {
   readonly endpoint: NodeEndpoint;
@@ -114,6 +115,22 @@ export class Fleet {
     const masters = this.#initialMasters();
     const alive = await Promise.all(masters.map((member) => this.isAlive(member)));
     return masters.filter((_, i) => !alive[i]).map((member) => member.name);
+  }
+
+  /** Returns the names of the servers that do not answer soon. Each gets a new connection, because a timeout can end it. */
+  async silent(): Promise<readonly string[]> {
+    const ask = async ({ endpoint }: Member): Promise<unknown> => {
+      const admin = await this.adminCommands.openAdmin(endpoint, silenceMs);
+      return this.adminCommands.ping(admin).finally(() => admin.close());
+    };
+    const masters = this.#initialMasters();
+    const answers = await Promise.allSettled(masters.map(ask));
+    // A refusal is an answer.
+    const isSilent = (answer: PromiseSettledResult<unknown>): boolean =>
+      answer.status === 'rejected' &&
+      !isForbidden(answer.reason) &&
+      !/too many|max number/i.test(String(answer.reason));
+    return masters.filter((_, at) => isSilent(answers[at]!)).map(({ name }) => name);
   }
 
   /** Returns the index of the server that leads the cluster, or null if there is no leader. */

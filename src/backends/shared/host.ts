@@ -68,6 +68,8 @@ export interface RunningServers {
    */
   disturbances(): Promise<Disturbances>;
   unreachable(): Promise<readonly string[]>;
+  /** Like `unreachable`, but for use during a measurement. */
+  silent(): Promise<readonly string[]>;
   /** Returns the index of the server that leads the cluster. Null if there is no leader, or if no server answers. */
   leader(): Promise<number | null>;
   removeKeys(): Promise<void>;
@@ -119,6 +121,7 @@ export async function runningServersOf(
     keysLeft: (under) => fleet.keysLeft(under),
     disturbances,
     unreachable: () => fleet.unreachable(),
+    silent: () => fleet.silent(),
     leader: () => fleet.leader(),
     async removeKeys() {
       await fleet.removeKeys();

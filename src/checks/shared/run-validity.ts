@@ -10,7 +10,8 @@ const fewOperations = 2;
 
 export function rateReached({ load, durationMs }: RunResult): boolean {
   const { targetHz, achievedHz } = load;
-  if (targetHz === null || achievedHz === null) return true;
+  // A ramp is meant to go beyond the limit.
+  if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;
   return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
 }

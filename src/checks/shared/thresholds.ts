@@ -20,7 +20,12 @@ export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): Thresh
   const metric = metricNamed(threshold.metric);
   const figure =
     metric === undefined ? `lockbench has no metric with the name ${threshold.metric}` : valueOrReason(metric, run);
-  return judgeFigure(threshold, figure);
+  const judged = judgeFigure(threshold, figure);
+  // The low rates of a ramp can hide its end.
+  const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
+  return limit !== undefined && (judged.ok || judged.observed === null)
+    ? judgeFigure(threshold, limit.observed)
+    : judged;
 }
 
 /** `figure`: the value of the metric, or the reason why it has none. */

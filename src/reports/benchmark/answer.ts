@@ -3,11 +3,12 @@ import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.js';
 import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
-import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
+import { hasNoFreeRate, invalidity, rateReached } from '../../checks/shared/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
 import { checkedGrants, cleanGrants, runsWithoutLock, detectionPowerOf, timesText } from './contestant.js';
+import { diagnosisOf } from './diagnosis.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
 import { damageOf } from './overview.js';
 import { refusalAnswer, uniqueKeyAnswer } from './refusals.js';
@@ -32,7 +33,9 @@ const busyShare = 0.5;
 export function answerOf(result: Result): readonly string[] {
   const { runs } = result;
   return [
-    ...failureAnswer(runs),
+    ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
+    ...runs.flatMap(diagnosisOf),
+    ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
     ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
@@ -45,6 +48,11 @@ export function answerOf(result: Result): readonly string[] {
     ...hotKeyAnswer(result),
     ...cleanAnswer(runs),
   ];
+}
+
+/** Returns whether the only fault of a run is that it has not reached its rate. The diagnosis says this. */
+function isOnlyTooSlow(run: RunResult): boolean {
+  return !rateReached(run) && invalidity(run).length === 1;
 }
 
 /** Returns the main result without the speed of the locks, for `bench check`. */

@@ -5,6 +5,7 @@ import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { createFinding, runsWithoutLock, windowMs } from './contestant.js';
+import { longestOf, momentText } from './diagnosis.js';
 import { isUnanswered } from '../../record/counters.js';
 
 /**
@@ -63,7 +64,8 @@ export function behaviourFindings({ runs }: Result): Finding[] {
  */
 function gaps(run: RunResult): Finding[] {
   const { unheld, faults, orphans, ttlMs, contenders } = run;
-  if (unheld === null || faults.length > 0 || orphans.count > 0) return [];
+  const isExplained = run.course?.outages.some(({ silentServers }) => silentServers.length > 0) === true;
+  if (unheld === null || faults.length > 0 || orphans.count > 0 || isExplained) return [];
   const share = Math.min(1, unheld.ms / windowMs(run));
   if (share < gapShare) return [];
   const { key, gaps: count, shortestMs, longestMs, waiting, leaseLongWaits } = unheld;
@@ -74,7 +76,9 @@ function gaps(run: RunResult): Finding[] {
       ? `the lock was free once, for ${formatMs(longestMs)}`
       : `the lock was free ${formatCount(count)} times, for ${formatMs(shortestMs)} to ${formatMs(longestMs)} each time`;
   const waits = `${formatCount(leaseLongWaits)} ${plural(leaseLongWaits, 'request')} for the lock had to wait for at least ${formatSettingMs(ttlMs)}, which is the length of a lease`;
-  return [createFinding('warning', run, text, [periods, waits, ...gapCauses(run)])];
+  const longest = longestOf(run.course?.outages ?? []);
+  const when = longest === undefined ? '' : `. The longest outage began at ${momentText(run, longest.fromMs)}`;
+  return [createFinding('warning', run, text + when, [periods, waits, ...gapCauses(run)])];
 }
 
 function gapCauses({ grants, tries, errors, commandsPerGrant, topology, nodeFailures }: RunResult): readonly string[] {

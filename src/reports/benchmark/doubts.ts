@@ -1,6 +1,6 @@
 import { exitCodes, type Resources, type Result, type RunResult } from '../../contract/index.js';
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
-import { invalidity } from '../../checks/shared/run-validity.js';
+import { invalidity, rateReached } from '../../checks/shared/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { plural } from '../shared/text.js';
@@ -19,16 +19,18 @@ export function doubtFindings(result: Result): Finding[] {
   const { runs } = result;
   // `invalidityFindings` reports these reasons.
   const known = runs.flatMap((run) => invalidity(run).map(sentence));
+  // The diagnosis has already named the limit of the other runs.
+  const open = runs.filter((run) => rateReached(run) && run.load.rampToHz === undefined);
   const warnings = result.warnings.filter((text) => !known.some((reason) => text.includes(reason)));
   return [
     ...(result.partial ? [createFinding('warning', null, `the results are incomplete: ${partialText(result)}`)] : []),
     ...warnings.map((text) => createFinding('warning', null, text)),
     ...runs.flatMap((run) => run.incidents.map((incident) => createFinding('warning', run, incident))),
     ...runs.flatMap(errors),
-    ...saturatedGenerators(runs),
-    ...lateStarts(runs),
+    ...saturatedGenerators(open),
+    ...lateStarts(open),
     ...crowdedMachines(runs),
-    ...saturatedServers(runs),
+    ...saturatedServers(open),
     ...lateEventLoops(runs),
   ];
 }
@@ -72,7 +74,7 @@ function saturatedGenerators(runs: readonly RunResult[]): Finding[] {
     ),
     ...doubt(
       limited.filter(({ load }) => load.targetHz !== null),
-      'lockbench itself was the bottleneck, so the latencies include waiting inside lockbench. Use a lower --rate',
+      'lockbench itself was the bottleneck, so the latencies include waiting inside lockbench',
     ),
   ];
 }
@@ -86,7 +88,7 @@ function lateStarts(runs: readonly RunResult[]): Finding[] {
     return createFinding(
       'warning',
       run,
-      `many requests started later than planned, because all clients were busy or a timer was late. The median delay was ${delay}, and the median response time was ${whole}. Use a lower --rate or more --contenders`,
+      `many requests started later than planned, because all clients were busy or a timer was late. The median delay was ${delay}, and the median response time was ${whole}`,
     );
   });
 }
@@ -110,7 +112,7 @@ function crowdedMachines(runs: readonly RunResult[]): Finding[] {
         )} busy`;
   return doubt(
     crowded,
-    `the CPU of this machine was overloaded (${sign}). On an idle machine, the results would be better. Use fewer clients (--contenders), or run the servers on other machines`,
+    `the CPU of this machine was overloaded (${sign}). On an idle machine, the results would be better. Close other programs, or run the servers on other machines`,
   );
 }
 

@@ -33,7 +33,7 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
   const pace =
     load.targetHz === null
       ? `Each client held the lock for ${holdText(run)} and then paused for ${formatSettingMs(thinkMs)}`
-      : `Together, they asked for a lock ${formatNumber(load.targetHz)} times per second (--load ${load.shape}), and held each lock for ${holdText(run)}`;
+      : `Together, they asked for a lock ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} times per second (--load ${load.shape}), and held each lock for ${holdText(run)}`;
   return [
     ...lines,
     `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}${machines} used ${locks} for ${formatMs(run.durationMs)}${rounds}. ${pace}.`,
@@ -173,7 +173,7 @@ function checkText(verdict: Verdict): string {
  */
 export function rateFacts({ runs }: Result): readonly Fact[] {
   return runs
-    .filter(({ load }) => load.targetHz !== null)
+    .filter(({ load }) => load.targetHz !== null && load.rampToHz === undefined)
     .map(({ strategy, load: { achievedHz, targetHz }, latencyUs }) => ({
       labels: [strategy],
       text:

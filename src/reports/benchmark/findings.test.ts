@@ -334,7 +334,7 @@ describe('a result', () => {
     const verdicts = [{ ...undecided('overstay', ''), evidence: [withoutEffect(idle)] }];
     const load = { shape: 'rate', targetHz: 2000, achievedHz: 900 };
     const warnings = [
-      'single: the run is not valid, because lockbench should ask for a lock 2000 times per second, but reached only 900. Use a lower --rate or more --contenders',
+      'single: the run is not valid, because lockbench should ask for a lock 2000 times per second, but reached only 900',
     ];
     expect(said(result([run('single', { verdicts, faults: [idle], load })], { warnings }))).toEqual([
       expect.stringMatching(/^warning single: .* not valid, because lockbench should ask for a lock 2000 times/),

@@ -12,7 +12,19 @@ export function firstVersionOf(result: Result): unknown {
 
 function runOf(run: RunResult): unknown {
   return {
-    ...omit(run, 'design', 'backend', 'operations', 'refusedOperations', 'freeKey', 'lateHolders', 'machines'),
+    ...omit(
+      run,
+      'design',
+      'backend',
+      'operations',
+      'refusedOperations',
+      'freeKey',
+      'lateHolders',
+      'machines',
+      'course',
+      'joinedSeries',
+    ),
+    series: run.series.map((point) => omit(point, 'wantedHz', 'failed', 'errors', 'p90Us', 'limitedBy')),
     nodeFailures: run.nodeFailures.map((failure) => omit(failure, 'message')),
     claims: omit(run.claims, 'honoursWaitTime'),
     fairness: omit(run.fairness, 'grantsOf', 'waitUsOf'),

@@ -17,6 +17,7 @@ import {
   type Page,
   type TestCase,
   type TestSuite,
+  type Timeline,
 } from '../shared/page.js';
 import { answerOf, safetyAnswer } from './answer.js';
 import { behaviourFindings } from './behaviour.js';
@@ -70,6 +71,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     csvTable: csvTableOf(result),
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),
     histograms,
+    overTime: runs.filter((run) => !isEventful(run) && run.series.length > 0).map(timelineOf),
     shares: runs.flatMap(({ strategy, fairness: { grantsOf = [], waitUsOf = [] } }) =>
       grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf }],
     ),
@@ -94,12 +96,30 @@ function storiesOf({ strategy, lockTest }: RunResult): readonly Block[] {
   );
 }
 
+/** The timeline of such a run is in all formats. */
+function isEventful({ faults, course, load }: RunResult): boolean {
+  return faults.length > 0 || (course?.outages.length ?? 0) > 0 || load.rampToHz !== undefined;
+}
+
+function timelineOf(run: RunResult): Timeline['contestants'][number] {
+  const { strategy: label, course, joinedSeries } = run;
+  if (joinedSeries !== undefined && !isEventful(run))
+    return { label, windowMs: joinedSeries.at(-1)?.tMs ?? 1, series: joinedSeries, faults: [], isJoined: true };
+  return {
+    label,
+    windowMs: run.series.at(-1)?.tMs ?? windowMs(run),
+    series: run.series,
+    faults: run.faults.filter(({ round }) => round === run.seriesRound),
+    ...(course === undefined ? {} : course),
+  };
+}
+
 function blocksOf(result: Result): readonly Block[] {
   const { runs } = result;
   if (runs.length === 0) return findingsOf(result);
   const facts = (title: string, found: Facts['facts']): Facts[] =>
     found.length === 0 ? [] : [{ kind: 'facts', title, facts: found, isDetail: true }];
-  const withFaults = runs.filter(({ faults }) => faults.length > 0);
+  const withFaults = runs.filter(isEventful);
   const ofRound = runs.some(({ repeats }) => repeats.length > 1) ? ' of one round' : '';
   return [
     overviewOf(runs),
@@ -112,12 +132,7 @@ function blocksOf(result: Result): readonly Block[] {
             kind: 'timeline' as const,
             isDetail: true,
             title: `Timeline${ofRound}`,
-            contestants: withFaults.map((run) => ({
-              label: run.strategy,
-              windowMs: run.series.at(-1)?.tMs ?? windowMs(run),
-              series: run.series,
-              faults: run.faults.filter(({ round }) => round === run.seriesRound),
-            })),
+            contestants: withFaults.map(timelineOf),
           },
         ]),
     ...facts('Arrival rate', rateFacts(result)),

@@ -49,7 +49,15 @@ export function percentileChart(
     points: points.map(({ nines, us }): Point => [nines / mostNines, us]),
   }));
   return forBothLayouts('Latency by percentile', (layout) => {
-    const percentiles = [...(layout.name === 'wide' ? [0] : []), 0.5, 0.9, 0.99, 0.999, 0.9999, 0.99999];
+    const percentiles = [
+      ...(layout.name === 'wide' && mostNines < 2.5 ? [0] : []),
+      0.5,
+      0.9,
+      0.99,
+      0.999,
+      0.9999,
+      0.99999,
+    ];
     return drawCurves(curves, layout, {
       labels: percentiles
         .filter((share) => ninesOf(share) <= mostNines + 0.01)

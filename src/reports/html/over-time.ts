@@ -1,153 +1,255 @@
-/** Draws locks per second and latency over time as SVG, with faults and violations. */
+/** Draws locks per second, waiting times and errors over time as SVG, with faults, outages and violations. */
+import { timeOfDay } from '../../base/clock.js';
+import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
-import { formatRate, formatSettingMs, formatUs } from '../../base/units.js';
 import type { Timeline } from '../shared/page.js';
+import { rateHzAt, startMs } from '../shared/timeline.js';
 import { forBothLayouts, labelHeight, letterWidth, pathOf, shortened, type Layout, type Point } from './drawing.js';
-import { html, type Markup } from './markup.js';
+import { html, nothing, type Markup } from './markup.js';
+
+type Contestant = Timeline['contestants'][number];
+
+interface Line {
+  /** Empty if the title of the panel names it. */
+  readonly name: string;
+  /** Class in the styles. */
+  readonly look: 'curve' | 'thin' | 'dotted' | 'wanted' | 'errors';
+  readonly values: readonly (number | null)[];
+}
 
 interface Panel {
   readonly title: string;
-  readonly values: readonly (number | null)[];
-  readonly format: (value: number) => string;
+  readonly height: number;
+  readonly lines: readonly Line[];
+  readonly ticks: readonly number[];
+  /** Returns 0 for the bottom of the panel, and 1 for its top. */
+  shareOf(value: number): number;
+  format(value: number): string;
 }
 
-/**
- * Draws locks per second and latency over time, one above the other. Each fault is a shaded band through both, and each
- * violation is a red cross.
- */
-export function timelineChart(timeline: Timeline['contestants'][number], colour: string): Markup {
-  return forBothLayouts(`Locks per second and latency of ${timeline.label} over time`, (layout) =>
-    drawTimeline(timeline, colour, layout),
+/** A time that is shaded in all panels. */
+interface Band {
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly look: 'fault' | 'both';
+  /** Null if it gets no label. */
+  readonly text: string | null;
+}
+
+const panelGap = 40;
+const labelledOutages = 2;
+const stepsMs = [
+  0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200,
+].map((seconds) => 1000 * seconds);
+
+export function timelineChart(contestant: Contestant, colour: string): Markup {
+  return forBothLayouts(`Locks per second and latency of ${contestant.label} over time`, (layout) =>
+    drawTimeline(contestant, colour, layout),
   );
 }
 
+function bandsOf({ faults, outages = [], windowMs }: Contestant): readonly Band[] {
+  const longest = outages.toSorted((a, b) => b.untilMs - b.fromMs - (a.untilMs - a.fromMs)).slice(0, labelledOutages);
+  return [
+    ...faults.flatMap(({ startedMs, healedMs, name, servers }): Band[] =>
+      startedMs === null
+        ? []
+        : [
+            {
+              fromMs: startedMs,
+              untilMs: healedMs ?? windowMs,
+              look: 'fault',
+              text: `${name} ${servers.join(', ')}`.trim(),
+            },
+          ],
+    ),
+    ...outages.map((outage): Band => {
+      const text = `no ${outage.silentServers.length > 0 ? 'answer' : 'lock'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
+      return { ...outage, look: 'both', text: longest.includes(outage) ? text : null };
+    }),
+  ];
+}
+
 function drawTimeline(
-  { windowMs, series, faults }: Timeline['contestants'][number],
+  contestant: Contestant,
   colour: string,
-  { left, right, width }: Layout,
+  layout: Layout,
 ): { height: number; content: readonly Markup[] } {
+  const { windowMs, series, startedAt, limits = [] } = contestant;
+  const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
-  const panels = [ratePanel(series), ...latencyPanel(series)];
-  const struck = faults.filter(({ startedMs }) => startedMs !== null);
+  const panels = [ratePanel(series), ...waitPanel(series), ...errorPanel(series)];
+  const bands = bandsOf(contestant);
   const violations = series.flatMap(({ violationMs }) => violationMs ?? []);
-  const roof = 6 + labelHeight * (struck.length + Math.min(1, violations.length));
-  const [panelHeight, panelGap] = [104, 34];
-  const topOf = (panel: number): number => roof + 24 + panel * (panelHeight + panelGap);
-  const floor = topOf(panels.length - 1) + panelHeight;
-  const stepMs =
-    [100, 200, 500, 1000, 2000, 5000, 10_000, 60_000].find((ms) => windowMs / ms <= width / 80) ?? windowMs;
-  const times = Array.from({ length: Math.floor(windowMs / stepMs) + 1 }, (_, at) => at * stepMs);
-  const textBeside = (ms: number, y: number, text: string, kind: string): Markup => {
-    const isLeft = x(ms) + text.length * letterWidth > right;
-    return html`<text
-      class="${kind}"
-      x="${x(ms) + (isLeft ? -7 : 7)}"
-      y="${y}"
-      text-anchor="${isLeft ? 'end' : 'start'}"
-      >${text}</text
-    >`;
-  };
+  const labels = [
+    ...bands.flatMap(({ fromMs, text }) => (text === null ? [] : { ms: fromMs, text, line: 'start', ink: 'name' })),
+    ...limits.map(({ atMs, threshold }) => ({ ms: atMs, text: `${threshold} fails`, line: 'start', ink: 'name' })),
+    ...violations.slice(0, 1).map((ms) => ({ ms, text: 'two clients held the lock', line: 'crossed', ink: 'red' })),
+  ];
+  const roof = 6 + labelHeight * labels.length;
+  const topOf = (panel: number): number =>
+    panels.slice(0, panel).reduce((y, { height }) => y + height + panelGap, roof + 24);
+  const floor = topOf(panels.length) - panelGap;
+  const stepMs = stepsMs.find((ms) => windowMs / ms <= width / 90) ?? windowMs;
+  const times = Array.from({ length: Math.floor(windowMs / stepMs + 0.01) + 1 }, (_, at) => at * stepMs);
+  const hasClock = startedAt !== undefined;
   return {
-    height: floor + 30,
+    height: floor + (hasClock ? 48 : 30),
     content: [
-      ...struck.map(
-        ({ startedMs, healedMs }) =>
-          html`<rect
-            class="fault"
-            x="${x(startedMs!)}"
-            y="${roof}"
-            width="${Math.max(3, x(healedMs ?? windowMs) - x(startedMs!))}"
-            height="${floor - roof}"
-          />`,
-      ),
-      ...struck.map(
-        ({ startedMs, name, servers }, at) =>
-          html`<line
-              class="start"
-              x1="${x(startedMs!)}"
-              x2="${x(startedMs!)}"
-              y1="${2 + labelHeight * at}"
-              y2="${floor}"
-            />${textBeside(startedMs!, 13 + labelHeight * at, shortened(`${name} ${servers.join(', ')}`.trim(), width / 14), 'name')}`,
-      ),
-      ...panels.map((panel, at) => drawPanel(panel, series, x, topOf(at), panelHeight, colour, left)),
-      ...violations
-        .slice(0, 1)
+      // An outage lies behind its fault.
+      ...bands
+        .toReversed()
         .map(
-          (ms) =>
-            html`<line
-                class="crossed"
-                x1="${x(ms)}"
-                x2="${x(ms)}"
-                y1="${2 + labelHeight * struck.length}"
-                y2="${floor}"
-              />${textBeside(ms, 13 + labelHeight * struck.length, 'two clients held the lock', 'red')}`,
+          ({ fromMs, untilMs, look }) =>
+            html`<rect
+              class="${look}"
+              x="${x(fromMs)}"
+              y="${roof}"
+              width="${Math.max(3, x(untilMs) - x(fromMs))}"
+              height="${floor - roof}"
+            />`,
         ),
+      ...labels.map(({ ms, text, line, ink }, at) => {
+        const isLeft = x(ms) > (left + right) / 2 && x(ms) + text.length * letterWidth > right;
+        const room = isLeft ? x(ms) : width - x(ms);
+        return html`<line class="${line}" x1="${x(ms)}" x2="${x(ms)}" y1="${2 + labelHeight * at}" y2="${floor}" /><text
+            class="${ink}"
+            x="${x(ms) + (isLeft ? -7 : 7)}"
+            y="${13 + labelHeight * at}"
+            text-anchor="${isLeft ? 'end' : 'start'}"
+            >${shortened(text, Math.floor(room / (letterWidth - 1.5)))}</text
+          >`;
+      }),
+      ...panels.map((panel, at) => drawPanel(panel, series, x, topOf(at), colour, layout)),
       ...violations.map(
         (ms) =>
           html`<path
             class="crossed violation-mark"
-            d="${`M${(x(ms) - 5).toFixed(1)},${topOf(0) + panelHeight - 5}l10,10m0,-10l-10,10`}"
+            d="${`M${(x(ms) - 5).toFixed(1)},${topOf(0) + panels[0]!.height - 5}l10,10m0,-10l-10,10`}"
           />`,
       ),
-      ...times.map(
-        (ms) =>
-          html`<text class="soft" x="${x(ms)}" y="${floor + 22}" text-anchor="middle"
-            >${ms === 0 ? '0' : formatSettingMs(ms)}</text
-          >`,
-      ),
+      ...times.flatMap((ms) => {
+        const anchor = x(ms) > width - 30 ? 'end' : 'middle';
+        const texts = [
+          ms === 0 ? '0' : durationText(ms),
+          ...(hasClock && ms % 1000 === 0 ? [timeOfDay(startedAt, ms)] : []),
+        ];
+        return texts.map(
+          (text, row) =>
+            html`<text
+              class="soft"
+              x="${anchor === 'end' ? width - 1 : x(ms)}"
+              y="${floor + 22 + labelHeight * row}"
+              text-anchor="${anchor}"
+              >${text}</text
+            >`,
+        );
+      }),
+      hasClock ? html`<text class="soft" x="0" y="${floor + 22 + labelHeight}">UTC</text>` : nothing,
     ],
   };
 }
 
-function ratePanel(series: readonly SeriesPoint[]): Panel {
+function durationText(ms: number): string {
+  return ms % 3_600_000 === 0 ? `${ms / 3_600_000}h` : ms % 60_000 === 0 ? `${ms / 60_000}min` : formatSettingMs(ms);
+}
+
+function linearPanel(title: string, height: number, lines: readonly Line[]): Panel {
+  const highest = Math.max(...lines.flatMap(({ values }) => values.map((value) => value ?? 0)), 1e-9);
   return {
-    title: 'locks per second',
-    values: series.map(({ grants, tMs }, at) => (1000 * grants) / Math.max(1, tMs - (series[at - 1]?.tMs ?? 0))),
-    format: formatRate,
+    title,
+    height,
+    lines,
+    ticks: [0, highest],
+    shareOf: (value) => value / highest,
+    format: (hz) => (hz === 0 ? '0' : formatRate(hz)),
   };
 }
 
-/** Returns the p99 over time, or the median if there are too few samples for a p99. */
-function latencyPanel(series: readonly SeriesPoint[]): Panel[] {
-  const p99 = series.map(({ p99Us }) => p99Us);
-  const p50 = series.map(({ p50Us }) => p50Us);
-  const known = (values: readonly (number | null)[]): number => values.filter((value) => value !== null).length;
-  if (known(p99) > series.length / 2) return [{ title: 'waiting time, p99', values: p99, format: formatUs }];
-  return known(p50) === 0 ? [] : [{ title: 'waiting time, median', values: p50, format: formatUs }];
+function ratePanel(series: readonly SeriesPoint[]): Panel {
+  const reached: Line = { name: '', look: 'curve', values: series.map((_, at) => rateHzAt(series, at)) };
+  const wanted: Line = { name: 'wanted', look: 'wanted', values: series.map(({ wantedHz }) => wantedHz ?? null) };
+  return linearPanel('locks per second', 104, series[0]?.wantedHz === undefined ? [reached] : [reached, wanted]);
 }
 
-/** Draws one value over time. Each value is for a time interval, so it is a horizontal line. */
+function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
+  const values = series.map(
+    ({ errors = 0, failed = 0, tMs }, at) => (1000 * (errors + failed)) / Math.max(1, tMs - startMs(series, at)),
+  );
+  return values.some((value) => value > 0)
+    ? [linearPanel('errors per second', 44, [{ name: '', look: 'errors', values }])]
+    : [];
+}
+
+/** The axis is logarithmic, because an outage makes clients wait a thousand times as long. */
+function waitPanel(series: readonly SeriesPoint[]): readonly Panel[] {
+  const lines = (
+    [
+      ['p99', 'curve'],
+      ['p90', 'thin'],
+      ['p50', 'dotted'],
+    ] as const
+  )
+    .map(([name, look]): Line => ({ name, look, values: series.map((point) => point[`${name}Us`] ?? null) }))
+    .filter(({ values }) => values.some((us) => us !== null));
+  const powers = lines.flatMap(({ values }) =>
+    values.flatMap((us) => (us === null ? [] : Math.log10(Math.max(1, us)))),
+  );
+  if (powers.length === 0) return [];
+  const low = Math.floor(Math.min(...powers));
+  const count = Math.floor(Math.max(...powers)) + 1 - low;
+  return [
+    {
+      title: 'waiting time',
+      height: 120,
+      lines,
+      ticks: Array.from({ length: count + 1 }, (_, at) => 10 ** (low + at)),
+      shareOf: (us) => (Math.log10(Math.max(1, us)) - low) / count,
+      format: (us) => formatSettingMs(us / 1000),
+    },
+  ];
+}
+
+/** Each value is for a time interval, so it is a horizontal line. */
 function drawPanel(
-  { title, values, format }: Panel,
+  panel: Panel,
   series: readonly SeriesPoint[],
   x: (ms: number) => number,
   top: number,
-  height: number,
   colour: string,
-  left: number,
+  { left, right }: Layout,
 ): Markup {
-  const highest = Math.max(...values.map((value) => value ?? 0), 1e-9);
-  const floor = top + height;
-  const runs: Point[][] = [[]];
-  values.forEach((value, at) => {
-    if (value === null) {
-      runs.push([]);
-      return;
-    }
-    const y = floor - (value / highest) * height;
-    runs.at(-1)!.push([x(series[at - 1]?.tMs ?? 0), y], [x(series[at].tMs), y]);
-  });
-  const drawn = runs.filter((points) => points.length > 0);
-  return html`<text class="soft" x="${left}" y="${top - 8}">${title}</text
-    ><text class="soft" x="${left - 8}" y="${top + 5}" text-anchor="end">${format(highest)}</text
-    ><text class="soft" x="${left - 8}" y="${floor + 4}" text-anchor="end">0</text
-    ><line class="grid" x1="${left}" x2="${x(Infinity)}" y1="${floor}" y2="${floor}" />${drawn.map(
-      (points) =>
-        html`<path
-            class="area"
-            fill="${colour}"
-            d="${`${pathOf([[points[0][0], floor], ...points])}L${points.at(-1)![0].toFixed(1)},${floor}Z`}"
-          /><path class="curve" stroke="${colour}" d="${pathOf(points)}" />`,
-    )}`;
+  const { title, height, lines, ticks } = panel;
+  const y = (value: number): number => top + height * (1 - panel.shareOf(value));
+  const draw = ({ look, values }: Line): Markup => {
+    const runs: Point[][] = [[]];
+    for (const [at, value] of values.entries())
+      if (value === null) runs.push([]);
+      else if (value === values[at - 1]) runs.at(-1)!.splice(-1, 1, [x(series[at]!.tMs), y(value)]);
+      else runs.at(-1)!.push([x(startMs(series, at)), y(value)], [x(series[at]!.tMs), y(value)]);
+    return html`<path class="${look}" stroke="${colour}" d="${runs.map(pathOf).join('')}" />`;
+  };
+  const legend = lines
+    .filter(({ name }) => name !== '')
+    .map(({ name, look }, at) => {
+      const end = right - 62 * at;
+      const start = end - name.length * letterWidth - 4;
+      return html`<path class="${look}" stroke="${colour}" d="${`M${start - 18},${top - 14}h17`}" /><text
+          class="soft"
+          x="${end}"
+          y="${top - 10}"
+          text-anchor="end"
+          >${name}</text
+        >`;
+    });
+  return html`<text class="soft" x="${left}" y="${top - 10}">${title}</text>${legend}${ticks.map(
+      (tick) =>
+        html`<line class="grid" x1="${left}" x2="${right}" y1="${y(tick)}" y2="${y(tick)}" /><text
+            class="soft"
+            x="${left - 6}"
+            y="${y(tick) + 4}"
+            text-anchor="end"
+            >${panel.format(tick)}</text
+          >`,
+    )}${lines.map(draw)}`;
 }

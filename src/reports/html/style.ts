@@ -84,8 +84,10 @@ svg .red{fill:var(--red);font-weight:650}
 svg .grid{stroke:var(--line)}
 svg .curve{fill:none;stroke-width:2.2;stroke-linejoin:round}
 svg .thin{fill:none;stroke-width:1.2;stroke-linejoin:round;opacity:.75}
+svg .dotted{fill:none;stroke-width:1.6;stroke-dasharray:2 3}
+svg .wanted{fill:none;stroke:var(--ink);stroke-width:1.2;stroke-dasharray:6 4}
+svg .errors{fill:none;stroke:var(--red);stroke-width:2}
 svg .ring{fill:none;stroke-width:2}
-svg .area{opacity:.16}
 svg .fault{fill:var(--amber-back)}
 svg .start{stroke:var(--amber)}
 svg .crossed{stroke:var(--red);stroke-width:2}

@@ -217,7 +217,7 @@ const counts: Readonly<Record<CountName, (seen: number, expected: number) => str
   'reads-with-old-token': (seen) =>
     `the storage also accepted ${formatCount(seen)} ${plural(seen, 'read')} that had an old fencing token. Use --fencing reads+writes to refuse them`,
   'arrivals-per-second': (seen, expected) =>
-    `lockbench should ask for a lock ${expected} times per second, but reached only ${seen.toFixed(0)}. Use a lower --rate or more --contenders`,
+    `lockbench should ask for a lock ${expected} times per second, but reached only ${seen.toFixed(0)}`,
   'grants-in-all': (seen, expected) =>
     `clients got the lock only ${formatCount(seen)} times before the time was over, but --operations asks for ${formatCount(expected)}. Use a longer --duration`,
 };

@@ -6,6 +6,8 @@ import {
   exitCodes,
   type Diagram,
   type FaultRecord,
+  type Outage,
+  type RampLimit,
   type MetricUnit,
   type Scene,
   type SeriesPoint,
@@ -43,6 +45,8 @@ export interface Page {
   readonly histograms?: () => readonly StoredHistograms[];
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
+  /** Charts over time that only the web page shows. */
+  readonly overTime?: Timeline['contestants'];
   /** Charts that show how an option changes a result. Missing if the command does not vary an option. */
   readonly trends?: readonly Trend[];
 }
@@ -158,6 +162,11 @@ export interface Timeline extends AnyBlock {
     readonly windowMs: number;
     readonly series: readonly SeriesPoint[];
     readonly faults: readonly FaultRecord[];
+    readonly outages?: readonly Outage[];
+    readonly limits?: readonly RampLimit[];
+    /** Time of day at the start, in ISO 8601. Missing if it is unknown, or if the series has several rounds. */
+    readonly startedAt?: string;
+    readonly isJoined?: true;
   }[];
 }
 

@@ -54,7 +54,7 @@ interface Row {
 }
 
 function rowsOf({ series, faults, windowMs }: Timeline['contestants'][number], limit: number): readonly Row[] {
-  const topHz = Math.max(0, ...series.map((_, at) => rateHz(series, at)));
+  const topHz = Math.max(0, ...series.map((_, at) => rateHzAt(series, at)));
   const violations = series.reduce((sum, point) => sum + point.violations, 0);
   const label = `${plural(violations, 'violation')} (${formatCount(violations)})`;
   return [
@@ -67,11 +67,11 @@ function rowsOf({ series, faults, windowMs }: Timeline['contestants'][number], l
   ];
 }
 
-function startMs(series: readonly SeriesPoint[], at: number): number {
+export function startMs(series: readonly SeriesPoint[], at: number): number {
   return at === 0 ? 0 : series[at - 1].tMs;
 }
 
-function rateHz(series: readonly SeriesPoint[], at: number): number {
+export function rateHzAt(series: readonly SeriesPoint[], at: number): number {
   return (1000 * series[at].grants) / Math.max(1, series[at].tMs - startMs(series, at));
 }
 
@@ -83,7 +83,7 @@ function bars(series: readonly SeriesPoint[], topHz: number, { columns, columnMs
     series.forEach(({ tMs }, at) => {
       const overlapMs = Math.min(toMs, tMs) - Math.max(fromMs, startMs(series, at));
       if (overlapMs <= 0) return;
-      grants += (rateHz(series, at) * overlapMs) / 1000;
+      grants += (rateHzAt(series, at) * overlapMs) / 1000;
       coveredMs += overlapMs;
     });
     if (coveredMs === 0) return ' ';

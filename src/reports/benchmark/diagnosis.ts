@@ -1,0 +1,135 @@
+/** Says what has limited a run, and when. Only this file gives advice about the load, so that two warnings cannot disagree. */
+import { timeOfDay } from '../../base/clock.js';
+import { median } from '../../base/statistics.js';
+import { formatCount, formatMs, formatNumber, formatUs } from '../../base/units.js';
+import { rateReached } from '../../checks/shared/run-validity.js';
+import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
+import { rateHzAt, startMs } from '../shared/timeline.js';
+import { inWords } from '../shared/text.js';
+
+/** Waiting begins to grow where it stays this many times as long as at the start of a ramp. */
+const growthFactor = 3;
+/** A point is behind if it has less than this share of the wanted locks. */
+const keptUpShare = 0.95;
+
+/** Returns the sentences for the answer of a report. Empty if the run had no outage of a server, and has kept its rate. */
+export function diagnosisOf(run: RunResult): readonly string[] {
+  const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText(run) : rampTexts(run))];
+  return texts.map((text) => `${run.strategy}${text.startsWith('cannot') ? '' : ':'} ${text}.`);
+}
+
+/** Returns a time of a measurement, such as "14:03:21 UTC, 92.0s after the start". */
+export function momentText({ course }: RunResult, ms: number): string {
+  const since = `${formatMs(ms)} after the start`;
+  return course === undefined ? since : `${timeOfDay(course.startedAt, ms)} UTC, ${since}`;
+}
+
+export function longestOf(outages: readonly Outage[]): Outage | undefined {
+  return outages.toSorted((a, b) => b.untilMs - b.fromMs - (a.untilMs - a.fromMs))[0];
+}
+
+function silencesOf({ course }: RunResult): readonly Outage[] {
+  return course?.outages.filter(({ silentServers }) => silentServers.length > 0) ?? [];
+}
+
+function silenceText(run: RunResult): readonly string[] {
+  const silences = silencesOf(run);
+  const longest = longestOf(silences);
+  if (longest === undefined) return [];
+  const { fromMs, untilMs, silentServers } = longest;
+  const who = run.nodes === 1 ? 'the server' : inWords(silentServers);
+  const others = silences.length === 1 ? '' : `. This was the longest of ${silences.length} such outages`;
+  return [
+    `no client got a lock for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not answer${others}`,
+  ];
+}
+
+function isBehind(series: readonly SeriesPoint[], at: number): boolean {
+  return rateHzAt(series, at) < keptUpShare * (series[at]!.wantedHz ?? 0);
+}
+
+function rateText(run: RunResult): readonly string[] {
+  const { load, series, throughputHz, resources, faults } = run;
+  if (rateReached(run) || run.grants === 0) return [];
+  const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
+  if (silencesOf(run).length > 0 || faults.some(({ effective }) => effective))
+    return [
+      `with this ${faults.length > 0 ? 'fault' : 'outage'}, the run reached only ${reached} of ${wanted} locks per second`,
+    ];
+  const behind = [...series.keys()].filter((at) => isBehind(series, at));
+  const isPartly = behind.length > 0 && behind.length < series.length / 2;
+  const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
+  const cause = causeOf(run, resources.limitedBy);
+  const result = cause.isOfLock
+    ? `cannot carry ${wanted} locks per second; it reached ${reached}`
+    : `the run reached only ${reached} of ${wanted} locks per second`;
+  return [`${result}.${when} ${cause.text}`];
+}
+
+interface Cause {
+  /** False if the limit says nothing about the lock and its servers. */
+  readonly isOfLock: boolean;
+  readonly text: string;
+}
+
+function causeOf({ keys, keyChoice, contenders }: RunResult, limitedBy: Resources['limitedBy']): Cause {
+  if (limitedBy === 'server') return { isOfLock: true, text: 'The limit is the server, which used a whole core' };
+  if (limitedBy === 'generator')
+    return {
+      isOfLock: false,
+      text: 'The limit is lockbench, whose workers had no free time. Use more --workers, or --machines',
+    };
+  if (limitedBy === 'machine')
+    return {
+      isOfLock: false,
+      text: 'The limit is this machine, whose cores were all busy. Run the servers or the clients on other machines',
+    };
+  if (keys > 1 && keys >= contenders && (keyChoice === 'own' || keyChoice === 'uniform'))
+    return {
+      isOfLock: false,
+      text: `The limit is the number of clients, because all ${contenders} were busy. Use more --contenders`,
+    };
+  return {
+    isOfLock: true,
+    text: `The limit is the lock, because its clients wait for ${keys === 1 ? 'one key' : 'the same keys'}`,
+  };
+}
+
+/** Returns the index of the point from which on clients wait much longer than at first. Null if there is none. */
+function growthOf(series: readonly SeriesPoint[]): { readonly at: number; readonly firstUs: number } | null {
+  const waits = series.map(({ p90Us }) => p90Us ?? null);
+  const known = waits.filter((us) => us !== null);
+  if (known.length === 0) return null;
+  const firstUs = median(known.slice(0, Math.ceil(known.length / 10)));
+  const at = waits.findLastIndex((us) => us !== null && us <= growthFactor * firstUs) + 1;
+  // The last point alone can be a disturbance.
+  return at < series.length - 1 ? { at, firstUs } : null;
+}
+
+function rampTexts(run: RunResult): readonly string[] {
+  const { series, course } = run;
+  const last = series.at(-1);
+  if (last === undefined || run.grants === 0) return [];
+  const rate = (hz: number | undefined): string => `${formatCount(Number(hz!.toPrecision(3)))} locks per second`;
+  const limits = (course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) =>
+    atMs === 0
+      ? `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`
+      : `${threshold} is met up to ${rate(rateHz)}, and fails from ${momentText(run, atMs)}`,
+  );
+  const growth = growthOf(series);
+  const waiting =
+    growth === null
+      ? `clients do not wait clearly longer up to ${rate(last.wantedHz)}`
+      : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
+  const kept = [...series.keys()].findLast((at) => !isBehind(series, at)) ?? -1;
+  const behind = series.slice(kept + 1);
+  if (behind.length < 2) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
+  const reachedHz = median(behind.map((_, at) => rateHzAt(series, kept + 1 + at)));
+  const causes = behind.map(({ limitedBy = 'unknown' }) => limitedBy);
+  const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
+  const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!);
+  // Requests that wait for their next attempt make a run fall behind before it has reached its highest rate.
+  const wanted = rate((behind.find(({ wantedHz }) => keptUpShare * wantedHz! > reachedHz) ?? last).wantedHz);
+  const result = cause.isOfLock ? `cannot carry ${wanted}` : `the run fell behind at ${wanted}`;
+  return [...limits, waiting, `${result}; it reached ${formatNumber(reachedHz)}. ${cause.text}`];
+}

@@ -1,0 +1,61 @@
+/** The counters of all workers at one moment. The difference between two snapshots describes the time between them. */
+import { sumCounters } from '../../record/counters.js';
+import { addHistogram, bucketCount, emptyHistogram, lowestInBucket, minSamplesAbove } from '../../record/histogram.js';
+import { liveIndex, type WorkerColumns } from '../../record/shared.js';
+
+export interface Snapshot {
+  /** Time since the start of the measurement. */
+  readonly atMs: number;
+  readonly grants: number;
+  /** Requests that have ended without the lock. */
+  readonly failed: number;
+  /** Commands that have failed, and errors that the lock has thrown. */
+  readonly errors: number;
+  /** Number of times in `response`. */
+  readonly responses: number;
+  readonly response: Float64Array;
+  /** For each worker: the time in which its event loop was busy. */
+  readonly busyMs: readonly number[];
+}
+
+export function liveTotal(workers: readonly WorkerColumns[], index: number): number {
+  return workers.reduce((sum, { live }) => sum + live[index], 0);
+}
+
+export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): Snapshot {
+  const response = emptyHistogram();
+  for (const { histograms } of workers) addHistogram(response, histograms.response);
+  let responses = 0;
+  for (let bucket = 0; bucket < bucketCount; bucket += 1) responses += response[bucket];
+  const { busy, tooLate, unreachable, unknown, errors, releaseErrors } = sumCounters(workers.map(({ all }) => all));
+  return {
+    atMs,
+    grants: liveTotal(workers, liveIndex.grantsInWindow),
+    failed: busy + tooLate + unreachable + unknown + errors,
+    errors: liveTotal(workers, liveIndex.failedCommands) + errors + releaseErrors,
+    responses,
+    response,
+    busyMs: workers.map(({ live }) => live[liveIndex.busyMs]),
+  };
+}
+
+/** Returns how many times a quantile needs. The quantile 1 is the maximum. */
+export function samplesFor(ratio: number): number {
+  return ratio === 1 ? 1 : Math.round(minSamplesAbove / (1 - ratio));
+}
+
+/** Returns a quantile of the response times between two snapshots, in us. Null if there are too few of them. */
+export function quantileUs(from: Snapshot, to: Snapshot, ratio: number): number | null {
+  const count = to.responses - from.responses;
+  if (count < samplesFor(ratio)) return null;
+  let seen = 0;
+  for (let bucket = 0; bucket < bucketCount; bucket += 1) {
+    seen += to.response[bucket] - from.response[bucket];
+    if (seen >= ratio * count) return lowestInBucket(bucket) / 1000;
+  }
+  return null;
+}
+
+export function rateHzOf(from: Snapshot, to: Snapshot): number {
+  return (1000 * (to.grants - from.grants)) / Math.max(1e-3, to.atMs - from.atMs);
+}
