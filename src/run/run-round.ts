@@ -61,12 +61,14 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
   try {
     schedule = scheduleOf(spec, shared, serverLinks, workerPool);
     const clientOptions = await workerPool.ready();
+    // Other runs start faster without the code of the thresholds.
+    const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
     await schedule.prepare();
     const { series, course, ...measured } = await measure(
       spec,
       shared,
       workerPool,
-      new Watcher(shared, spec),
+      new Watcher(shared, spec, ramps && new ramps.RampLimits(spec.plan, spec.strategy)),
       schedule,
     );
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their

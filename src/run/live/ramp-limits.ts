@@ -1,13 +1,14 @@
 /** Finds the rate from which on a threshold fails during a ramp. Only percentiles of the waiting time are known so early. */
 import { wantedHz } from '../../base/ramp.js';
-import { judgeFigure } from '../../checks/shared/thresholds.js';
-import type { Plan, RampLimit, ThresholdPlan } from '../../contract/index.js';
+import { judgeFigure, thresholdsFor } from '../../checks/shared/thresholds.js';
+import type { Plan, RampLimit, StrategyPlan, ThresholdPlan } from '../../contract/index.js';
 import { quantileUs, type Snapshot } from './snapshot.js';
 
 interface Watched {
   readonly threshold: ThresholdPlan;
   readonly ratio: number;
-  from: Snapshot;
+  /** The start of the open slice. Null if it is the start of the measurement. */
+  from: Snapshot | null;
   /** The start of the slices that have failed in a row until now. */
   limit: RampLimit | null;
   failures: number;
@@ -21,16 +22,15 @@ export class RampLimits {
 
   constructor(
     private readonly plan: Plan,
-    thresholds: readonly ThresholdPlan[],
-    first: Snapshot,
+    strategy: StrategyPlan,
   ) {
-    this.#watched = (plan.rampToHz === undefined ? [] : thresholds).flatMap((threshold) => {
+    this.#watched = thresholdsFor(plan, strategy).flatMap((threshold) => {
       const [, digits] = /^(?:response|wait)\.(?:p(\d+)|max)$/.exec(threshold.metric) ?? [null, null];
       if (digits === null) return [];
       return {
         threshold,
         ratio: digits === undefined ? 1 : Number(`0.${digits}`),
-        from: first,
+        from: null,
         limit: null,
         failures: 0,
       };
@@ -46,11 +46,12 @@ export class RampLimits {
   }
 
   /** Judges each slice that has enough samples now. */
-  look(now: Snapshot): void {
+  look(first: Snapshot, now: Snapshot): void {
     for (const one of this.#watched) {
-      const observed = quantileUs(one.from, now, one.ratio);
+      const from = one.from ?? first;
+      const observed = quantileUs(from, now, one.ratio);
       if (observed === null) continue;
-      const { atMs } = one.from;
+      const { atMs } = from;
       const isMet = judgeFigure(one.threshold, observed).ok;
       const rateHz = wantedHz(this.plan, atMs, atMs)!;
       one.limit = isMet

@@ -2,7 +2,6 @@
 import { nowNs, wallClockIn } from '../../base/clock.js';
 import type { MachineTick } from '../../base/observer.js';
 import { wantedHz } from '../../base/ramp.js';
-import { thresholdsFor } from '../../checks/shared/thresholds.js';
 import type { Course, SeriesPoint } from '../../contract/index.js';
 import {
   controlIndex,
@@ -17,7 +16,7 @@ import {
 import { workersByMachine, type RoundSpec } from '../round-spec.js';
 import { limitBetween, sampleUsage, type UsageSample } from '../usage.js';
 import { OutageWatch } from './outages.js';
-import { RampLimits } from './ramp-limits.js';
+import type { RampLimits } from './ramp-limits.js';
 import { writeSecond } from './seconds-files.js';
 import { Series } from './series.js';
 import { liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './snapshot.js';
@@ -34,7 +33,6 @@ interface Open {
   readonly first: Snapshot;
   readonly startedAt: Date;
   readonly series: Series;
-  readonly ramp: RampLimits;
   /** The snapshots at the ends of the last seconds. */
   readonly seconds: Snapshot[];
   usage: UsageSample;
@@ -52,6 +50,7 @@ export class Watcher {
   constructor(
     buffers: SharedBuffers,
     private readonly spec: RoundSpec,
+    private readonly ramp: RampLimits | null,
   ) {
     const { plan, servers, observer, strategy } = spec;
     this.#workers = buffers.workers.map(workerColumns);
@@ -68,7 +67,7 @@ export class Watcher {
 
   /** True if a ramp has reached a rate at which a threshold fails. */
   get isPastLimit(): boolean {
-    return this.#open?.ramp.hasFailed === true;
+    return this.ramp?.hasFailed === true;
   }
 
   /** Must be called at short intervals. */
@@ -102,34 +101,37 @@ export class Watcher {
     if (atMs > open.seconds.at(-1)!.atMs) this.#addSecond(open, snapshot);
     if (atMs > open.series.last.atMs) this.#addPoint(open, snapshot);
     open.series.end();
-    const { startedAt, series, ramp } = open;
-    const course = { startedAt: startedAt.toISOString(), outages: this.#outages.end(atMs), limits: ramp.limits };
+    const { startedAt, series } = open;
+    const course = {
+      startedAt: startedAt.toISOString(),
+      outages: this.#outages.end(atMs),
+      limits: this.ramp?.limits ?? [],
+    };
     return { series: series.points, course };
   }
 
   #begin(atMs: number): Open {
-    const { plan, strategy, servers } = this.spec;
+    const { plan, servers } = this.spec;
     const { response, ...counters } = takeSnapshot(this.#workers, 0);
     const first = { ...counters, grants: 0, responses: 0, response: response.fill(0) };
     return {
       first,
       startedAt: wallClockIn(-atMs),
       series: new Series(plan, first),
-      ramp: new RampLimits(plan, thresholdsFor(plan, strategy), first),
       seconds: [first],
       usage: sampleUsage(servers.families),
       shownMs: 0,
     };
   }
 
-  #addSecond({ seconds, ramp }: Open, now: Snapshot): void {
+  #addSecond({ first, seconds }: Open, now: Snapshot): void {
     const { spec } = this;
     const last = seconds.at(-1)!;
     const atMs = (nowNs() - this.#control.window[windowIndex.openNs]) / 1e6;
     if (spec.secondsFolder !== null) writeSecond(spec.secondsFolder, spec, last, now, wallClockIn(now.atMs - atMs));
     if (this.#recentHz.push(rateHzOf(last, now)) > curveSeconds) this.#recentHz.shift();
     if (seconds.push(now) > recentSeconds) seconds.shift();
-    ramp.look(now);
+    this.ramp?.look(first, now);
   }
 
   #addPoint(open: Open, now: Snapshot): void {
