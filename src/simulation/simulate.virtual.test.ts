@@ -450,7 +450,7 @@ export default async () => {
     async (reason, file) => {
       await expect(play(file)).rejects.toMatchObject({
         message: expect.stringContaining(reason) as string,
-        hint: expect.stringMatching(/bench --strategy \S+\.mjs --env REDIS_URL$/) as string,
+        hint: expect.stringMatching(/bench simulate \S+\.mjs --env REDIS_URL --real-time$/) as string,
       });
     },
   );
