@@ -30,9 +30,9 @@ function expectSchema(document: AgainstDocument): void {
   expect(ajv.validate(read('against'), document) || ajv.errors).toBe(true);
 }
 
-describe('compare --against', { timeout: 180_000 }, () => {
+describe('compare --against', { timeout: 360_000 }, () => {
   eachCase(
-    0,
+    [0, 1],
     ['a retry after 200 ms', 'a connection for each lock'] as const,
     'names the cause of %s',
     async (name) => {

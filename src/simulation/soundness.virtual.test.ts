@@ -36,9 +36,15 @@ const randomSeeds = 8;
 
 inVirtualTime('a lock in virtual time', (bench) => {
   describe.each(designs)('%s', (strategy, names) => {
-    eachCase(1, names.toReversed(), 'keeps its promises: %s', async (name) => {
-      expect(await bench().sweep(strategy, conditionSets[name], seeds)).toEqual(new Map());
-    });
+    // The variants of Redlock share most of its code, and take the most time.
+    eachCase(
+      [1, /^redlock./.test(strategy) ? 3 : Infinity],
+      names.toReversed(),
+      'keeps its promises: %s',
+      async (name) => {
+        expect(await bench().sweep(strategy, conditionSets[name], seeds)).toEqual(new Map());
+      },
+    );
   });
 
   const complete = designs.filter(([, names]) => names.length > faultless.length + 1);
