@@ -199,7 +199,7 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
     },
   );
 
-  it('matches its schema if the comparison is not valid', { tags: ['slow'] }, async () => {
+  it('matches its schema if the comparison is not valid', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'tired.mjs'), tired);
     const args = 'compare --baseline ./tired.mjs --candidate setnx --budget 10s --format json --quiet'.split(' ');

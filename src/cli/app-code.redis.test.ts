@@ -34,7 +34,7 @@ export async function acquire(key, ttlMs) {
 
 describe('the code of an app', { timeout: 180_000 }, () => {
   eachCase(
-    [1, 2],
+    [1, 1],
     [
       ['process.exit(1);', /lock\.mjs:7: the lock calls process\.exit\(1\)/],
       ['for (const end = Date.now() + 5; Date.now() < end; );', /waits in a busy loop \(lock\.mjs:7\)/],

@@ -16,7 +16,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
     'measures locks on etcd and on Redis in one run, and reports the durability of both',
     { tags: ['slow'] },
     async () => {
-      const { code, out, err } = await bench(['--strategy', 'single,etcd', '--duration', '1s', ...short]).ended;
+      const { code, out, err } = await bench(['--strategy', 'single,etcd', '--duration', '3s', ...short]).ended;
       expect(code, err).toBe(0);
       const { runs } = JSON.parse(out) as Result;
       expect(runs).toMatchObject([

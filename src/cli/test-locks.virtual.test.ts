@@ -13,7 +13,9 @@ describe('the test locks', { timeout: 180_000 }, () => {
       ? [[lock.name, lock, mistakeRules[lock.expected]] as const]
       : [],
   );
-  eachCase(0, mistakes, '%s has a mistake', async (_, { path, options }, rule) => {
+  const firsts = mistakes.filter((one) => one === mistakes.find(([, { expected }]) => expected === one[1].expected));
+  const others = mistakes.filter((one) => !firsts.includes(one));
+  eachCase([0, firsts.length], [...firsts, ...others], '%s has a mistake', async (_, { path, options }, rule) => {
     const { story, text } = await firstMistake(path, options);
     expect(story?.mistake, text).toBe(rule);
   });
@@ -31,7 +33,7 @@ describe('the test locks', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    [1, 8],
+    [1, 4],
     lockFiles('correct')
       .toSorted((a, b) => Number(a.name.endsWith('-repaired')) - Number(b.name.endsWith('-repaired')))
       .map((lock) => [lock.name, lock] as const),

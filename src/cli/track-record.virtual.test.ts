@@ -18,7 +18,7 @@ const mistakes: Readonly<Record<string, RegExp>> = {
 };
 
 describe('the track record in virtual time', { timeout: 180_000 }, () => {
-  eachCase([1, 2], trackRecord(), '%s', async (_, section) => {
+  eachCase([1, 1], trackRecord(), '%s', async (_, section) => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
     const { found, message } = await simulateLock(lock!, { [option!]: option === 'fault' ? value : Number(value) });

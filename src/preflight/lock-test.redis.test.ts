@@ -43,6 +43,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
+afterEach(() => vi.unstubAllEnvs());
+
 let files = 0;
 async function test(source: string): Promise<LockTest> {
   const file = join(folder, `lock-${(files += 1)}.mjs`);
@@ -89,13 +91,15 @@ describe('the test of a lock in real time', options, () => {
   );
 
   eachCase(
-    [0, 1],
+    [0, 0],
     [
       ['renewal-stops', renewed('0', `setTimeout(() => ${renew}, ttlMs / 2)`)],
       ['late-release', handles(undefined, 'redis.del(key)')],
     ] as const,
     'finds %s, as in virtual time',
     async (mistake, body) => {
+      // A busy machine can spoil the one story of a short search that shows the mistake.
+      vi.stubEnv('BENCH_STORIES', '');
       expect(mistakesIn(await inRealTime(body))).toContain(mistake);
       expect(mistakesIn(await test(lockFile(body)))).toContain(mistake);
     },
@@ -104,7 +108,7 @@ describe('the test of a lock in real time', options, () => {
 
 describe('the test of a lock in virtual time', options, () => {
   eachCase(
-    1,
+    [1, 1],
     [
       ['job-not-awaited', jobs(`try { job(); } finally { await ${free}; }`)],
       [
@@ -124,8 +128,6 @@ describe('the test of a lock in virtual time', options, () => {
 });
 
 describe('the number of stories', options, () => {
-  afterEach(() => vi.unstubAllEnvs());
-
   it('is set by BENCH_STORIES', { tags: ['slow'] }, async () => {
     vi.stubEnv('BENCH_STORIES', '12');
     const { coverage } = await test(lockFile(handles()));

@@ -21,7 +21,7 @@ afterAll(() => {
 const entry = fileURLToPath(new URL('../worker/process-entry.js', import.meta.url));
 
 /** The progress shows a rate as soon as the workers get locks. */
-const locksPerSecond = /[1-9][\d,.]*\/s/;
+const locksPerSecond = /[1-9][\d,.]*\/s\b/;
 
 function workersOf({ room }: Running): number[] {
   return processesIn(room).filter((pid) => commandOf(pid).includes(entry));

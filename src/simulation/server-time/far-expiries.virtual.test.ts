@@ -10,6 +10,9 @@ import { startVirtualServers, type VirtualServers } from '../virtual-servers.js'
 const runArguments = 'return redis.pcall(unpack(ARGV))';
 /** A real server still counts expired fields until somebody reads them, or until it has time to look for them. */
 const dropExpiredFields = "for db = 0, 2, 2 do redis.call('select', db) redis.call('hmget', 'hash', 'f', 'g') end";
+/** In the last millisecond of a key, it is chance whether Redis 8 has deleted it in the background. */
+const hasKeyEndingAt = `for db = 0, 2, 2 do redis.call('select', db) for _, key in ipairs(redis.call('keys', '*')) do
+  if redis.call('pexpiretime', key) == tonumber(ARGV[1]) then return 1 end end end return 0`;
 const library = `#!lua name=proof
 redis.register_function('run', function(keys, args) return redis.pcall(unpack(args)) end)
 redis.register_function{ function_name = 'count', callback = function(keys, args) return { #args, redis.call('TIME'), redis.sha1hex('') } end }`;
@@ -131,6 +134,7 @@ describe('virtual time on an unchanged server', () => {
     let nowMs = epochMs + 0.5;
     for (let step = 0; step < 1_500; step += 1) {
       nowMs += [0, 0.3, 1, 1, 39, 400][Math.floor(6 * random())]!;
+      while (links[1]!.call('EVAL', hasKeyEndingAt, 0, Math.floor(nowMs)) === ':1\r\n') nowMs += 1;
       const commands = step === 0 && seed % 2 === 0 ? [['HELLO', '3']] : requestAt(nowMs, random);
       for (const link of links) link.setTime(nowMs);
       links[1]!.call('EVAL', dropExpiredFields, 0);
