@@ -117,7 +117,7 @@ describe('bench conform with a lock file', () => {
 
   it.each([['waits by itself, extends its lease, and stays for a moment after the job', keptAfterJob]])(
     'passes all tests if the lock %s',
-    { tags: ['slow'] },
+    { tags: ['long'] },
     async (_, source) => {
       vi.stubEnv('BENCH_STORIES', undefined);
       const { code, out, err } = await conform(source);
