@@ -11,7 +11,7 @@ export const backendNames = ['redis', 'postgres', 'etcd', 'zookeeper'] as const 
 /** `spoken`: the backend whose protocol the lock has used. Null if that is unknown. */
 export function backendOfModule(given: GivenOptions, spoken: BackendName | null = null): BackendName {
   const [addressed, ...more] = backendNames.filter((name) => Boolean(given[name]));
-  // Otherwise, the addresses can be meant for a lock of lockbench.
+  // If the run also has a lock of lockbench, an option such as --postgres can be meant for that lock.
   const isAlone = parseStrategies(given.strategy ?? []).every(({ name }) => isPath(name));
   const named = isAlone && more.length === 0 ? addressed : undefined;
   return given.backend ?? spoken ?? backendOfVariables(given.env ?? []) ?? named ?? 'redis';

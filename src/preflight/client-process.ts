@@ -17,7 +17,7 @@ import { StoryRelay, type Role } from './story-relay.js';
 export interface ClientSetup {
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
-  /** Begins the lock names of all stories. */
+  /** The prefix of the lock names of all stories. */
   readonly namePrefix: string;
   /** False if the clients must connect to the servers directly. */
   readonly hasRelays: boolean;

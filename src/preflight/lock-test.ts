@@ -34,7 +34,7 @@ function whyRealTime({ file, backend }: StrategyPlan): string | null {
   return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
 }
 
-/** Limit for a search in real time, so that it takes less than a minute. */
+/** Limit for a search in real time, so that it takes about a minute. */
 const mostRealStories = 130;
 
 export interface LockTestRequest extends RealSetup {

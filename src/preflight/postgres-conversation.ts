@@ -11,7 +11,7 @@ import type { Answer, Conversation, Sent } from './conversation.js';
 const failing = 'SELECT "an error that lockbench causes on purpose"';
 /** The numbers with which a client asks for encryption begin with these two bytes. */
 const encryptionCode = 1234;
-/** A server ends a transaction also if it has troubles. */
+/** A server that refuses other statements still lets a client end its transaction. */
 const endsTransaction = /^\s*(COMMIT|ROLLBACK|END|ABORT)\b/i;
 
 const passed = (bytes: string, replies = 0): Sent => ({ bytes, commands: [], replies, refused: null });

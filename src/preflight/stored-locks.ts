@@ -21,7 +21,7 @@ export interface StoredLocks {
   close?(): Promise<void>;
 }
 
-/** After four years, 29 February exists again. */
+/** A multiple of four, so that 29 February stays a valid date. */
 const years = 4;
 const daySeconds = 86_400;
 /** A date with a time, or the seconds since 1970, perhaps followed by their fraction. */

@@ -1,3 +1,4 @@
+import { longestFirst } from '../../base/outages.js';
 import type { NodeFailure, Result, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent, formatSettingMs } from '../../base/units.js';
 import { refusedWrites } from '../../checks/shared/run-validity.js';
@@ -5,7 +6,7 @@ import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { createFinding, runsWithoutLock, windowMs } from './contestant.js';
-import { longestOf, momentText } from './diagnosis.js';
+import { momentText } from './diagnosis.js';
 import { isUnanswered } from '../../record/counters.js';
 
 /**
@@ -76,7 +77,7 @@ function gaps(run: RunResult): Finding[] {
       ? `the lock was free once, for ${formatMs(longestMs)}`
       : `the lock was free ${formatCount(count)} times, for ${formatMs(shortestMs)} to ${formatMs(longestMs)} each time`;
   const waits = `${formatCount(leaseLongWaits)} ${plural(leaseLongWaits, 'request')} for the lock had to wait for at least ${formatSettingMs(ttlMs)}, which is the length of a lease`;
-  const longest = longestOf(run.course?.outages ?? []);
+  const [longest] = longestFirst(run.course?.outages ?? []);
   const when = longest === undefined ? '' : `. The longest outage began at ${momentText(run, longest.fromMs)}`;
   return [createFinding('warning', run, text + when, [periods, waits, ...gapCauses(run)])];
 }

@@ -1,5 +1,6 @@
 /** Says what has limited a run, and when. Only this file gives advice about the load, so that two warnings cannot disagree. */
 import { timeOfDay } from '../../base/clock.js';
+import { longestFirst } from '../../base/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs } from '../../base/units.js';
 import { rateReached } from '../../checks/shared/run-validity.js';
@@ -24,17 +25,13 @@ export function momentText({ course }: RunResult, ms: number): string {
   return course === undefined ? since : `${timeOfDay(course.startedAt, ms)} UTC, ${since}`;
 }
 
-export function longestOf(outages: readonly Outage[]): Outage | undefined {
-  return outages.toSorted((a, b) => b.untilMs - b.fromMs - (a.untilMs - a.fromMs))[0];
-}
-
 function silencesOf({ course }: RunResult): readonly Outage[] {
   return course?.outages.filter(({ silentServers }) => silentServers.length > 0) ?? [];
 }
 
 function silenceText(run: RunResult): readonly string[] {
   const silences = silencesOf(run);
-  const longest = longestOf(silences);
+  const [longest] = longestFirst(silences);
   if (longest === undefined) return [];
   const { fromMs, untilMs, silentServers } = longest;
   const who = run.nodes === 1 ? 'the server' : inWords(silentServers);

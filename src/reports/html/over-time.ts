@@ -1,5 +1,6 @@
 /** Draws locks per second, waiting times and errors over time as SVG, with faults, outages and violations. */
 import { timeOfDay } from '../../base/clock.js';
+import { longestFirst } from '../../base/outages.js';
 import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import type { Timeline } from '../shared/page.js';
@@ -49,7 +50,7 @@ export function timelineChart(contestant: Contestant, colour: string): Markup {
 }
 
 function bandsOf({ faults, outages = [], windowMs }: Contestant): readonly Band[] {
-  const longest = outages.toSorted((a, b) => b.untilMs - b.fromMs - (a.untilMs - a.fromMs)).slice(0, labelledOutages);
+  const longest = longestFirst(outages).slice(0, labelledOutages);
   return [
     ...faults.flatMap(({ startedMs, healedMs, name, servers }): Band[] =>
       startedMs === null
@@ -173,12 +174,14 @@ function ratePanel(series: readonly SeriesPoint[]): Panel {
 }
 
 function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
-  const values = series.map(
-    ({ errors = 0, failed = 0, tMs }, at) => (1000 * (errors + failed)) / Math.max(1, tMs - startMs(series, at)),
-  );
-  return values.some((value) => value > 0)
-    ? [linearPanel('errors per second', 44, [{ name: '', look: 'errors', values }])]
-    : [];
+  const perSecond = (field: 'errors' | 'failed'): readonly number[] =>
+    series.map((point, at) => (1000 * (point[field] ?? 0)) / Math.max(1, point.tMs - startMs(series, at)));
+  const lines: readonly Line[] = [
+    { name: '', look: 'errors', values: perSecond('errors') },
+    { name: 'gave up', look: 'dotted', values: perSecond('failed') },
+  ];
+  const shown = lines.filter(({ values }) => values.some((value) => value !== 0));
+  return shown.length > 0 ? [linearPanel('errors per second', 44, shown)] : [];
 }
 
 /** The axis is logarithmic, because an outage makes clients wait a thousand times as long. */

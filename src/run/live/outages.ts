@@ -1,6 +1,7 @@
 /** Finds the times in which no client got a lock, and asks the servers meanwhile whether they answer. */
 import type { Outage, Plan } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
+import { longestFirst } from '../../base/outages.js';
 import { formatMs } from '../../base/units.js';
 
 /** The servers are asked after this time in ms without a grant, beside the usual time between two grants. */
@@ -67,11 +68,9 @@ export class OutageWatch {
     if (silentServers.length === 0 && !(this.#isWaiting && ms > this.#quietMs + leastOutageMs)) return;
     if (silentServers.length > 0) this.onEvent(`no client got a lock for ${formatMs(ms)}`);
     this.#silent = new Set();
-    this.#outages = [
+    this.#outages = longestFirst([
       ...this.#outages,
       { fromMs: Math.round(this.#sinceMs), untilMs: Math.round(untilMs), silentServers },
-    ]
-      .toSorted((a, b) => b.untilMs - b.fromMs - (a.untilMs - a.fromMs))
-      .slice(0, mostOutages);
+    ]).slice(0, mostOutages);
   }
 }

@@ -163,7 +163,7 @@ export class Watcher {
       p50Us: quantileUs(recent, now, 0.5),
       p90Us: quantileUs(recent, now, 0.9),
       p99Us: quantileUs(recent, now, 0.99),
-      errors: now.errors - recent.errors + now.failed - recent.failed,
+      errors: now.errors - recent.errors,
       recentHz: [...this.#recentHz],
       violations: violations === 0 && plan.isolate === 'process' ? null : violations,
       ...(machines === null || now.grants === 0 ? {} : { machines: this.#machineTicks(open.first, now.atMs) }),
