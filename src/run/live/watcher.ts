@@ -86,7 +86,11 @@ export class Watcher {
     const isTickDue = atMs >= open.shownMs + leastIntervalMs;
     if (!isSecondDue && !isPointDue && !isTickDue) return;
     const snapshot = takeSnapshot(this.#workers, atMs);
-    if (isSecondDue) this.#addSecond(open, snapshot);
+    if (isSecondDue) {
+      this.#addSecond(open, snapshot);
+      // Not in `end`, because one fast request in the short rest of the last second would cancel a limit.
+      this.ramp?.look(open.first, snapshot);
+    }
     // The last point must not be very short, because its rate would be random.
     if (isPointDue && atMs < this.spec.plan.durationMs - this.#intervalMs / 2) this.#addPoint(open, snapshot);
     if (isTickDue) this.#show(open, snapshot);
@@ -124,14 +128,13 @@ export class Watcher {
     };
   }
 
-  #addSecond({ first, seconds }: Open, now: Snapshot): void {
+  #addSecond({ seconds }: Open, now: Snapshot): void {
     const { spec } = this;
     const last = seconds.at(-1)!;
     const atMs = (nowNs() - this.#control.window[windowIndex.openNs]) / 1e6;
     if (spec.secondsFolder !== null) writeSecond(spec.secondsFolder, spec, last, now, wallClockIn(now.atMs - atMs));
     if (this.#recentHz.push(rateHzOf(last, now)) > curveSeconds) this.#recentHz.shift();
     if (seconds.push(now) > recentSeconds) seconds.shift();
-    this.ramp?.look(first, now);
   }
 
   #addPoint(open: Open, now: Snapshot): void {
