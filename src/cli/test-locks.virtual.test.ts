@@ -1,5 +1,5 @@
 /** The verdicts about the lock files in `src/stories/locks/`. `npm run bench:mistakes` gives them to whole searches. */
-import { describe, expect } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
 import { firstMistake, lockFiles } from './locks.testing.js';
@@ -18,6 +18,14 @@ describe('the test locks', { timeout: 180_000 }, () => {
   eachCase([0, firsts.length], [...firsts, ...others], '%s has a mistake', async (_, { path, options }, rule) => {
     const { story, text } = await firstMistake(path, options);
     expect(story?.mistake, text).toBe(rule);
+  });
+
+  it('an accepted mistake keeps its name if both holders share a process', { tags: ['slow'] }, async () => {
+    const { path } = broken.find(({ name }) => name === 'broken/fails-open')!;
+    const story = 'ttl=1000,seed=879250,p3@0+469,p3@0+351,errors-for-good@p3.2+35000';
+    const { isBroken, findings, message } = await simulateLock(path, { story, accept: 'fails-open' });
+    expect(isBroken, message).toBe(false);
+    expect(findings).toContainEqual(expect.objectContaining({ name: 'fails-open', isAccepted: true }));
   });
 
   const notes = broken.filter(({ expected }) => expected !== null && !isMistakeName(expected));

@@ -29,7 +29,7 @@ export function explainOverlap(history: History, leases: Leases, first: Job, sec
   if (atMs > second.enteredMs) return { name: 'false-extension' };
   if (!knowsWriters(history, first.call.lock)) return fromOutside(history, first, second);
   const both = [second, first];
-  const request = both.map((job) => failedAttempt(history, job)).find((one) => one !== undefined);
+  const request = failedAttempt(history, second, leases.get(first)!.takes) ?? failedAttempt(history, first, []);
   if (request !== undefined) return { name: 'fails-open', request };
   const isShared = leases.get(second)!.takes.some((take) => take !== null && take.atMs < second.call.calledMs);
   if (isShared && first.call.process === second.call.process) return withoutKey(history, leases, second, first);
@@ -49,11 +49,18 @@ export function explainOverlap(history: History, leases: Leases, first: Job, sec
   );
 }
 
-/** Returns the last attempt before a job if it has failed. Keys cannot show this if another client of its process had the lock. */
-function failedAttempt(history: History, { call, enteredMs }: Job): Request | undefined {
+/**
+ * Returns the last attempt before a job if it has failed. Keys cannot show this if another client of its process had the lock.
+ * `others`: the keys of an earlier holder, whose attempts can come from the same process at the same time.
+ */
+function failedAttempt(
+  history: History,
+  { call, enteredMs }: Job,
+  others: readonly (KeyState | null)[],
+): Request | undefined {
   const signature = history.keys.find(({ change }) => change === 'taken')?.request?.signature;
   const attempts = requestsOf(history, call.process, Math.max(call.calledMs, enteredMs - atOnceMs), enteredMs).filter(
-    (one) => one.signature === signature,
+    (one) => one.signature === signature && !others.some((take) => take?.request === one),
   );
   return history.facts.servers === 1 && attempts.every(({ fate }) => fate === 'refuse') ? attempts.at(-1) : undefined;
 }
