@@ -70,7 +70,7 @@ export interface CaseContext {
   /** Starts a TCP proxy in front of each server. The proxies can delay or drop messages. */
   relays(servers?: readonly ControlledServer[]): Promise<readonly Relay[]>;
   /** Starts a client in another process. The process is killed when the test case ends. */
-  process(): Promise<OtherProcess>;
+  process(options?: Pick<OpenOptions, 'answerWaitMs'>): Promise<OtherProcess>;
   /**
    * Returns what the lock promises with this number of masters, for example how many of them may fail. Returns null if
    * the lock does not support this number.

@@ -68,9 +68,13 @@ export function createWorld(
       relays.push(...own);
       return own;
     },
-    async process() {
+    async process(wanted = {}) {
       const endpoints = [...masters.slice(0, mastersOf(topology)), ...replicas].map(({ endpoint }) => endpoint);
-      const other = await startHolder({ contestant, endpoints, number: processes.length });
+      const other = await startHolder({
+        contestant: { ...contestant, options: optionsFor(options, wanted) },
+        endpoints,
+        number: processes.length,
+      });
       processes.push(other);
       return other;
     },

@@ -8,6 +8,8 @@ import { ensure } from '../verify.js';
 const promptMs = 1_500;
 const longMs = 20_000;
 const longTimeoutMs = 10_000;
+/** A client whose request times out has to ask again, and is then later in the queue. A busy machine must not cause this. */
+const patient = { answerWaitMs: 3_000 };
 
 async function useOnce(client: Client | OtherProcess, key: string, ttlMs: number = limits.leaseMs) {
   const once = { key, cycles: 1, startMs: nowMs(), ttlMs };
@@ -56,8 +58,8 @@ export default {
       source: 'based on tests of the library Redisson (FairLock)',
       claims: ['exclusion', 'fifo'],
       async run(world) {
-        const other = world.process();
-        const [a, b, c] = [await world.open(), await world.open(), await world.open()];
+        const other = world.process(patient);
+        const [a, b, c] = [await world.open(patient), await world.open(patient), await world.open(patient)];
         await ensureOrder(world.freshKey(), a, [b, await other, c, b, a, c]);
       },
     },
@@ -68,7 +70,7 @@ export default {
       claims: ['exclusion', 'fifo', 'toleratesDown'],
       needs: { masters: 2, control: true },
       async run(world) {
-        const [a, b, c] = [await world.open(), await world.open(), await world.open()];
+        const [a, b, c] = [await world.open(patient), await world.open(patient), await world.open(patient)];
         for (const server of world.masters.slice(0, world.claims.toleratesDown)) await server.crash();
         await delay(30);
         await ensureOrder(world.freshKey(), a, [b, c, a, b]);

@@ -67,6 +67,10 @@ export class ClientNode implements RedisNode {
     return this.#subscriber.subscribe(channel, onMessage, onState);
   }
 
+  isSubscribing(): boolean {
+    return this.#subscriber.isSubscribing();
+  }
+
   close(): void {
     this.#listeners.clear();
     this.#pool.close();

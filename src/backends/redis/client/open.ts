@@ -1,4 +1,4 @@
-import { after, yieldTurn } from '../../../base/clock.js';
+import { after, delay, nowMs, yieldTurn } from '../../../base/clock.js';
 import { once } from '../../../base/once.js';
 import type { ClientName, LockbenchError, NodeFailure, RedisNode, ScriptDecl } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../shared/endpoint.js';
@@ -22,6 +22,8 @@ export interface NodeSet {
   readonly nodes: readonly RedisNode[];
   readonly meter: Meter;
   failures(): readonly NodeFailure[];
+  /** Resolves when all reachable servers have confirmed all subscriptions and answered all earlier commands. */
+  answered(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -85,28 +87,31 @@ export async function openNodes(
     throw error;
   }
   const failures = (): NodeFailure[] => nodes.flatMap(({ index, shared }) => shared.failures.list(index));
-  return { nodes, meter, failures, close };
+  const answered = async (): Promise<void> => void (await Promise.all(nodes.map(answeredBy)));
+  return { nodes, meter, failures, answered, close };
 }
 
-const pingLimitMs = 5_000;
+const answerLimitMs = 5_000;
+
+async function answeredBy(node: ClientNode): Promise<void> {
+  // Subscriptions have their own connection, which can take long to open. A fair lock joins its queue only after that.
+  const untilMs = nowMs() + answerLimitMs;
+  while (node.shared.up && node.isSubscribing() && nowMs() < untilMs) await delay(1);
+  // Redis answers in order, so the reply to a new PING comes last.
+  await new Promise<void>((resolve) => node.shared.send({ name: 'PING', args: [] }, answerLimitMs, 0, () => resolve()));
+}
 
 export async function openRedisClient(request: ClientRequest): Promise<BackendClient<'redis'>> {
   const { endpoints } = request;
   const client = clientOf(request);
-  const { nodes, meter, failures, close } = await openNodes(client, endpoints, request);
-  const ping = { name: 'PING', args: [] };
+  const { nodes, meter, failures, answered, close } = await openNodes(client, endpoints, request);
   return {
     name: 'redis',
     client: nodes,
     meter,
     options: endpoints.length === 0 ? {} : clientOptions(client),
     isUp: () => nodes.every((node) => node.shared.up),
-    // Resolves when all earlier commands are answered. Redis answers in order, so the reply to a new PING comes last.
-    async answered() {
-      await Promise.all(
-        nodes.map(({ shared }) => new Promise<void>((resolve) => shared.send(ping, pingLimitMs, 0, () => resolve()))),
-      );
-    },
+    answered,
     failures,
     close,
   };

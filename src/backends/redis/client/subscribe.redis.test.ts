@@ -33,7 +33,8 @@ describe.each(clients)('a subscription with %s', (client) => {
   test('receives only messages of its channel, and does not block the shared connection', async () => {
     const a = listen('a');
     const b = listen('b');
-    await until(() => a.received.length === 1 && b.received.length === 1);
+    await set.answered();
+    expect([a.received, b.received]).toEqual([['<live>'], ['<live>']]);
     expect(await publish('a', 'one ü')).toBe(1);
     expect(await publish('b', 'two')).toBe(1);
     expect(await publish('c', 'three')).toBe(0);

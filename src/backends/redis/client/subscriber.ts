@@ -55,6 +55,11 @@ export class Subscriber {
     };
   }
 
+  /** Returns whether the server has yet to confirm a subscription. */
+  isSubscribing(): boolean {
+    return [...this.#channels.values()].some(({ listeners, state }) => listeners.size > 0 && state !== 'live');
+  }
+
   close(): void {
     this.#channels.clear();
     this.#connection = null;
