@@ -125,10 +125,11 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   init: {
     words: 'init FILE',
-    help: 'create an example file, which you can change to test your own lock',
+    help: 'write an example file to test your own lock, or a complete lock for your app',
     examples: [
       ['init our-lock.mjs', 'create the file our-lock.mjs with an example lock'],
       ['init our-lock.mjs --backend postgres', 'the same for a lock in a PostgreSQL table'],
+      ['init lock.ts --like single', 'write a complete lock for your app, with renewal and a test'],
       ['--strategy ./our-lock.mjs', 'test the lock that is programmed in this file'],
     ],
   },

@@ -1,17 +1,34 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { commandLine } from '../base/command-line.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { shellQuoted } from '../base/shell-text.js';
+import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
 import { parsedOption, type Args } from './args.js';
+import { codeLike, type Design } from './code-to-keep.js';
 import { writeNewFile } from './new-file.js';
 import { print } from './terminal.js';
 
 const examples: Readonly<Record<string, string>> = { redis: 'our-lock.mjs', postgres: 'our-postgres-lock.mjs' };
 
 export async function initCommand(args: Args): Promise<number> {
-  const [, file] = args._;
+  const file = args._[1] ?? '';
+  const design = parsedOption(args, 'like') as Design | null;
   const backend = String(parsedOption(args, 'backend') ?? 'redis');
+  await print(design === null ? writeExample(file, backend) : writeCode(file, design));
+  return exitCodes.ok;
+}
+
+function refuseExisting(...files: readonly string[]): void {
+  const file = files.find((one) => existsSync(one));
+  if (file !== undefined)
+    throw new LockbenchError('BAD_ARGUMENT', `${file} already exists`, 'Choose another name, or delete the file.');
+}
+
+const pathOf = (file: string): string => (isAbsolute(file) || /^\.\.?\//.test(file) ? file : `./${file}`);
+
+function writeExample(file: string, backend: string): string {
   const example = examples[backend];
   if (example === undefined)
     throw new LockbenchError(
@@ -19,21 +36,58 @@ export async function initCommand(args: Args): Promise<number> {
       `there is no example for ${backend}`,
       'Use --backend redis or --backend postgres.',
     );
-  if (file === undefined || !/\.m?js$/.test(file))
+  if (!/\.m?js$/.test(file))
     throw new LockbenchError(
       'BAD_ARGUMENT',
       'lockbench init needs the name of a new JavaScript file',
-      `Example: ${commandLine('init our-lock.mjs')}`,
+      `Example: ${commandLine('init our-lock.mjs')}. For a lock in TypeScript: ${commandLine('init lock.ts --like single')}`,
     );
-  if (existsSync(file))
-    throw new LockbenchError('BAD_ARGUMENT', `${file} already exists`, 'Choose another name, or delete the file.');
+  refuseExisting(file);
   writeNewFile(
     file,
     readFileSync(new URL(`../../../docs/${example}`, import.meta.url), 'utf8').replace(example, () => printable(file)),
   );
-  const path = shellQuoted(`./${file}`);
-  await print(
-    `Wrote ${printable(file)}. Try it:\n\n  ${commandLine(`--strategy ${path}`)}\n  ${commandLine(`conform --strategy ${path}`)}\n`,
-  );
-  return exitCodes.ok;
+  const path = shellQuoted(pathOf(file));
+  return `Wrote ${printable(file)}. Try it:\n\n  ${commandLine(`--strategy ${path}`)}\n  ${commandLine(`conform --strategy ${path}`)}\n`;
+}
+
+function writeCode(file: string, design: Design): string {
+  if (!/\.m?ts$/.test(file))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      '--like needs the name of a new TypeScript file',
+      `Example: ${commandLine(`init lock.ts --like ${design}`)}`,
+    );
+  const testFile = file.replace(/\.m?ts$/, '.test$&');
+  refuseExisting(file, testFile);
+  const installed = new Set(packagesAbove(dirname(resolve(file))));
+  const { lock, test, packages, options } = codeLike(design, pathOf(file), installed);
+  writeNewFile(file, lock);
+  writeNewFile(testFile, test);
+  const missing = packages.filter((name) => !installed.has(name));
+  const words = Object.entries(options ?? {}).map(([name, value]) => `--${name} ${value}`);
+  const commands = [
+    ...missing.flatMap((name) => (name === packages[0] ? `npm install ${name}` : [])),
+    ...(missing.some((name) => name !== packages[0])
+      ? [`npm install --save-dev ${missing.filter((name) => name !== packages[0]).join(' ')}`]
+      : []),
+    `${options === null ? 'DATABASE_URL=postgres://localhost/test ' : ''}npx ${installed.has('vitest') ? 'vitest run' : 'tsx --test'} ${shellQuoted(testFile)}`,
+    ...(options === null ? [] : [commandLine(`--strategy ${shellQuoted(pathOf(file))} ${words.join(' ')}`)]),
+  ];
+  return `Wrote ${printable(file)}, which uses ${packages[0]}, and ${printable(testFile)}. Try them:\n\n${commands.map((line) => `  ${line}\n`).join('')}`;
+}
+
+/** Returns the dependencies of the nearest package.json. */
+function packagesAbove(folder: string): readonly string[] {
+  const path = join(folder, 'package.json');
+  if (!existsSync(path)) return dirname(folder) === folder ? [] : packagesAbove(dirname(folder));
+  try {
+    const { dependencies, devDependencies } = JSON.parse(readTextFile(path)) as Record<string, object | undefined>;
+    return Object.keys({ ...dependencies, ...devDependencies });
+  } catch (cause) {
+    const reason = `${path} cannot be read: ${(cause as Error).message}`;
+    throw new LockbenchError('BAD_ARGUMENT', reason, 'Repair the file. It says which client your project has.', {
+      cause,
+    });
+  }
 }

@@ -673,6 +673,15 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
     help: 'let your own lock use servers that lockbench has not named, without a question. The test then puts load on them',
     commands: [...testing, 'ci', 'worker'],
   },
+  like: {
+    kind: 'choice',
+    default: 'single',
+    choices: ['single', 'redlock', 'postgres-lease', 'unique-key'],
+    help: 'write a lock for your app with this design, in TypeScript and with a test',
+    defaultText: 'a small example',
+    commands: ['init'],
+    isInConfigFile: false,
+  },
   'dry-run': {
     kind: 'boolean',
     default: false,

@@ -325,6 +325,7 @@ function recommendation(rows: readonly ScorecardRow[]): readonly string[] {
       ? 'If two clients must never change the same data, use none of these locks, because each one failed a test, has no fencing tokens, or was not tested completely.'
       : `If two clients must never change the same data, use ${namesOf(sound)}, and let the storage reject old fencing tokens. No lock is enough by itself.`,
     `If work must never be done twice, such as a payment, let the storage refuse the second one with a unique key. Then even a broken lock does no harm: ${commandLine('--strategy none --workload payments --fencing unique')}`,
+    `To get the code for your app: ${commandLine('init lock.ts --like single')}. Instead of single, also redlock, postgres-lease or unique-key.`,
     ...open.map(({ strategy, cells }) => {
       const faults = cells.filter(({ outcome }) => openOutcomes.has(outcome)).map(({ fault }) => fault);
       return `${strategy} passed all other tests, but ${inWords(faults)} ${plural(faults.length, 'has', 'have')} no result, so it cannot be recommended yet.`;

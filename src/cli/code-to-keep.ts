@@ -1,0 +1,80 @@
+/** Joins the files of docs/code/ into one lock that people can put into their app, and writes a test for it. */
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+
+/** The options with which lockbench tests each design. Null for the one that is no lock. */
+const testOptions = {
+  single: { env: 'REDIS_URL' },
+  redlock: { env: 'REDIS_URLS', nodes: 3 },
+  'postgres-lease': { env: 'DATABASE_URL' },
+  'unique-key': null,
+} as const;
+
+export type Design = keyof typeof testOptions;
+
+export interface Code {
+  readonly lock: string;
+  readonly test: string;
+  /** The packages that the two files need. */
+  readonly packages: readonly string[];
+  readonly options: (typeof testOptions)[Design];
+}
+
+const read = (part: string): string => readFileSync(new URL(`../../../docs/code/${part}.ts`, import.meta.url), 'utf8');
+
+/** `installed`: the names of the packages that the project has. */
+export function codeLike(design: Design, file: string, installed: ReadonlySet<string>): Code {
+  const options = testOptions[design];
+  const isRedis = design === 'single' || design === 'redlock';
+  const client = !isRedis ? 'pg' : installed.has('redis') && !installed.has('ioredis') ? 'redis' : 'ioredis';
+  const [, title, main] = /^((?:\/\/.*\n)+)([^]*)$/.exec(read(design).replaceAll('\r\n', '\n'))!;
+  const parts = [
+    read(client === 'redis' ? 'node-redis' : client),
+    ...(isRedis ? [read('scripts')] : []),
+    main!,
+    ...(options === null ? [] : [read('with-lock')]),
+  ];
+  const lines = parts.join('\n').split(/\r?\n/);
+  const isImport = (line: string): boolean => line.startsWith('import ');
+  const imports = lines.filter((line) => isImport(line) && !line.includes("'./"));
+  const body = lines
+    .filter((line) => !isImport(line))
+    .join('\n')
+    // These exports only connect the parts.
+    .replace(/^export (?=function connect|const (\w+Script|store|pool)\b)/gm, '');
+  return {
+    lock: `${title}${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),
+    test: testOf(file, options, installed.has('vitest')),
+    packages: [client, ...(isRedis ? [] : ['@types/pg']), '@types/node', 'tsx'],
+    options,
+  };
+}
+
+function testOf(file: string, options: Code['options'], hasVitest: boolean): string {
+  const head = `import assert from 'node:assert/strict';\nimport { test } from '${hasVitest ? 'vitest' : 'node:test'}';\n`;
+  if (options === null)
+    return `${head}import { randomUUID } from 'node:crypto';
+import { close, once, setup } from ${JSON.stringify(`./${basename(file).replace(/ts$/, 'js')}`)};
+
+// Needs the address of a database for tests in DATABASE_URL.
+test('work is done once, also after a failure', async () => {
+  try {
+    await setup();
+    const key = randomUUID();
+    await assert.rejects(once(key, () => Promise.reject(new Error('declined'))), /declined/);
+    const results = await Promise.all([1, 2, 3].map(() => once(key, (client) => client.query('SELECT pg_sleep(0.05)'))));
+    assert.equal(results.filter(Boolean).length, 1);
+  } finally {
+    await close();
+  }
+});
+`;
+  const fields = Object.entries(options).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+  return `${head}import { simulate } from 'lockbench';
+
+test('the lock holds', { timeout: 300_000 }, async () => {
+  const { isBroken, message } = await simulate(${JSON.stringify(file)}, { ${fields.join(', ')} });
+  assert.equal(isBroken, false, message);
+});
+`;
+}
