@@ -2,6 +2,7 @@
  * Makes Node on Linux look like another system, with `NODE_OPTIONS=--import=…`: /proc is hidden, and the platform is that in
  * the variable LOOKS_LIKE. Default: macOS. It is no test of a real Mac.
  */
+import childProcess, { type SpawnOptions } from 'node:child_process';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
@@ -30,4 +31,17 @@ for (const name of [
   });
   Reflect.set(fs, name, hidden);
 }
+
+// A Node process that does not inherit NODE_OPTIONS must see the same system.
+childProcess.spawn = new Proxy(childProcess.spawn, {
+  apply(original, self, given: [string, string[], SpawnOptions?]) {
+    const [program, words, options] = given;
+    const isLost = program === process.execPath && options?.env !== undefined && !('NODE_OPTIONS' in options.env);
+    return Reflect.apply(
+      original,
+      self,
+      isLost ? [program, [`--import=${import.meta.url}`, ...words], options] : given,
+    );
+  },
+});
 syncBuiltinESMExports();

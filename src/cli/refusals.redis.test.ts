@@ -6,6 +6,7 @@ import type { Result } from '../contract/index.js';
 import { eachCase } from '../base/slow.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 import { commandOf } from '../base/processes.testing.js';
+import { adviceHere } from '../backends/shared/advice.testing.js';
 
 const short = ['--duration', '600ms', '--warmup', '100ms'];
 const run = (...args: string[]): Promise<Ended> => bench(args).ended;
@@ -100,7 +101,7 @@ describe('bench refuses', { timeout: 90_000 }, () => {
     };
     const ended = await bench(short, { room, env }).ended;
     expect(ended.code).toBe(3);
-    for (const way of ['apt-get install', 'brew install', '--redis']) expect(ended.err).toContain(way);
+    expect(ended.err).toMatch(adviceHere(/apt-get install[^]*brew install[^]*--redis/));
   });
 });
 

@@ -8,6 +8,7 @@ import { runsPostgres, postgres, skipped } from './postgres.testing.js';
 import { keyPrefix } from '../shared/private.testing.js';
 import { startTimeOf } from '../shared/process-identity.js';
 import { workingFolders } from '../../base/processes.testing.js';
+import { adviceHere } from '../shared/advice.testing.js';
 
 const lock = `SELECT pg_advisory_lock(hashtextextended('a', 0))`;
 
@@ -118,7 +119,7 @@ describe('without PostgreSQL', () => {
     expect(noPostgres('nothing was found')).toMatchObject({
       code: 'NO_SERVER',
       message: expect.stringContaining('no PostgreSQL'),
-      hint: expect.stringContaining('apt-get install postgresql'),
+      hint: expect.stringMatching(adviceHere(/apt-get install postgresql/)),
     });
   });
 

@@ -2,11 +2,14 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { unpackRedis } from '../redis/apt-redis.js';
 import { unpackEtcd } from '../etcd/apt-etcd.js';
 import { unpackJava, unpackZookeeper } from '../zookeeper/apt-zookeeper.js';
 import { unpackPostgres } from '../postgres/apt-postgres.js';
+import { adviceHere } from './advice.testing.js';
 
 const backends = [
+  ['Redis', unpackRedis, /brew install redis/],
   ['etcd', unpackEtcd, /BENCH_ETCD=/],
   ['PostgreSQL', unpackPostgres, /BENCH_POSTGRES_BIN=/],
   ['ZooKeeper', unpackZookeeper, /BENCH_ZOOKEEPER=/],
@@ -20,9 +23,11 @@ test.each(backends)(
     vi.stubEnv('PATH', folder);
     vi.stubEnv('XDG_CACHE_HOME', folder);
     await expect(unpack()).rejects.toMatchObject({
-      code: 'NO_SERVER',
-      message: expect.stringMatching(`no ${name} .*the command apt-get does not exist on this machine`),
-      hint: expect.stringMatching(advice),
+      code: name === 'Redis' ? 'NO_REDIS' : 'NO_SERVER',
+      message: expect.stringMatching(
+        `no ${name} on this machine${process.platform === 'darwin' ? '' : '.*the command apt-get does not exist'}`,
+      ),
+      hint: expect.stringMatching(adviceHere(advice)),
     });
     expect(readdirSync(join(folder, 'lockbench'))).toEqual([]);
     vi.unstubAllEnvs();

@@ -2,6 +2,7 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { openAdmin } from '../redis/admin.js';
 import { dockerEngine } from './docker-engine.js';
 import { openServers, type RunningServers, type ServerHost } from '../servers.js';
+import { adviceHere } from './advice.testing.js';
 
 const prefix = 'lockbench:container:';
 const image = process.env['LOCKBENCH_TEST_IMAGE'] ?? 'redis:8-alpine';
@@ -74,6 +75,9 @@ describe.skipIf(!engine.available)(`servers in containers (skipped without an en
 
 test('without Docker, the error contains a command to install Redis', async () => {
   vi.stubEnv('DOCKER_HOST', 'unix:///nowhere/docker.sock');
-  await expect(openHost()).rejects.toMatchObject({ code: 'NO_REDIS', hint: expect.stringMatching(/apt-get install/) });
+  await expect(openHost()).rejects.toMatchObject({
+    code: 'NO_REDIS',
+    hint: expect.stringMatching(adviceHere(/apt-get install/)),
+  });
   vi.unstubAllEnvs();
 });

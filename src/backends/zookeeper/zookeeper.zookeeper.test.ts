@@ -7,6 +7,7 @@ import { ZkSession } from './zookeeper-session.js';
 import type { ServerControl } from '../shared/host.js';
 import { noZookeeper, findZookeeper } from './zookeeper-jars.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';
+import { adviceHere } from '../shared/advice.testing.js';
 
 const limitMs = 10_000;
 
@@ -161,6 +162,6 @@ describe('the search for ZooKeeper', () => {
     vi.stubEnv('BENCH_ZOOKEEPER', '/nowhere');
     expect(() => findZookeeper()).toThrow(/there is no zookeeper\.jar/);
     vi.unstubAllEnvs();
-    expect(noZookeeper('nothing was found').hint).toMatch(/apt-get install .*zookeeper/);
+    expect(noZookeeper('nothing was found').hint).toMatch(adviceHere(/apt-get install .*zookeeper/));
   });
 });

@@ -15,7 +15,7 @@ import type { ShimNeeds } from './preload.js';
 const hosts: ServerHost[] = [];
 const syncs = fsyncShimAvailable();
 const noCompiler = syncs.available ? '' : syncs.reason;
-const noFaketime = findFaketime() === null;
+const noFaketime = process.platform !== 'linux' || findFaketime() === null;
 const crashesWithFaketime = findNewestServers().some(({ path }) => path === findRedis()?.path);
 
 async function provision(persistence: Persistence, needs: ShimNeeds): Promise<RunningServers> {
@@ -191,7 +191,7 @@ test.skipIf(noCompiler !== '')('a slow disk delays each sync, also after a resta
   expect(server.delayFsync(0)).toBe(later);
 });
 
-describe('a machine without a compiler', () => {
+describe.skipIf(process.platform !== 'linux')('Linux without a compiler', () => {
   test('reports why shims are not available', async () => {
     hideCompiler();
     const missing = 'there is no C compiler (gcc, cc or clang)';
@@ -208,7 +208,7 @@ describe('a machine without a compiler', () => {
     expect(fsyncShimAvailable()).toMatchObject({ reason: expect.stringMatching(/CC is set to no-such-compiler/) });
   });
 
-  test.skipIf(process.platform !== 'linux')('ignores a compiler without the headers of the C library', () => {
+  test('ignores a compiler without the headers of the C library', () => {
     const folder = mkdtempSync(join(tmpdir(), 'no-headers-'));
     const path = join(folder, 'gcc');
     writeFileSync(path, '#!/bin/sh\nexit 1\n');
