@@ -8,6 +8,7 @@ import { seededRandom } from '../../base/random.js';
 import type { Answer, FromRelays, RelayRequest, RelayRoute, ToRelays } from './thread.js';
 import { startRelay, type Relay } from './relay.js';
 import { fromLinkState } from './state.js';
+import { exactlyAfter } from './exact-timer.js';
 
 const port = parentPort!;
 const relays: Relay[] = [];
@@ -55,6 +56,7 @@ async function openRoute({ name, upstream, initial }: RelayRoute, seed: number):
   const relay = await startRelay(upstream, {
     permanent: { delayMs, jitterMs },
     random: seededRandom(seed, `relay, ${name}`),
+    ...(delayMs > 0 ? { timer: exactlyAfter } : {}),
   });
   relay.set(others);
   return relay;

@@ -2,7 +2,7 @@
  * Queues the data that one side of a connection sends to the other. Also queues the end of the connection, because
  * during a network partition, a client cannot notice that the server has closed the connection.
  */
-import { after, nowMs } from '../../base/clock.js';
+import { nowMs } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import type { RelayDirection } from './state.js';
 
@@ -96,7 +96,7 @@ export class Pipe {
     for (let head = this.#queue.peek(); head !== undefined; head = this.#queue.peek()) {
       const earlyMs = head.dueMs - nowMs();
       if (earlyMs > 0) {
-        this.#stopTimer = after(earlyMs, () => this.#deliverDue());
+        this.#stopTimer = this.direction.timer(earlyMs, () => this.#deliverDue());
         return;
       }
       this.#queue.shift();

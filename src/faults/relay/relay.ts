@@ -17,6 +17,8 @@ export interface RelaySettings {
   readonly permanent?: Partial<Latency>;
   /** Random numbers for the jitter, which is a random delay. Default: the same numbers in every run. */
   readonly random?: Random;
+  /** Waits for the delays. Default: a timer of Node.js */
+  readonly timer?: RelayDirection['timer'];
 }
 
 export class Relay {
@@ -32,14 +34,14 @@ export class Relay {
   constructor(
     private readonly server: Server,
     upstream: NodeEndpoint,
-    { permanent = {}, random = seededRandom(0, 'relay') }: RelaySettings,
+    { permanent = {}, random = seededRandom(0, 'relay'), timer }: RelaySettings,
   ) {
     const { port } = server.address() as AddressInfo;
     this.endpoint = { ...upstream, host: '127.0.0.1', port };
     this.#upstream = upstream;
     const latency = { delayMs: 0, jitterMs: 0, ...permanent };
-    this.#requests = new RelayDirection(latency, random);
-    this.#replies = new RelayDirection(latency, random);
+    this.#requests = new RelayDirection(latency, random, timer);
+    this.#replies = new RelayDirection(latency, random, timer);
     server.on('connection', (client: Socket) => this.#accept(client));
   }
 

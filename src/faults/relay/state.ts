@@ -1,5 +1,6 @@
 import type { LinkState, LinkMode } from '../../contract/index.js';
 import type { Random } from '../../base/random.js';
+import { after } from '../../base/clock.js';
 
 export interface RelayState {
   readonly requests: LinkMode;
@@ -57,6 +58,7 @@ export class RelayDirection {
   constructor(
     private readonly permanent: Latency,
     private readonly random: Random,
+    readonly timer: typeof after = after,
   ) {}
 
   get isTouching(): boolean {
