@@ -167,6 +167,7 @@ export default {
   help: 'row in a PostgreSQL table with an owner, a TTL and fencing tokens, like ShedLock. Works with PgBouncer',
   backend: 'postgres',
   topology: 'single',
+  topologies: ['replicated'],
   options: {
     timeout: { kind: 'duration', default: 500, minMs: 1, maxMs: 60_000, help: 'timeout of each SQL statement' },
     maxExtensions: {

@@ -174,6 +174,7 @@ export default {
   help: 'advisory lock on one PostgreSQL server: it has no TTL, but ends when the connection of its holder closes',
   backend: 'postgres',
   topology: 'single',
+  topologies: ['replicated'],
   options: {
     timeout: {
       kind: 'duration',

@@ -1,5 +1,5 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
 import type { Scorecard } from '../run/scorecard.js';
@@ -25,7 +25,7 @@ const correctLock = (address: string): string => `import { randomUUID } from 'no
       };`;
 
 describe('bench scorecard', { timeout: 180_000 }, () => {
-  it('fails if your own lock has a mistake, and does not recommend it', { tags: ['slow'] }, async () => {
+  it('fails if your own lock has a mistake, and does not recommend it', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const code = `import Redis from 'ioredis';
       export default ({ urls }) => {
@@ -75,6 +75,31 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     ]);
   });
 
+  it('answers for a load, with settings, and names its page', { tags: ['slow'] }, async () => {
+    const room = makeTempFolder();
+    const load = '--clients 10 --hold 20ms --rate 100 --keys 5 --latency 1ms'.split(' ');
+    const { code, err, out } = await bench(['scorecard', '--strategy', 'single', ...load, '--quiet'], { room }).ended;
+    expect(code, err).toBe(0);
+    expect(out.replace(/\s+/g, ' ')).toMatch(
+      /^single carries 100 jobs of 20ms .* Set the TTL to 2s.* Retry after about \d+ms/,
+    );
+    const page = join(room, out.trimEnd().split(' ').at(-1)!);
+    expect(readFileSync(page, 'utf8')).toMatch(/single: server restarts[^]*restarts without its data/);
+    const { rows, tuning } = JSON.parse(readFileSync(join(dirname(page), 'scorecard.json'), 'utf8')) as Scorecard;
+    // These figures come from virtual time. Five keys allow at most 5 / 21 ms.
+    expect(rows[0].underLoad?.mostHz).toSatisfy((hz: number) => hz > 150 && hz < 238);
+    expect(tuning?.delays.at(-1)?.waitUs.p99).toBeGreaterThan(tuning!.delays[0].waitUs.p99);
+    expect(tuning?.afterCrash?.waitUs.max).toBeGreaterThan(1_500_000);
+  });
+
+  it('answers a load that no lock can carry by arithmetic', async () => {
+    const { code, out } = await bench(['scorecard', '--hold', '20ms', '--rate', '300'], { env: { PATH: '' } }).ended;
+    expect([code, out.replace(/\s+/g, ' ')]).toEqual([
+      4,
+      expect.stringMatching(/^No lock can carry .* at most 50.* at least 7 keys,/),
+    ]);
+  });
+
   it('--full continues after the finished tests', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
@@ -95,6 +120,14 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(finished((await second.ended).out)).toEqual(expect.arrayContaining([...finished(out)]));
   });
 
+  it.each([
+    ['simple-redis-mutex:pause-acquire', 5, '[granted-late]'],
+    ['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends'],
+  ])('%s does not pass for the wrong reason', { tags: ['slow'] }, async (cell, exitCode, text) => {
+    const { code, out } = await bench(['scorecard', '--explain', cell, '--quiet']).ended;
+    expect([code, out.replace(/\s+/g, ' ')]).toEqual([exitCode, expect.stringContaining(text)]);
+  });
+
   it('repeats one cell and explains it', { tags: ['slow'] }, async () => {
     const { code, out } = await benchUntilHit(['scorecard', '--explain', 'single:server-restarts', '--quiet']);
     expect(code).toBe(5);
@@ -106,6 +139,9 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     [['--explain', 'single:replica-promoted'], 'not possible with single'],
     [['--strategy', 'singel'], 'single'],
     [['--ttl', '5s'], 'does not support --ttl'],
+    [['--hold', '20ms'], 'also needs --rate'],
+    [['--rate', '100..500'], 'expected one number'],
+    [['--rate', '100', '--clients', 'many'], 'expected a whole number'],
     [['--nodes', '5'], 'does not support --nodes'],
   ])('refuses %s', async (args, words) => {
     const room = makeTempFolder();

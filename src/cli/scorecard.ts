@@ -16,14 +16,19 @@ import { isPath, parseStrategies, strategyText } from '../plan/strategy-text.js'
 import { scorecardPage } from '../reports/scorecard/page.js';
 import { environment } from '../run/environment.js';
 import { isSimulated } from '../run/simulated-cell.js';
-import { mistakesOf, runScorecard, type Scorecard, type ScorecardRow } from '../run/scorecard.js';
-import { findOptions, situations } from '../run/scorecard-tests.js';
+import { shortagesOf } from '../run/load-limits.js';
+import { runScorecard, type Scorecard } from '../run/scorecard.js';
+import { isWorseThanSingle } from '../run/scorecard-choice.js';
+import { mistakesOf, type ScorecardRow } from '../run/scorecard-row.js';
+import { situations, testsOf } from '../run/scorecard-tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
-import { chooseReports, publish } from './write-reports.js';
+import { loadOf } from './scorecard-options.js';
+import { chooseReports, saveAndPublish } from './write-reports.js';
 import { prepareRun } from './run.js';
 import { prepareSimulation } from './simulate.js';
 import type { PrepareCommand, PreparedCommand } from './step.js';
+import { RunStore } from '../record/run-folder.js';
 
 /** The locks that are tested by default. */
 const usual = [
@@ -54,22 +59,28 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   const strategies = chosen ?? (isFull ? installedLocks(catalogue) : usual);
   // Check the names of the locks before any server starts. `resolvePlan` throws if a name is wrong.
   const { strategies: locks } = resolvePlan({ ...own, strategy: strategies }, catalogue, 0);
+  const load = loadOf(args, (options) => resolvePlan(options, catalogue, 0));
+  const isImpossible = load !== null && shortagesOf(load).length > 0;
   const seed = freshSeed();
   const out = textOption(given, 'out');
   const finished = isFull ? join(out, finishedTests) : null;
-  const plan = { strategies, trials: Number(given['trials'] ?? 1), full: isFull };
+  const plan = { strategies, trials: Number(given['trials'] ?? 1), full: isFull, ...(load === null ? {} : { load }) };
   return {
     plan,
     locks,
     dispose: () => {},
     async run(progress, interruption) {
+      const startedAt = wallClock();
+      const store = RunStore.named(out, 'scorecard', startedAt, (text) => progress.note(text));
       const card = await runScorecard({
         ...plan,
+        strategies: isImpossible ? [] : strategies,
+        load,
         faults: catalogue.faults,
         resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
         out,
         file: finished,
-        startedAt: wallClock(),
+        startedAt,
         observer: progress,
         signal: interruption.signal,
       });
@@ -81,9 +92,14 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
             : `the results are kept in ${finished}. To measure everything again, delete this file`,
         );
       const { cpu, cores, node } = environment([], {});
-      const exitCode = card.partial ? interruption.exitCode() : exitCodeOf(card, file);
-      const page = scorecardPage(card, exitCode, `${cores} cores, ${cpu}, Node ${node}.`);
-      return publish(reports, page, exitCode, (text) => progress.note(text));
+      const exitCode = card.partial
+        ? interruption.exitCode()
+        : isImpossible
+          ? exitCodes.threshold
+          : exitCodeOf(card, file);
+      store.writeJson('scorecard.json', card);
+      const page = scorecardPage(card, exitCode, `${cores} cores, ${cpu}, Node ${node}.`, store.where);
+      return saveAndPublish(reports, page, exitCode, (text) => progress.note(text));
     },
   };
 };
@@ -133,11 +149,8 @@ function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
   if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
-  const single = rows.find(({ strategy }) => strategy === 'single');
-  if (file === undefined || single === undefined) return exitCodes.ok;
-  const brokenSingle = new Set(single.cells.flatMap(({ fault, outcome }) => (outcome === 'BROKEN' ? fault : [])));
-  const isWorse = own.cells.some(({ fault, outcome }) => outcome === 'BROKEN' && !brokenSingle.has(fault));
-  return isWorse ? exitCodes.violation : exitCodes.ok;
+  const isCompared = file !== undefined && rows.some(({ strategy }) => strategy === 'single');
+  return isCompared && isWorseThanSingle(own!, rows) ? exitCodes.violation : exitCodes.ok;
 }
 
 /** Returns whether tests are missing. This includes a lock that uses only servers of its own, because no fault reaches it. */
@@ -165,23 +178,24 @@ function prepareExplanation(
       `The faults are ${catalogue.faults.map((one) => one.name).join(', ')}.`,
     );
   const own = ownLockOptions(args);
-  const [design] = resolvePlan({ ...own, strategy }, catalogue, 0).strategies;
-  const simulated = names.find((fault) => isSimulated(design!, fault));
-  if (simulated !== undefined) {
-    const { explain: _, ...others } = args;
-    return prepareSimulation({ ...others, _: ['simulate', strategy], fault: simulated } as Args, onPhase);
-  }
-  const options = findOptions(strategy, names, catalogue.faults, (raw) =>
-    resolvePlan({ ...own, ...raw }, catalogue, 0),
+  const [test] = testsOf(
+    strategy,
+    [names],
+    catalogue.faults,
+    (raw) => resolvePlan({ ...own, ...raw }, catalogue, 0),
+    1,
   );
-  if (options === null)
+  if (test === undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `the fault ${names.join(' or ')} is not possible with ${strategy}`,
       `To see which servers each fault needs: ${commandLine('list faults')}`,
     );
   const { explain: _, ...others } = args;
-  return prepareRun({ ...others, ...options, _: [], strategy: [strategy], verbose: true } as Args, onPhase);
+  const { lock, fault, plan, options } = test;
+  return isSimulated(plan.strategies[0], fault)
+    ? prepareSimulation({ ...others, _: ['simulate', lock], fault } as Args, onPhase)
+    : prepareRun({ ...others, ...options, _: [], strategy: [lock], verbose: true } as Args, onPhase);
 }
 
 /** Splits text such as `redlock:clock-jump`. The name of a lock can be a path that contains a colon. */

@@ -8,6 +8,7 @@ import { simulationPage } from '../reports/simulation/page.js';
 import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
+import { codeHint } from '../reports/shared/lock-findings.js';
 
 export const prepareSimulation: PrepareCommand = async (args) => {
   const [, lock] = args._;
@@ -47,7 +48,9 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
       const verdict = isBroken ? exitCodes.violation : simulation.isDecided ? exitCodes.ok : exitCodes.invalid;
       const exitCode = interruption.signal.aborted ? interruption.exitCode() : verdict;
-      const page = simulationPage(simulation, exitCode, simulateCommand(lock, args));
+      const wayOut =
+        strategy.env === undefined || plan.asked != null ? [] : codeHint(strategy.backend, strategy.topology.kind);
+      const page = simulationPage(simulation, exitCode, simulateCommand(lock, args), wayOut);
       return publish(reports, page, exitCode, (text) => progress.note(text));
     },
   };

@@ -320,6 +320,8 @@ export interface FaultTrial {
   readonly lasts?: string;
   /** Command-line options that this fault needs in addition to the usual ones. */
   readonly options?: Readonly<Record<string, string | number>>;
+  /** Set to test published libraries with their defaults, because the timeouts that lockbench gives them can hide the fault. */
+  readonly needsLibraryDefaults?: true;
   readonly predictions: readonly Prediction[];
 }
 
@@ -355,6 +357,7 @@ export interface Fault<O = Options> {
    * effects.
    */
   refuses?(where: {
+    readonly backend: BackendName;
     readonly topology: Topology;
     readonly persistence: string;
     readonly claims: Claims;

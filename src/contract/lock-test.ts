@@ -107,6 +107,8 @@ export interface Simulation {
   readonly coverage: Coverage;
   /** False if the search proves nothing, for example because the processes of the lock crash early. */
   readonly isDecided: boolean;
+  /** The reason why the chosen faults cannot have had an effect. Missing if they can. */
+  readonly whyNoEffect?: string;
   /**
    * True if a short job runs twice when two servers start it at the same time by their own clocks, and these clocks differ.
    * This happens with every lock that is released at the end of the job. Missing if it was not tested.

@@ -106,7 +106,8 @@ export default {
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   defaults: failoverDefaults,
-  refuses: ({ topology }) => refusals[topology.kind] ?? null,
+  refuses: ({ backend, topology }) =>
+    refusals[topology.kind] ?? (backend === 'redis' ? null : 'this fault needs Redis'),
   strike(lab, { from }) {
     const hasSentinels = lab.sentinels.length > 0;
     const others = hasSentinels ? 'the replicas and sentinels' : 'the replicas';

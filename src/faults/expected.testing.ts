@@ -51,6 +51,12 @@ const minority = (says: string, fault: string, more: RawOptions = {}): Case => (
  * Sentinel needs 6 s if the first election fails.
  */
 const untilPromoted: RawOptions = { duration: '10s', operations: '150' };
+const onPostgresReplica: RawOptions = {
+  strategy: 'postgres-lease@topology=replicated,replicas=1',
+  ttl: '3s',
+  duration: '5s',
+  retry: 'uniform:1ms-20ms',
+};
 /** The lease must be longer than the failover, which takes up to 2 s. */
 const onRedisCluster: RawOptions = {
   strategy: 'redlock-v5@client=ioredis,topology=redis-cluster',
@@ -351,6 +357,24 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
       quick: true,
       plan: { strategy: 'failover,failover@waitReplicas=all', fault: 'promote-lagging@100ms' },
       fails: [exclusion, null],
+    },
+    {
+      says: 'breaks a lease that the promoted replica of PostgreSQL does not know',
+      needs: 'postgres',
+      plan: { ...onPostgresReplica, fault: 'promote-lagging@100ms' },
+      fails: [exclusion],
+    },
+  ],
+  'promote-synchronous': [
+    {
+      says: 'does not break a lease, because commits wait for the replica',
+      needs: 'postgres',
+      plan: { ...onPostgresReplica, fault: 'promote-synchronous@100ms' },
+      fails: [null],
+      also: ([{ faults }]) => {
+        expect(faults[0].what).toContain('because commits waited for the replica');
+        expect(faults[0].longestGap?.untilMs).not.toBeNull();
+      },
     },
   ],
   'promote-current': [

@@ -8,6 +8,7 @@ import { copiesOf, eventTimeout, serversWithLock } from './shared/aim.js';
 import { pauseMs, describePause } from './shared/pause.js';
 
 const grantShare = 0.75;
+const stayShare = 0.3;
 const pollMs = 5;
 /** Text for the report: how the client reacted after its pause, by the result of its attempt to get the lock. */
 const resultTexts: Readonly<Record<string, string>> = {
@@ -25,13 +26,18 @@ const maxTries = 8;
 const longerThanRunMs = 86_400_000;
 
 /**
- * Returns true as soon as enough servers have granted the lock to the paused client. Returns false after a time limit.
+ * Returns whether enough servers grant the lock to the paused client within a time limit. If its token is unknown, a stored
+ * lock can belong to another client. Such a lock counts only if it stays for longer than a job.
  */
 async function isGranted(lab: FaultLab, caught: AffectedContender): Promise<boolean> {
   const needed = Math.max(1, copiesOf(lab) - lab.claims.toleratesDown);
   const untilMs = lab.nowMs() + lab.ttlMs * grantShare;
+  const staysMs = caught.token === null ? lab.ttlMs * stayShare : 0;
+  let sinceMs: number | null = null;
   while (lab.nowMs() < untilMs) {
-    if ((await serversWithLock(lab, caught)).length >= needed) return true;
+    const isStored = (await serversWithLock(lab, caught)).length >= needed;
+    sinceMs = isStored ? (sinceMs ?? lab.nowMs()) : null;
+    if (sinceMs !== null && lab.nowMs() - sinceMs >= staysMs) return true;
     await lab.sleep(pollMs);
   }
   return false;
@@ -46,6 +52,7 @@ export default {
   options: {},
   scorecard: {
     options: { contenders: 1, think: '20ms', ttl: '1s', duration: '5s' },
+    needsLibraryDefaults: true,
     predictions: [
       {
         locks: ['never-expires', 'postgres'],

@@ -1,5 +1,5 @@
 import type { Fault } from '../contract/index.js';
-import { anyReplica, refuseWithSentinels, promote, waitForReplicatedLock } from './shared/promotion.js';
+import { anyReplica, refusePromotion, promote, waitForReplicatedLock } from './shared/promotion.js';
 
 export default {
   name: 'promote-current',
@@ -8,8 +8,9 @@ export default {
   defaultTarget: 'primary',
   options: {},
   scorecard: { predictions: [{ outcome: 'held', why: 'The new primary knows the lock.' }] },
+  backends: ['redis'],
   needs: { ownServers: true, relay: true, replicationRelay: true },
-  refuses: refuseWithSentinels,
+  refuses: refusePromotion,
   async strike(lab) {
     const chosen = anyReplica(lab);
     const holder = await waitForReplicatedLock(lab, [chosen]);

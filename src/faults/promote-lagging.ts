@@ -3,8 +3,9 @@
  * documentation, "Distributed locks with Redis", "Why failover-based implementations are not enough".
  */
 import type { Fault } from '../contract/index.js';
-import { losesLock } from './shared/predictions.js';
-import { anyReplica, cutOff, describeCutOff, refuseWithSentinels, promote } from './shared/promotion.js';
+import { promoteCutOffReplica } from './shared/postgres-promotion.js';
+import { losesLock, noticesFailover } from './shared/predictions.js';
+import { anyReplica, cutOff, describeCutOff, refusePromotion, promote } from './shared/promotion.js';
 
 export default {
   name: 'promote-lagging',
@@ -12,10 +13,11 @@ export default {
   hits: 'replication',
   defaultTarget: 'primary',
   options: {},
-  scorecard: { predictions: losesLock('The new primary does not know the lock.') },
+  scorecard: { predictions: [noticesFailover, ...losesLock('The new primary does not know the lock.')] },
   needs: { ownServers: true, relay: true, replicationRelay: true },
-  refuses: refuseWithSentinels,
+  refuses: refusePromotion,
   async strike(lab) {
+    if (lab.backend === 'postgres') return promoteCutOffReplica(lab);
     const chosen = anyReplica(lab);
     const lag = await cutOff(lab, chosen);
     const { atMs, holder, grantsOnPrimary } = lag;

@@ -5,7 +5,7 @@
  */
 import type { Fault } from '../contract/index.js';
 import { describeHolder } from './shared/aim.js';
-import { anyReplica, promote, refuseWithSentinels, waitForReplicatedLock } from './shared/promotion.js';
+import { anyReplica, promote, refusePromotion, waitForReplicatedLock } from './shared/promotion.js';
 
 export default {
   name: 'promote-restarted',
@@ -16,8 +16,9 @@ export default {
   scorecard: {
     predictions: [{ outcome: 'BROKEN', why: 'The new primary lost the lock when it restarted.' }],
   },
+  backends: ['redis'],
   needs: { ownServers: true, relay: true, replicationRelay: true },
-  refuses: refuseWithSentinels,
+  refuses: refusePromotion,
   async strike(lab) {
     const replicas = lab.servers.slice(1);
     const chosen = anyReplica(lab);

@@ -21,5 +21,7 @@ export function moduleOn(backend: BackendName, module: StrategyDescription): Str
   const judged: StrategyDescription = { ...module, judge: (_, topology) => moduleJudgement(topology) };
   if (backend === 'redis') return judged;
   const { library: _, ...others } = judged;
-  return { ...others, backend, topology: backend === 'postgres' ? 'single' : 'cluster', topologies: [] };
+  return backend === 'postgres'
+    ? { ...others, backend, topology: 'single', topologies: ['replicated'] }
+    : { ...others, backend, topology: 'cluster', topologies: [] };
 }

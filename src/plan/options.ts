@@ -302,8 +302,13 @@ const table = {
       max: 1_000_000,
       help: 'number of different locks that the clients use',
       defaultText: 'lockbench measures twice: with one lock for each client, and with one lock for all clients',
-      byCommand: { compare: oneLockEach, calibrate: oneLockEach },
+      byCommand: {
+        compare: oneLockEach,
+        calibrate: oneLockEach,
+        scorecard: { help: 'with --rate: number of different locks in your system', defaultText: '1' },
+      },
       ...comparable,
+      commands: [...comparing, 'scorecard'],
     },
     'key-choice': {
       kind: 'choice',
@@ -325,6 +330,10 @@ const table = {
       help: 'number of lock requests per second. New requests start on time, even if earlier requests are not finished. 100..5000 raises the rate during the run. max searches for the highest rate that meets --threshold',
       defaultText: 'none',
       severalValues: 'commas',
+      commands: ['run', 'scorecard'],
+      byCommand: {
+        scorecard: { help: 'jobs per second in your system. The scorecard then also tries each lock under this load' },
+      },
       otherTexts: '^(max|[0-9.]+[.][.][0-9.]+)$',
     },
     duration: {
@@ -356,8 +365,13 @@ const table = {
       ...duration,
       default: 2,
       help: 'how long a client holds a lock before it releases it',
-      byCommand: { compare: { default: 0 }, calibrate: { default: 0 } },
+      byCommand: {
+        compare: { default: 0 },
+        calibrate: { default: 0 },
+        scorecard: { help: 'with --rate: how long a job takes' },
+      },
       ...comparable,
+      commands: [...comparing, 'scorecard'],
     },
     think: {
       ...duration,
@@ -457,6 +471,8 @@ const table = {
       ...text,
       help: 'additional network latency (round trip) for each server, such as 1ms,1ms,20ms,80ms',
       severalValues: 'repeated',
+      commands: ['run', 'scorecard'],
+      byCommand: { scorecard: { help: 'with --rate: round trip from your clients to the servers' } },
     },
   }),
   ...group('The run', {
@@ -610,6 +626,14 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   explain: {
     ...text,
     help: 'test one lock with one fault, such as redlock:clock-jump, and print the details',
+    commands: ['scorecard'],
+  },
+  clients: {
+    kind: 'integer',
+    default: 8,
+    min: 1,
+    max: 2000,
+    help: 'with --rate: number of jobs that your system can work on at the same time',
     commands: ['scorecard'],
   },
   full: {

@@ -133,7 +133,7 @@ function checkTargets(
       ? `${fault.name} works only with ${fault.backends!.join(', ')}`
       : needsRelay && topology.kind === 'redis-cluster'
         ? `${fault.name} disturbs connections, but ${clusterConnects}. Use cluster-failover, kill or freeze`
-        : (fault.refuses?.({ topology, persistence: persistenceOf(backend, persistence), claims }) ?? null);
+        : (fault.refuses?.({ backend, topology, persistence: persistenceOf(backend, persistence), claims }) ?? null);
     if (reason !== null) {
       problems.refuse('--fault', plan.text, reason, label);
       continue;

@@ -259,6 +259,11 @@ describe('the HTML report in a browser', { tags: ['slow'], timeout: 180_000 }, (
     }));
     const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false, rows } as const;
     const tab = await openPage(scorecardPage(card, 0, ''));
+    const detail = tab.locator('[popover]').first();
+    expect(await detail.isVisible()).toBe(false);
+    await tab.locator('button.cell').first().click();
+    expect(await detail.innerText()).toContain('A client wrote after its lease had ended');
+    await tab.keyboard.press('Escape');
     const paperWidth = 700;
     for (const width of [1920, 1200, 1160, 800, 400, paperWidth]) {
       await tab.setViewportSize({ width, height: 900 });

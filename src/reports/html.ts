@@ -1,7 +1,7 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
 import { shellQuoted } from '../base/shell-text.js';
-import { commandLine } from '../base/command-line.js';
-import type { Block, Finding, Page, Reporter, Timeline, Trend } from './shared/page.js';
+import { commandLine, splitAtCommand } from '../base/command-line.js';
+import type { Block, Finding, Page, Question, Reporter, Timeline, Trend } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
 import { percentileChart, trendChart } from './html/curves.js';
@@ -21,7 +21,11 @@ export default {
     const { answer, title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } =
       page;
     const labels = suites.map(({ name }) => name);
-    const [[headline = title, ...reasons] = [], ...more] = answer.map((line) => line.split(/(?<=\.) (?=[A-Z])/));
+    const { headline: ownHeadline = null, all: questions = [] } = page.questions ?? {};
+    const lines = answer.filter((line) => !questions.some((one) => one.lines.includes(line)));
+    const [[headline = title, ...reasons] = [], ...more] = [ownHeadline ?? [], lines]
+      .flat()
+      .map((line) => line.split(/(?<=\.) (?=[A-Z])/));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
     // The answer and its reasons come first, then the charts. Everything that is folded comes last.
     const isFolded = (block: Block): boolean =>
@@ -54,6 +58,7 @@ export default {
             ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}
             ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
           </header>
+          ${questions.length === 0 ? nothing : html`<div class="questions">${questions.map(questionOf)}</div>`}
           ${first.map((block) => blockOf(block, labels))} ${calmCharts(page, labels)} ${chartsOf(page, labels)}
           ${others.map((block) => blockOf(block, labels))} ${everyFigure(page, labels)}
           ${
@@ -78,7 +83,7 @@ export default {
               ? nothing
               : html`<footer>
                   <p>All records of this run are in <code>${folder}</code>.</p>
-                  ${csvTable.rows.length > mostColumns ? html`<p>To get all figures as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
+                  ${csvTable.rows.length > mostColumns && questions.length === 0 ? html`<p>To get all figures as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
                 </footer>`
           }
         </main>
@@ -87,6 +92,21 @@ export default {
     return `${text}\n`;
   },
 } satisfies Reporter;
+
+function questionOf({ question, answer, lines }: Question): Part {
+  const rest = lines[0]!.slice(`${question}, `.length);
+  const paragraphs = [rest.charAt(0).toUpperCase() + rest.slice(1), ...lines.slice(1)]
+    .map(splitAtCommand)
+    .map(
+      ([text, command]) =>
+        html`<p>${prose(text)}${command === null ? nothing : html`<code class="command">${command}</code>`}</p>`,
+    );
+  return html`<section class="card">
+    <h2>${question}</h2>
+    <p class="answer">${answer}</p>
+    ${paragraphs}
+  </section>`;
+}
 
 function section(title: string, content: Part, hint = ''): Part {
   return html`<h2>${prose(title)}</h2>

@@ -34,6 +34,10 @@ export interface ScorecardCell {
   readonly folder: string | null;
   /** True if the result comes from stories in virtual time. Missing if it comes from a run in real time. */
   readonly simulated?: true;
+  /** What happened, in sentences. Missing if nothing is known, or if all stories ended well. */
+  readonly story?: readonly string[];
+  /** True if the lock also broke without the fault. `command` is then this run. Missing otherwise. */
+  readonly breaksWithoutFault?: true;
 }
 
 export interface CellOptions {
@@ -43,6 +47,7 @@ export interface CellOptions {
   readonly signal: AbortSignal;
 }
 
+export const brokenAnyway = 'this lock breaks without any fault';
 export const interrupted = 'the scorecard was interrupted';
 
 /** Returns the error message with the way out, such as how to install a missing server. Throws unexpected errors. */
@@ -76,7 +81,22 @@ const maxRepeats = 2;
 const maxMisses = 5;
 
 export async function measureCell(test: Test, options: CellOptions): Promise<ScorecardCell> {
-  return (await simulateTest(test, options.signal)) ?? (await repeatTest(test, options));
+  const simulated = await simulateTest(test, options.signal);
+  if (simulated !== null) return simulated;
+  const cell = await repeatTest(test, options);
+  if (cell.outcome !== 'BROKEN' || test.prediction?.outcome === 'BROKEN') return cell;
+  for (let seed = test.plan.seed; seed <= test.plan.seed + maxRepeats && !options.signal.aborted; seed += 1) {
+    const calm = await tryOnce({ ...test, plan: { ...test.plan, faults: [], seed } }, options);
+    if (calm.outcome === 'BROKEN')
+      return {
+        ...calm,
+        outcome: 'not decided',
+        why: brokenAnyway,
+        breaksWithoutFault: true,
+        command: test.command.replaceAll(/ --fault \S+/g, ''),
+      };
+  }
+  return cell;
 }
 
 async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardCell | null> {
@@ -85,7 +105,7 @@ async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardC
   const { stories, ...cell } = played;
   const { env = [] } = test.plan.strategies[0]!;
   const words = env.length === 0 ? '' : ` --env ${env.join(',')}`;
-  const command = commandLine(`simulate ${shellQuoted(test.strategy)}${words} --fault ${test.fault}`);
+  const command = commandLine(`simulate ${shellQuoted(test.lock)}${words} --fault ${test.fault}`);
   return { ...emptyCell(test, ''), ...cell, command, trials: stories, simulated: true };
 }
 
@@ -144,7 +164,15 @@ async function tryOnce(test: Test, { signal, out, lockTests }: CellOptions): Pro
     if (run === undefined) return emptyCell(test, 'nothing was measured');
     const [outcome, why] = outcomeOf(run, test);
     const { refusedOperations } = run;
-    return { ...emptyCell(test, why), outcome, outageMs: outageOf(run), refusedOperations, trials: 1, folder };
+    return {
+      ...emptyCell(test, why),
+      outcome,
+      outageMs: outageOf(run),
+      refusedOperations,
+      trials: 1,
+      folder,
+      story: storyOf(run),
+    };
   } catch (error) {
     return emptyCell(test, reasonOf(error));
   }
@@ -194,4 +222,11 @@ function isStuck(
 function outageOf({ faults }: RunResult): number | null {
   const gaps = faults.flatMap(({ longestGap }) => longestGap?.ms ?? []);
   return gaps.length === 0 ? null : Math.max(...gaps);
+}
+
+function storyOf({ faults, harm }: RunResult): readonly string[] {
+  const events = faults.flatMap(({ startedMs, what }) =>
+    startedMs === null ? [] : `${(startedMs / 1000).toFixed(3)} s  ${what}`,
+  );
+  return harm === null || harm.count === 0 ? events : [...events, `${harm.words}: ${harm.count}`];
 }

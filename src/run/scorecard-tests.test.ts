@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { missingLibrary } from '../base/packages.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { findOptions, situations } from './scorecard-tests.js';
+import { situations, testsOf } from './scorecard-tests.js';
 
 const catalogue = await openCatalogue();
 const names = catalogue.faults.map(({ name }) => name);
@@ -12,7 +12,7 @@ describe('the scorecard', () => {
   it.each(names)('can test %s with at least one lock', (name) => {
     const locks = installed.filter(
       ({ name: lock }) =>
-        findOptions(lock, [name], catalogue.faults, (options) => resolvePlan(options, catalogue, 1)) !== null,
+        testsOf(lock, [[name]], catalogue.faults, (options) => resolvePlan(options, catalogue, 1), 1).length > 0,
     );
     expect(locks).not.toEqual([]);
   });

@@ -15,6 +15,8 @@ import { setupWords } from '../simulation/refusal.js';
 /** A column of the scorecard. */
 export interface Situation {
   readonly title: string;
+  /** What happens, in one or two sentences. */
+  readonly text: string;
   /** Backends and locks to which this can happen, although lockbench cannot cause it there. Default: none */
   readonly alsoPossible?: readonly (BackendName | 'postgres-lease')[];
   /** Names of faults that cause this situation. Each lock is tested with the first one that is possible with it. */
@@ -22,12 +24,42 @@ export interface Situation {
 }
 
 export const situations: readonly Situation[] = [
-  { title: 'server dies', faults: ['kill'] },
-  { title: 'server restarts', faults: ['restart-empty', 'restart'] },
-  { title: 'replica promoted', faults: ['promote-lagging', 'sentinel-failover'], alsoPossible: ['postgres'] },
-  { title: 'clock jumps', faults: ['clock-jump'], alsoPossible: ['etcd', 'zookeeper', 'postgres-lease'] },
-  { title: 'client pauses', faults: ['pause-before-write'] },
-  { title: 'pause, disconnect', faults: ['pause-disconnected'] },
+  {
+    title: 'server dies',
+    text: 'One server is killed, and comes back 3 s later. In a cluster, it is the leader.',
+    faults: ['kill'],
+  },
+  {
+    title: 'server restarts',
+    text: 'A Redis server comes back without its data, because it saves nothing by default. Other servers keep their data.',
+    faults: ['restart-empty', 'restart'],
+  },
+  {
+    title: 'replica promoted',
+    text: 'The primary dies, and a replica takes over that has not received the newest lock.',
+    faults: ['promote-lagging', 'sentinel-failover'],
+  },
+  {
+    title: 'synchronous replica',
+    text: 'The primary of PostgreSQL dies, and a replica takes over for which each commit has waited.',
+    faults: ['promote-synchronous'],
+  },
+  {
+    title: 'clock jumps',
+    text: 'The clock of a server jumps past the end of all leases.',
+    faults: ['clock-jump'],
+    alsoPossible: ['etcd', 'zookeeper', 'postgres-lease'],
+  },
+  {
+    title: 'client pauses',
+    text: 'The holder checks its lease, stands still until the lease has ended, and then writes.',
+    faults: ['pause-before-write'],
+  },
+  {
+    title: 'pause, disconnect',
+    text: 'The holder stands still before it writes, and meanwhile its connection to PostgreSQL ends.',
+    faults: ['pause-disconnected'],
+  },
 ];
 
 type RunOptions = Readonly<Record<string, string | number | readonly string[]>>;
@@ -56,6 +88,10 @@ function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }
       ? { fencing: 'reads+writes' }
       : {}),
     ...(backend === 'redis' ? {} : { persistence: 'always' }),
+    // Every PostgreSQL server can have a replica. The lease must outlast its promotion.
+    ...(backend === 'postgres' && fault.hits === 'replication'
+      ? { topology: 'replicated', replicas: 1, ttl: '3s', duration: '6s' }
+      : {}),
     // A failover with Redis Sentinel takes about two seconds, and the lease must not end before that.
     ...(kind === 'sentinel' && fault.hits !== 'contender' ? { ttl: '8s', duration: '9s' } : {}),
     ...options,
@@ -65,6 +101,8 @@ function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }
 /** A test of one lock with one fault. */
 export interface Test {
   readonly strategy: string;
+  /** The strategy with the settings that this test adds. */
+  readonly lock: string;
   readonly fault: string;
   readonly hitsServers: boolean;
   readonly options: RunOptions;
@@ -83,14 +121,18 @@ function testOf(strategy: string, design: StrategyPlan, fault: Fault, resolve: R
   const traits = traitsOf(design);
   const options = optionsFor(fault, design);
   const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
+  const getsDefaults =
+    fault.scorecard.needsLibraryDefaults === true && 'profile' in design.options && !strategy.includes('profile=');
+  const lock = getsDefaults ? `${strategy}${strategy.includes('@') ? ',' : '@'}profile=default` : strategy;
   try {
-    const plan = resolve({ warmup: '200ms', ...options, strategy });
+    const plan = resolve({ warmup: '200ms', ...options, strategy: lock });
     return {
       strategy,
+      lock,
       fault: fault.name,
       hitsServers: fault.hits !== 'contender',
       options,
-      command: commandOf(strategy, design, trials > 1 ? { ...options, trials } : options),
+      command: commandOf(lock, design, trials > 1 ? { ...options, trials } : options),
       plan,
       prediction: prediction ?? null,
       isInstant: fault.instant === true,
@@ -112,16 +154,6 @@ function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<Lock
     ...(claims.toleratesDown > 0 ? (['tolerates-down'] as const) : []),
     ...(claims.toleratesLoss > 0 ? (['tolerates-loss'] as const) : []),
   ]);
-}
-
-/** Returns the options that test this lock with a fault, or null if the fault is not possible with it. */
-export function findOptions(
-  strategy: string,
-  names: readonly string[],
-  faults: readonly Fault[],
-  resolve: Resolve,
-): RunOptions | null {
-  return testsOf(strategy, [names], faults, resolve, 1)[0]?.options ?? null;
 }
 
 /** For each list of names, returns a test with the first fault that is possible with this lock. */

@@ -2,34 +2,20 @@
 import { commandLine } from '../base/command-line.js';
 import { existsSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { LockbenchError, type BackendName, type Fault, type LockTest, type TopologyKind } from '../contract/index.js';
+import { LockbenchError, type Fault, type Load, type LockTest } from '../contract/index.js';
 import { silent, type Observer } from '../base/observer.js';
 import { readTextFile } from '../base/small-file.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { makeFolder } from '../record/run-folder.js';
 import { runBenchmark } from './benchmark.js';
 import { claimsOf, lockTestsOf } from './own-locks.js';
-import { emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './scorecard-cell.js';
+import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './scorecard-cell.js';
+import { choose } from './scorecard-choice.js';
+import { tryLoad, tune, type LoadResult, type Tuning } from './scorecard-load.js';
+import { mistakesOf, type ScorecardRow } from './scorecard-row.js';
 import { situations, testsOf, type Resolve, type Test } from './scorecard-tests.js';
 import { isSimulated } from './simulated-cell.js';
 import { runSteps, type Step } from './steps.js';
-
-export interface ScorecardRow {
-  readonly strategy: string;
-  readonly backend: BackendName;
-  /** Why the lock could not be tested at all, such as a missing server program. Missing if it was tested. */
-  readonly missing?: string;
-  readonly servers: number;
-  readonly topology: TopologyKind;
-  readonly hasTokens: boolean;
-  /** True if the lock may stay locked forever, or if a release can delete the lock of another client. */
-  readonly hasMistake: boolean;
-  readonly freeLockUs: number | null;
-  /** Findings of the test of a lock from the user's own file. Missing for other locks. */
-  readonly lockTest?: LockTest;
-  /** Results of all faults that are possible with this lock. */
-  readonly cells: readonly ScorecardCell[];
-}
 
 export interface Scorecard {
   readonly schemaVersion: 1;
@@ -39,6 +25,10 @@ export interface Scorecard {
   /** True if each lock was tested with all faults, and not only with the most important ones. */
   readonly full: boolean;
   readonly rows: readonly ScorecardRow[];
+  /** Missing if the user has not named a load. */
+  readonly load?: Load;
+  /** Settings for the recommended lock under this load. Missing if there are none. */
+  readonly tuning?: Tuning;
 }
 
 export interface ScorecardOptions {
@@ -46,6 +36,7 @@ export interface ScorecardOptions {
   readonly faults: readonly Fault[];
   resolve: Resolve;
   readonly trials: number;
+  readonly load: Load | null;
   readonly out: string;
   /** File that keeps the finished tests, so that the next scorecard continues after them. Null if none is kept. */
   readonly file: string | null;
@@ -61,11 +52,11 @@ export interface ScorecardOptions {
 const atOnce = 3;
 
 export async function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
-  const { strategies, faults, resolve, signal, file, trials } = options;
+  const { strategies, faults, resolve, signal, file, trials, load } = options;
   const observer = options.observer ?? silent;
   const finished = new FinishedTests(file);
   const choices = file === null ? situations.map((one) => one.faults) : faults.map(({ name }) => [name]);
-  observer.phase('measuring how fast each lock is');
+  if (strategies.length > 0) observer.phase('measuring how fast each lock is');
   const measured = new Map<string, FreeLock>();
   const missing = new Map<string, string>();
   // An error of one lock, such as a missing server program, must not stop the tests of the other locks.
@@ -102,11 +93,22 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
     if (cell !== undefined) cells.set(test, { ...cell, prediction: test.prediction });
   }
   const lockTests = lockTestsOf([...measured.values()]);
+  const underLoad = new Map<string, LoadResult>();
+  for (const [strategy, { lockTest }] of measured) {
+    if (load === null || signal.aborted || mistakesOf(lockTest).length > 0) continue;
+    observer.phase(`trying your load with ${strategy}`);
+    underLoad.set(strategy, await tryLoad(strategy, { ...options, load, lockTests }));
+  }
+  const withoutFault = (strategy: string): string | undefined =>
+    [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
   const stepOf = (test: Test): Step<ScorecardCell> => ({
     title: `${test.strategy}, ${test.fault}`,
     total: tests.length,
     expectedMs: null,
-    run: () => measureCell(test, { ...options, lockTests }),
+    run: async () =>
+      withoutFault(test.strategy) === undefined
+        ? measureCell(test, { ...options, lockTests })
+        : emptyCell(test, brokenAnyway),
     keep(cell) {
       cells.set(test, cell);
       // The next scorecard tries a test again if it could not run.
@@ -119,31 +121,43 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const others = open.filter((test) => !isInVirtualTime(test)).map(stepOf);
   const lanes = [simulated, ...Array<Iterable<Step<ScorecardCell>>>(atOnce).fill(others.values())];
   await runSteps(lanes, { finished: cells.size, observer, signal });
+  const rows = strategies.map((strategy): ScorecardRow => {
+    const [{ topology, claims, backend }] = resolve({ strategy }).strategies;
+    const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
+    const [why, breaksWithoutFault, loaded] = [missing.get(strategy), withoutFault(strategy), underLoad.get(strategy)];
+    return {
+      strategy,
+      backend,
+      ...(why === undefined ? {} : { missing: why }),
+      servers: topology.nodes + topology.replicas,
+      topology: topology.kind,
+      hasTokens: claims.fences === true,
+      hasMistake:
+        !claims.expires || !claims.ownerRelease || mistakesOf(lockTest).length > 0 || breaksWithoutFault !== undefined,
+      freeLockUs,
+      ...(lockTest === undefined ? {} : { lockTest }),
+      ...(backend === 'postgres' && claims.lease === 'session' ? { endsWithSession: true } : {}),
+      ...(breaksWithoutFault === undefined ? {} : { breaksWithoutFault }),
+      ...(loaded === undefined ? {} : { underLoad: loaded }),
+      cells: tests
+        .filter((test) => test.strategy === strategy)
+        .map((test) => cells.get(test) ?? emptyCell(test, interrupted)),
+    };
+  });
+  const { simplest } = choose(rows);
+  // A user's own lock has its settings in its code.
+  const isTuned = load !== null && simplest !== undefined && simplest.lockTest === undefined && !signal.aborted;
+  if (isTuned) observer.phase(`choosing a TTL and a retry delay for ${simplest.strategy}`);
+  const tuning = isTuned ? await tune(simplest.strategy, { ...options, load, lockTests }) : null;
   return {
     schemaVersion: 1,
     startedAt: options.startedAt.toISOString(),
     trials,
     partial: signal.aborted,
     full: file !== null,
-    rows: strategies.map((strategy) => {
-      const [{ topology, claims, backend }] = resolve({ strategy }).strategies;
-      const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
-      const why = missing.get(strategy);
-      return {
-        strategy,
-        backend,
-        ...(why === undefined ? {} : { missing: why }),
-        servers: topology.nodes + topology.replicas,
-        topology: topology.kind,
-        hasTokens: claims.fences === true,
-        hasMistake: !claims.expires || !claims.ownerRelease || mistakesOf(lockTest).length > 0,
-        freeLockUs,
-        ...(lockTest === undefined ? {} : { lockTest }),
-        cells: tests
-          .filter((test) => test.strategy === strategy)
-          .map((test) => cells.get(test) ?? emptyCell(test, interrupted)),
-      };
-    }),
+    rows,
+    ...(load === null ? {} : { load }),
+    ...(tuning === null ? {} : { tuning }),
   };
 }
 
@@ -188,10 +202,6 @@ async function measureFreeLock(strategy: string, { resolve, out, signal }: Score
     freeLockUs: runs[0]?.freeKey?.acquireUs.p50 ?? null,
     ...(lockTest === undefined ? {} : { lockTest }),
   };
-}
-
-export function mistakesOf(test: LockTest | undefined): LockTest['findings'] {
-  return test?.findings.filter(({ isMistake }) => isMistake) ?? [];
 }
 
 /** Returns the result of tests that would say nothing about a user's own lock. Null if the test must run. */

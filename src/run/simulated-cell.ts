@@ -9,14 +9,18 @@ import { checkSimulation, simulate } from '../simulation/simulate.js';
 const stories = 110;
 
 export interface SimulatedCell {
-  readonly outcome: FaultOutcome;
+  readonly outcome: FaultOutcome | 'not decided';
+  /** The reason why the stories say nothing. Otherwise empty. */
+  readonly why: string;
+  readonly story?: readonly string[];
   readonly refusedOperations: number;
   readonly stories: number;
 }
 
 /** Returns whether a result of the scorecard comes from stories in virtual time. */
 export function isSimulated(strategy: StrategyPlan, fault: string): boolean {
-  if (!decidesSafety(fault)) return false;
+  // A lock without a Redis client of Node.js is a program in another language.
+  if (!decidesSafety(fault) || strategy.client === null) return false;
   try {
     checkSimulation(strategy, troublesOf([fault]));
     return true;
@@ -36,10 +40,17 @@ export async function simulateCell(
   const troubles = troublesOf([fault]);
   try {
     const { simulation } = await simulate({ strategy, troubles, asked: troubles, signal, stories, isUnread: true });
+    if (simulation.whyNoEffect !== undefined)
+      return { outcome: 'not decided', why: simulation.whyNoEffect, refusedOperations: 0, stories: simulation.stories };
     if (!simulation.isDecided) return null;
+    const told = simulation.found ?? simulation.refusal;
     const { refusedWrites = 0 } = simulation;
     return {
       outcome: outcomeOf(simulation.found?.mistake ?? null, refusedWrites),
+      why: '',
+      ...(told === undefined
+        ? {}
+        : { story: told.events.map(({ atMs, text }) => `${(atMs / 1000).toFixed(3)} s  ${text}`) }),
       refusedOperations: refusedWrites,
       stories: simulation.stories,
     };

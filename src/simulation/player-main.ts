@@ -4,12 +4,21 @@ import { setFlagsFromString } from 'node:v8';
 import { answerRequests, failOnEndlessLoop } from '../base/child-process.js';
 import { loadLockModule } from '../base/lock-file.js';
 import { folderInRevision } from '../base/revision-folder.js';
-import type { Costs, Leak, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
+import type {
+  Costs,
+  Leak,
+  LoadFigures,
+  LoadTrial,
+  PaymentChoice,
+  PaymentStory,
+  StrategyPlan,
+} from '../contract/index.js';
 import type { StrictRules } from '../stories/judge.js';
 import { needsLongWait, type Outcome, type Telling } from '../stories/outcome.js';
 import type { StoryPlan } from '../stories/story.js';
 import { measureCosts } from './costs/costs.js';
 import { findLeaks } from './costs/leaks.js';
+import { playLoad } from './costs/load.js';
 import { moduleOfDesign } from './design-module.js';
 import { StoryPlayer, type Knowledge } from './player.js';
 import { ServerLink } from './server-link.js';
@@ -30,6 +39,7 @@ export type PlayerRequest =
   | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly isImpatient: boolean }
   | { readonly kind: 'tell'; readonly story: StoryPlan }
   | { readonly kind: 'costs' | 'leaks' }
+  | { readonly kind: 'load'; readonly trial: LoadTrial }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
 
 export type PlayerAnswer =
@@ -40,6 +50,7 @@ export type PlayerAnswer =
   | { readonly kind: 'told'; readonly telling: Telling }
   | { readonly kind: 'costs'; readonly costs: Costs }
   | { readonly kind: 'leaks'; readonly leaks: readonly Leak[] | string }
+  | { readonly kind: 'loaded'; readonly figures: LoadFigures | string }
   | { readonly kind: 'paid'; readonly story: PaymentStory };
 
 interface PackageFile {
@@ -108,6 +119,8 @@ async function answer(request: PlayerRequest): Promise<PlayerAnswer> {
       return { kind: 'costs', costs: await measureCosts(player!.costSetup) };
     case 'leaks':
       return { kind: 'leaks', leaks: await findLeaks(player!.costSetup, false) };
+    case 'load':
+      return { kind: 'loaded', figures: await playLoad(player!.costSetup, request.trial) };
     case 'pay':
       return { kind: 'paid', story: await player!.pay(request.choice) };
   }

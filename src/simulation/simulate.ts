@@ -139,11 +139,25 @@ function simulatedOf(
       lockWords: lockWords(strategy),
       asked,
     });
+  const whyNoEffect = whyNoEffectIn(request, result);
   const simulation = {
     ...simulationOf(strategy, test, result, player?.versions ?? {}),
+    ...(whyNoEffect === null ? {} : { isDecided: false, whyNoEffect }),
     ...(player === null ? {} : { runsCronJobsTwice: player.facts.keptMs === 0 }),
   };
   return { simulation, test: test && costs ? { ...test, costs } : test };
+}
+
+/** Returns why the faults that the user has chosen cannot have shown a mistake. Null if they can. */
+function whyNoEffectIn(
+  { strategy, asked, story }: SimulationRequest,
+  { findings, coverage, stories }: SearchResult,
+): string | null {
+  if (asked == null || story !== undefined || stories === 0 || findings.some(({ isMistake }) => isMistake)) return null;
+  const kinds = Object.entries(faultKinds).filter(([, { trouble }]) => asked.includes(trouble));
+  if (!strategy.claims.expires && kinds.some(([, { needsLease }]) => needsLease))
+    return 'the fault tests what happens when a lease ends, and this lock never expires';
+  return kinds.every(([name]) => coverage.played[name] === undefined) ? 'the fault did not happen in any story' : null;
 }
 
 export function simulationOf(

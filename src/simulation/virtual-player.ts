@@ -2,7 +2,15 @@
 import { RequestChild } from '../base/child-process.js';
 import { loadLimitMs } from '../base/load-limit.js';
 import { serverVariables } from '../base/server-variables.js';
-import type { Costs, Leak, PaymentChoice, PaymentStory, StrategyPlan } from '../contract/index.js';
+import type {
+  Costs,
+  Leak,
+  LoadFigures,
+  LoadTrial,
+  PaymentChoice,
+  PaymentStory,
+  StrategyPlan,
+} from '../contract/index.js';
 import type { LockFacts } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
 import type { Outcome, Telling } from '../stories/outcome.js';
@@ -17,7 +25,7 @@ import { virtualUrls } from './world.js';
 /** Ends a lock that never returns. Stories have limits of their own, which do not depend on the machine. */
 const limitMs = (): number => 180_000 + loadLimitMs();
 const storiesPerGroup = 25;
-/** Eight clients with several connections each. */
+/** Up to 25 processes with several connections each. */
 const connectionsOfCosts = 100;
 
 export interface VirtualSetup {
@@ -44,8 +52,11 @@ class Seat {
   ) {}
 
   /** Returns the process, and starts it if there is none. `connections`: see `PlayerSetup`. */
-  async process(connections?: number): Promise<RequestChild<PlayerRequest, PlayerAnswer>> {
-    const { strategy, signal, strict = {} } = this.setup;
+  async process(
+    connections?: number,
+    strategy = this.setup.strategy,
+  ): Promise<RequestChild<PlayerRequest, PlayerAnswer>> {
+    const { signal, strict = {} } = this.setup;
     signal.throwIfAborted();
     if (this.#child !== null) return this.#child;
     const { servers, pids } = this.running;
@@ -95,6 +106,7 @@ export class VirtualPlayer implements Player {
   private constructor(
     private readonly seats: Seat[],
     private readonly signal: AbortSignal,
+    private readonly strategy: StrategyPlan,
   ) {
     signal.addEventListener('abort', this.#stop);
   }
@@ -103,7 +115,7 @@ export class VirtualPlayer implements Player {
   static async open(setup: VirtualSetup): Promise<VirtualPlayer> {
     // A replica is a server of its own, because the simulation repeats the changes there by itself.
     const { nodes, replicas } = setup.strategy.topology;
-    const player = new VirtualPlayer([], setup.signal);
+    const player = new VirtualPlayer([], setup.signal, setup.strategy);
     try {
       for (let count = setup.cores ?? 1; count > 0; count -= 1)
         player.seats.push(new Seat(setup, await startVirtualServers(nodes + replicas, setup.hasPreloadedClock)));
@@ -160,6 +172,16 @@ export class VirtualPlayer implements Player {
     const { costs } = await child.ask({ kind: 'costs' }, limitMs(), 'costs');
     await this.#first.endProcess();
     return costs;
+  }
+
+  /** Returns the reason if the jobs did not come to an end. Uses a new process, because a design gets its retry delay at the start. */
+  async load(trial: LoadTrial): Promise<LoadFigures | string> {
+    const retry = { kind: 'uniform', minMs: trial.retryMs / 2, maxMs: 1.5 * trial.retryMs, limit: null } as const;
+    await this.#first.endProcess();
+    const child = await this.#first.process(connectionsOfCosts, { ...this.strategy, retry });
+    const { figures } = await child.ask({ kind: 'load', trial }, limitMs(), 'loaded');
+    await this.#first.endProcess();
+    return figures;
   }
 
   /** Returns none if the jobs did not come to an end. The stories show the reason. */

@@ -44,6 +44,8 @@ export interface FaultKind {
   lasts?(key: KeyLife, facts: LockFacts): number;
   /** Set if the fault ends early when its process has given up. */
   readonly isForGood?: true;
+  /** Set if the fault tests what happens when a lease ends. It says nothing about a lock without one. */
+  readonly needsLease?: true;
   /** When a rival asks at the start of the fault. Default: if the lock is free */
   readonly rival?: 'always' | 'never';
   /** Set if the fault needs other processes than its own one, or the servers themselves. */
@@ -270,8 +272,8 @@ const ofServers = { at: both, needs: 'servers' } as const;
 
 /** Faults that break most locks. Stories have them only if the user asks for them. */
 export const severeFaults: Readonly<Record<string, FaultKind>> = {
-  'pause-acquire': { ...usualFaults['pause']!, trouble: 'pause-acquire', at: ['command'] },
-  'pause-before-write': { ...usualFaults['pause']!, trouble: 'pause-before-write', at: ['job'] },
+  'pause-acquire': { ...usualFaults['pause']!, trouble: 'pause-acquire', needsLease: true, at: ['command'] },
+  'pause-before-write': { ...usualFaults['pause']!, trouble: 'pause-before-write', needsLease: true, at: ['job'] },
   cut: {
     ...usualFaults['outage']!,
     trouble: 'cut-off',
@@ -288,6 +290,7 @@ export const severeFaults: Readonly<Record<string, FaultKind>> = {
   'delayed-restart': {
     ...ofServers,
     trouble: 'delayed-restart',
+    needsLease: true,
     lasts: (_, { leaseMs }) => 1.1 * leaseMs,
     begin: (hit) => restart(hit, [hit.server], Infinity),
     text: (_, server, time) => `${server} fails, and restarts without its data ${time} later`,
@@ -295,6 +298,7 @@ export const severeFaults: Readonly<Record<string, FaultKind>> = {
   'all-restart-late': {
     ...ofServers,
     trouble: 'all-restart-late',
+    needsLease: true,
     lasts: (_, { leaseMs }) => 1.1 * leaseMs,
     begin: (hit) => restart(hit, hit.everyServer, Infinity),
     text: (_, __, time) => `all servers fail, and restart without their data ${time} later`,
@@ -317,6 +321,7 @@ export const severeFaults: Readonly<Record<string, FaultKind>> = {
   'clock-jump': {
     ...ofServers,
     trouble: 'clock-jump',
+    needsLease: true,
     begin(hit) {
       hit.impair('server', hit.everyProcess);
       hit.stage.servers!.setClock(hit.server, 2 * hit.facts.leaseMs, 1);
@@ -326,6 +331,7 @@ export const severeFaults: Readonly<Record<string, FaultKind>> = {
   'clock-drift': {
     ...ofServers,
     trouble: 'clock-drift',
+    needsLease: true,
     at: ['load'],
     begin: ({ stage, everyServer }) => everyServer.forEach((server) => stage.servers!.setClock(server, 0, 1.1)),
     text: (_, server, __, { facts }) => `the clock of ${facts.servers > 1 ? 'each server' : server} runs 10 % too fast`,

@@ -296,8 +296,7 @@ export class Search {
         // A mistake without a fault says nothing about the chosen faults, unless not even the simplest plot works.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const name of outcome.names) await this.#followUp(name, candidate.story, phase === 'random');
-        if (outcome.refusedWrites > 0 && options.isUnread !== true)
-          this.#refusal ??= (await player.tell(candidate.story, false)).story;
+        if (outcome.refusedWrites > 0) this.#refusal ??= (await player.tell(candidate.story, false)).story;
       }
       options.onProgress(this.#stories);
     }

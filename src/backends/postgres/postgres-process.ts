@@ -4,7 +4,7 @@
  * faster.
  */
 import { execFile, execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LockbenchError, type Persistence } from '../../contract/index.js';
@@ -14,6 +14,7 @@ import { startTimeOf } from '../shared/process-identity.js';
 import { withLibraries } from '../shared/program-binary.js';
 import type { ServerPlace, ServerProgram } from '../shared/server-process.js';
 import { giveToServerUser, type ServerUser } from '../shared/server-user.js';
+import { connectionTo } from './postgres-replicas.js';
 
 const run = promisify(execFile);
 
@@ -62,10 +63,17 @@ export function postgresProgram(
   return {
     path: binaries.postgres,
     hint,
-    async prepare({ folder, user }) {
+    async prepare({ folder, user, primary }) {
       if (existsSync(join(dataFolder(folder), 'PG_VERSION'))) return;
       const template = await templateIn(runFolder, binaries);
       await run('cp', ['-R', template, dataFolder(folder)], { cwd: folder, ...asUser(user), timeout: createTimeoutMs });
+      if (primary === null) return;
+      // The primary has started from the same template, so a replica can continue from there.
+      writeFileSync(join(dataFolder(folder), 'standby.signal'), '');
+      appendFileSync(
+        join(dataFolder(folder), 'postgresql.auto.conf'),
+        `primary_conninfo = '${connectionTo(primary)}'\nwal_retrieve_retry_interval = 50ms\n`,
+      );
     },
     args: ({ folder, port }) => [
       '-D',

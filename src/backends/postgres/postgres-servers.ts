@@ -39,8 +39,8 @@ export const postgresServers: BackendServers = {
       otherImage: 'To use another image, set BENCH_POSTGRES_IMAGE',
       port: 5432,
       login: { username, password, database },
-      container: () => ({
-        command: ['postgres', ...postgresArgs(persistence)],
+      container: ({ kind }) => ({
+        command: kind === 'replica' ? refuseReplica() : ['postgres', ...postgresArgs(persistence)],
         environment: { POSTGRES_USER: username, POSTGRES_PASSWORD: password, POSTGRES_DB: database },
         // The official image first starts a temporary server to create the database. Only the second "ready" line comes
         // from the real server.
@@ -51,3 +51,7 @@ export const postgresServers: BackendServers = {
   inspect: inspectPostgres,
   unavailable: noPostgres,
 };
+
+function refuseReplica(): never {
+  throw noPostgres('replicas need it, because lockbench does not start them in containers');
+}

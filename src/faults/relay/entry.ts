@@ -4,11 +4,11 @@
  */
 import { parentPort } from 'node:worker_threads';
 import { errorData } from '../../contract/errors.js';
+import { exactlyAfter } from '../../base/exact-timer.js';
 import { seededRandom } from '../../base/random.js';
 import type { Answer, FromRelays, RelayRequest, RelayRoute, ToRelays } from './thread.js';
 import { startRelay, type Relay } from './relay.js';
 import { fromLinkState } from './state.js';
-import { exactlyAfter } from './exact-timer.js';
 
 const port = parentPort!;
 const relays: Relay[] = [];

@@ -13,3 +13,10 @@ export const stopsServer: readonly Prediction[] = [
   { locks: ['sentinel'], outcome: 'held', why: 'Redis Sentinel replaces the primary with a replica.' },
   { outcome: 'no lock', why: 'No other server can grant this lock.' },
 ];
+
+/** What a failover of PostgreSQL does to an advisory lock, which no replica knows. */
+export const noticesFailover: Prediction = {
+  locks: ['postgres'],
+  outcome: 'held',
+  why: 'The holder notices that its connection is broken, before the replica takes over.',
+};

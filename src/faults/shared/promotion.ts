@@ -10,10 +10,12 @@ import { eventTimeout, keepHolderInside } from './aim.js';
  * Returns why lockbench cannot promote a replica itself, for example because Redis Sentinel would undo the promotion.
  * Returns null if there is no such reason.
  */
-export function refuseWithSentinels({ topology: { kind } }: { readonly topology: Topology }): string | null {
+export function refusePromotion({ topology: { kind } }: { readonly topology: Topology }): string | null {
   if (kind === 'sentinel')
     return 'Redis Sentinel promotes the replicas of this strategy. Use the fault sentinel-failover';
-  return kind === 'replicated' ? null : 'this fault needs a server with replicas. Use a strategy such as failover';
+  return kind === 'replicated'
+    ? null
+    : 'this fault needs a server with replicas. Use a strategy such as failover, or add --topology replicated';
 }
 
 export function anyReplica(lab: FaultLab): FaultServer {

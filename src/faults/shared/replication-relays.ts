@@ -5,7 +5,8 @@
  */
 import { delay, nowMs } from '../../base/clock.js';
 import type { NodeEndpoint, SentinelRole } from '../../backends/shared/endpoint.js';
-import type { Endpoint } from '../../contract/index.js';
+import { followPostgres, waitForReplicas } from '../../backends/postgres/postgres-replicas.js';
+import type { BackendName, Endpoint } from '../../contract/index.js';
 import type { RelayLink, RelayThread } from '../relay/thread.js';
 import { monitorPrimaryAt } from '../../backends/redis/sentinels.js';
 import type { RunningServers } from '../../backends/servers.js';
@@ -35,10 +36,11 @@ export async function relayReplication(
   thread: RelayThread,
   servers: RunningServers,
   seed: number,
+  backend: BackendName,
 ): Promise<ReplicationRelays> {
   const { endpoints } = servers;
   const role = endpoints[0].sentinel;
-  if (role === undefined) return { links: await openRelayForEach(thread, servers, seed), endpoints };
+  if (role === undefined) return { links: await openRelayForEach(thread, servers, seed, backend), endpoints };
 
   const route = { name: 'replicas and sentinels to the primary', upstream: endpoints[0] };
   const [link] = await thread.open([route], seed);
@@ -57,6 +59,7 @@ async function openRelayForEach(
   thread: RelayThread,
   servers: RunningServers,
   seed: number,
+  backend: BackendName,
 ): Promise<readonly RelayLink[]> {
   const upstream = servers.endpoints[0];
   const replicas = servers.servers.slice(1, servers.controls.length);
@@ -64,7 +67,7 @@ async function openRelayForEach(
     replicas.map(({ name }) => ({ name: `${name} to its primary`, upstream })),
     seed,
   );
-  await follow(
+  await (backend === 'postgres' ? followOnPostgres : follow)(
     servers,
     links.map(({ endpoint }) => endpoint),
   );
@@ -80,4 +83,10 @@ async function follow({ controls }: RunningServers, leaders: readonly Endpoint[]
       throw new Error(`the replicas did not connect to the primary within ${linkUpLimitMs / 1000} s`);
     await delay(pollMs);
   }
+}
+
+async function followOnPostgres({ controls }: RunningServers, leaders: readonly Endpoint[]): Promise<void> {
+  const [primary, ...replicas] = controls;
+  await Promise.all(replicas.map((replica, i) => followPostgres(replica, leaders[i])));
+  await waitForReplicas(primary, leaders);
 }

@@ -29,7 +29,7 @@ export interface ServerLinks {
 
 export async function openServerLinks(
   plan: Plan,
-  { topology }: StrategyPlan,
+  { topology, backend }: StrategyPlan,
   servers: RunningServers,
   needs: readonly FaultNeeds[],
   peerRelays: PeerRelays | null = null,
@@ -44,7 +44,7 @@ export async function openServerLinks(
     for (let worker = 0; worker < plan.workers; worker += 1)
       links.push(await thread.open(routesOf(worker, servers, plan.latencyMs), plan.seed));
     const replication = needsReplicationRelays
-      ? await relayReplication(thread, servers, plan.seed)
+      ? await relayReplication(thread, servers, plan.seed, backend)
       : { links: [], endpoints };
     return relayed(thread, links, replication, peerRelays);
   } catch (error) {

@@ -5,7 +5,7 @@ import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.j
 import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
 import { hasNoFreeRate, invalidity, rateReached } from '../../checks/shared/run-validity.js';
 import { sentence } from '../shared/evidence.js';
-import { lockNotes } from '../shared/lock-findings.js';
+import { codeHint, lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
 import { checkedGrants, cleanGrants, runsWithoutLock, detectionPowerOf, timesText } from './contestant.js';
 import { diagnosisOf } from './diagnosis.js';
@@ -43,11 +43,16 @@ export function answerOf(result: Result): readonly string[] {
     ...runs.flatMap(lateAnswer),
     ...runs.flatMap(retryAnswer),
     ...runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : lockNotes(strategy, lockTest))),
+    ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
     ...freeKeyAnswer(result),
     ...processAnswer(runs),
     ...hotKeyAnswer(result),
     ...cleanAnswer(runs),
   ];
+}
+
+function hasMistake({ lockTest }: RunResult): boolean {
+  return lockTest?.findings.some(({ isMistake }) => isMistake) === true;
 }
 
 /** Returns whether the only fault of a run is that it has not reached its rate. The diagnosis says this. */

@@ -15,7 +15,7 @@ for (const table of document.querySelectorAll('table.sortable')) {
       head.setAttribute('aria-sort', order);
       const sign = order === 'ascending' ? 1 : -1;
       const keyOf = (row) => {
-        const { dataset, textContent } = row.cells[column];
+        const { dataset, textContent } = row.cells[column].querySelector('button.cell') ?? row.cells[column];
         return dataset.value === undefined ? textContent.trim() : Number(dataset.value);
       };
       // Cells without a number come last in both directions.

@@ -1,7 +1,7 @@
 /** The tables of the HTML report: the results, the verdicts, and everything that was measured. */
 import type { Block, Cell, Column, Field, Matrix, Page, Table } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
-import { html, nothing, type Markup } from './markup.js';
+import { html, nothing, prose, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
 /** Long tables come after the charts, and have a filter. */
@@ -64,6 +64,7 @@ function fieldText(field: Field): string {
 const usualColumns = 8;
 
 export function tableOf({ label, rows, columns }: Table, labels: readonly string[]): Markup {
+  const idOf = (column: Column, row: number): string => `${label}-${column.title}-${row}`.replaceAll(/\W+/g, '-');
   const isWide = columns.length > usualColumns;
   const groups = groupBy(columns, ({ group = '' }) => group);
   const hasGroups = groups.some(([group]) => group !== '');
@@ -87,22 +88,43 @@ export function tableOf({ label, rows, columns }: Table, labels: readonly string
         (row, at) =>
           html`<tr>
             <th scope="row">
-              ${labels.includes(row.label) ? html`<i class="swatch" style="background:${colourOf(labels.indexOf(row.label))}"></i>` : nothing}${row.label}
+              ${labels.includes(row.label) ? html`<i class="swatch" style="background:${colourOf(labels.indexOf(row.label))}"></i>` : nothing}${row.label}${row.about === undefined ? nothing : html`<small>${row.about}</small>`}
             </th>
-            ${groups.flatMap(([, of]) => of.map((column) => tableCell(column, at, colourOf(labels.indexOf(row.label)))))}
+            ${groups.flatMap(([, of]) => of.map((column) => tableCell(column, at, colourOf(labels.indexOf(row.label)), idOf(column, at))))}
           </tr>`,
       )}
     </tbody>
   </table>`;
 }
 
-function tableCell({ title, cells, hasBars }: Column, row: number, colour: string): Markup {
+function tableCell({ title, cells, hasBars }: Column, row: number, colour: string, id: string): Markup {
   const cell = cells[row];
+  if (cell.detail !== undefined)
+    return html`<td data-title="${title}">
+      <button class="cell" popovertarget="${id}">${cellOf(cell)}</button>${detailOf(cell.detail, id)}
+    </td>`;
   if (cell.value === undefined) return html`<td data-title="${title}">${cellOf(cell)}</td>`;
   const share = cell.value / Math.max(...cells.map(({ value = 0 }) => value), 1e-9);
   const bar =
     hasBars === true ? html`<i class="bar" style="--share:${share.toFixed(3)};background:${colour}"></i>` : nothing;
   return html`<td data-title="${title}" data-value="${String(cell.value)}">${cellOf(cell)}${bar}</td>`;
+}
+
+/** The browser shows and hides this box by itself, also without scripts. */
+function detailOf({ title, texts, story = [], command = '' }: NonNullable<Cell['detail']>, id: string): Markup {
+  return html`<div popover id="${id}">
+    <h3>${title}</h3>
+    ${texts.map((text) => html`<p>${prose(text)}</p>`)}
+    ${
+      story.length === 0
+        ? nothing
+        : html`<ul>
+            ${story.map((line) => html`<li>${line}</li>`)}
+          </ul>`
+    }
+    ${command === '' ? nothing : html`<p><code class="command">${command}</code></p>`}
+    <button popovertarget="${id}" popovertargetaction="hide">Close</button>
+  </div>`;
 }
 
 export function matrixOf({ label, columns, rows }: Matrix): Markup {

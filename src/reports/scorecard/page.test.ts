@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { LockFinding, LockTest } from '../../contract/index.js';
-import type { ScorecardRow } from '../../run/scorecard.js';
+import type { ScorecardRow } from '../../run/scorecard-row.js';
+import { libraries } from './libraries.js';
 import { scorecardPage } from './page.js';
 
 const single: ScorecardRow = {
@@ -45,7 +47,7 @@ it('does not call a lease in PostgreSQL immune to a clock that jumps', () => {
   );
   expect(table.columns.find(({ title }) => title === 'clock jumps')?.cells).toMatchObject([
     { text: '-' },
-    { text: 'unknown' },
+    { text: 'not tested' },
   ]);
 });
 
@@ -66,13 +68,13 @@ it('says how often a lock broke, and what was predicted', () => {
   const { blocks } = scorecardPage({ ...card, rows: [{ ...single, cells: [cell] }] }, 0, '');
   const [table] = blocks.flatMap((block) => (block.kind === 'table' ? block : []));
   const shown = table.columns.find(({ title }) => title === 'server dies')?.cells[0];
-  expect(shown).toMatchObject({ text: 'BROKEN 3 of 10', level: 'violation', remark: 'predicted: no lock' });
+  expect(shown).toMatchObject({ text: 'BROKEN 3 of 10', level: 'violation', remark: 'predicted: unavailable' });
 });
 
 it('a lock with a mistake comes first, and is not recommended', () => {
   const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
   expect(first).toContain('./own.mjs: two clients worked at the same time, because a late release deleted the lock');
-  expect(others.join('\n')).toContain('use single');
+  expect(others.join('\n')).toMatch(/^To get a correct lock .* --like single\n.*use single/);
   expect(others.join('\n')).not.toContain('./own.mjs');
 });
 
@@ -101,4 +103,73 @@ it.each<[string, Parameters<typeof answerFor>]>([
   expect(first).toContain('use single');
   expect(others.join('\n')).not.toContain('did as well');
   expect(others.join('\n')).toMatch(/not decided|a call never ends/);
+});
+
+const card = { schemaVersion: 1, startedAt: '', trials: 1, partial: false, full: false } as const;
+
+function cellsOf(outcomes: Readonly<Record<string, ScorecardRow['cells'][number]['outcome']>>): ScorecardRow['cells'] {
+  const empty = {
+    prediction: null,
+    outageMs: null,
+    refusedOperations: 0,
+    trials: 1,
+    why: '',
+    command: '',
+    folder: null,
+  };
+  return Object.entries(outcomes).map(([fault, outcome]) => ({ ...empty, fault, outcome }));
+}
+
+it.each([
+  [
+    'held',
+    'not decided',
+    'use postgres-lease (a row in a PostgreSQL table, if its replicas are synchronous; not tested: clock jumps and server dies).',
+  ],
+  ['BROKEN', 'no lock', 'use none of these locks'],
+] as const)(
+  'names conditions and untested faults with a lock for shared data, if a synchronous replica is %s',
+  (synchronous, kill, text) => {
+    const cells = cellsOf({
+      kill,
+      'promote-lagging': 'BROKEN',
+      'promote-synchronous': synchronous,
+      'pause-before-write': 'refused',
+    });
+    const lease = { ...single, strategy: 'postgres-lease', backend: 'postgres', hasTokens: true, cells } as const;
+    expect(scorecardPage({ ...card, rows: [single, lease] }, 0, '').questions?.all[1].lines[0]).toContain(text);
+  },
+);
+
+it('tells once that a lock breaks without any fault', () => {
+  const cells = cellsOf({ kill: 'BROKEN', cut: 'BROKEN' });
+  const broken = { ...single, strategy: 'other', hasMistake: true, breaksWithoutFault: 'its command', cells };
+  const { answer, blocks } = scorecardPage({ ...card, full: true, rows: [broken, single] }, 0, '');
+  expect(answer.filter((line) => line.startsWith('other'))).toEqual([
+    expect.stringMatching(/without any fault.*its command/),
+  ]);
+  expect(JSON.stringify(blocks)).not.toContain('"other');
+});
+
+it.each([
+  ['virtual', /^No lock that can be recommended carries .* reached 200\./],
+  ['real', /^On this machine, single did not carry/],
+] as const)('a lock that is too slow in %s time', (time, text) => {
+  const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
+  const underLoad = {
+    time,
+    carries: false,
+    mostHz: 200,
+    isLowerBound: false,
+    waitUs: { p50: null, p99: null },
+    why: '',
+    command: '',
+  };
+  expect(scorecardPage({ ...card, load, rows: [{ ...single, underLoad }] }, 0, '').answer[0]).toMatch(text);
+});
+
+it.each(libraries)('names only faults of $name that its published test has found', ({ name, fails }) => {
+  const published = readFileSync(new URL('../../../../results/published/libraries.md', import.meta.url), 'utf8');
+  const section = published.split('\n### ').find((text) => text.startsWith(`\`${name}\` `));
+  for (const test of fails) expect(section).toContain(`\`${test}\``);
 });

@@ -15,6 +15,7 @@ import { formatCount, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../base/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { inWords, plural } from './text.js';
+import type { BackendName, TopologyKind } from '../../contract/index.js';
 
 const twice = 'two clients worked at the same time';
 const ownOnly =
@@ -147,6 +148,14 @@ export function mistakeText(finding: LockFinding): string {
   const replay = replayOf(finding);
   const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
   return replay === null ? text : `${text}. To see what happens: ${replay}`;
+}
+
+/** Returns the way to a correct lock on the same servers. Empty if lockbench has no code for them. */
+export function codeHint(backend: BackendName, topology: TopologyKind): readonly string[] {
+  const design = backend === 'postgres' ? 'postgres-lease' : topology === 'quorum' ? 'redlock' : 'single';
+  const hasCode =
+    backend === 'postgres' || (backend === 'redis' && topology !== 'sentinel' && topology !== 'redis-cluster');
+  return hasCode ? [`To get a correct lock for your app: ${commandLine(`init lock.ts --like ${design}`)}`] : [];
 }
 
 export function eventText({ atMs, text, line, file }: StoryEvent): string {

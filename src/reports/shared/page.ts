@@ -19,6 +19,8 @@ export interface Page {
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
+  /** The web page shows these lines of `answer` side by side. `headline` is null if the first line of `answer` is the headline. */
+  readonly questions?: { readonly headline: string | null; readonly all: readonly Question[] };
   readonly intro: readonly string[];
   readonly blocks: readonly Block[];
   /** The command that repeats the run, with an introduction. Null if the report does not show a command. */
@@ -49,6 +51,15 @@ export interface Page {
   readonly overTime?: Timeline['contestants'];
   /** Charts that show how an option changes a result. Missing if the command does not vary an option. */
   readonly trends?: readonly Trend[];
+}
+
+export interface Question {
+  /** The user's need, as a condition. The first of `lines` begins with it and a comma. */
+  readonly question: string;
+  /** The answer in a few words. */
+  readonly answer: string;
+  /** The answer with its reasons, in sentences that need no heading. */
+  readonly lines: readonly string[];
 }
 
 /** A chart of a study: measured values for each value of an option, or for each load. */
@@ -113,6 +124,8 @@ export interface Table extends AnyBlock {
 interface Row {
   readonly label: string;
   readonly remark?: string;
+  /** Explains the label in a few words. Only the web page shows it. */
+  readonly about?: string;
 }
 
 export interface Column {
@@ -139,6 +152,13 @@ export interface Cell {
   readonly isGood?: boolean;
   /** A short explanation, which the HTML report shows below the text. */
   readonly remark?: string;
+  /** What the web page shows after a click on the cell. */
+  readonly detail?: {
+    readonly title: string;
+    readonly texts: readonly string[];
+    readonly story?: readonly string[];
+    readonly command?: string;
+  };
 }
 
 /** A table of test results, with a row for each test and a column for each lock. */

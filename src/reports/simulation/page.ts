@@ -56,6 +56,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   const isOneStory = stories === 1 && coverage.steps === 0;
   const tried = isOneStory ? 'played one story: no mistake' : coverageText(coverage, mistakes.length > 0);
   if (stories === 0) return [`${strategy}: not decided, because no story was played.`];
+  if (simulation.whyNoEffect !== undefined) return [`${strategy}: not decided, because ${simulation.whyNoEffect}.`];
   if (mistakes.length > 0)
     return mistakes.flatMap((one, at) => [
       `${at > 0 ? 'Another mistake' : one.name === 'late-write' ? strategy : `${strategy} is broken`}: ${lockFindingText(one)} [${one.name}].`,
@@ -77,7 +78,12 @@ export function simulationText(simulation: Simulation, command: string): string 
   return [first, ...(mistake === undefined ? [] : storyOf(mistake).events.map(eventText)), ...rest].join('\n');
 }
 
-export function simulationPage(simulation: Simulation, exitCode: number, command: string): Page {
+export function simulationPage(
+  simulation: Simulation,
+  exitCode: number,
+  command: string,
+  wayOut: readonly string[] = [],
+): Page {
   const { strategy, found, findings, refusal, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
   const list = Object.entries(versions).map(([name, version]) =>
     name in productNames ? version : `${name} ${version}`,
@@ -88,7 +94,7 @@ export function simulationPage(simulation: Simulation, exitCode: number, command
   return {
     title: 'Simulation',
     outcome: outcomeOf(exitCode, exitCode === exitCodes.ok),
-    answer: answerOf(simulation, command),
+    answer: [...answerOf(simulation, command), ...(first === undefined ? [] : wayOut)],
     intro: [
       `Played in ${coverage.time} time (${list.join(', ')}).`,
       ...(first === undefined || coverage.steps === 0 ? [] : [`${strategy}: ${coverageText(coverage, true)}.`]),
@@ -127,7 +133,7 @@ export function simulationPage(simulation: Simulation, exitCode: number, command
                 ? mistakes.map(lockFindingText).join('. ')
                 : isDecided
                   ? ''
-                  : untestedText(['faults']),
+                  : (simulation.whyNoEffect ?? untestedText(['faults'])),
             evidence: first === undefined ? [] : storyOf(first).events.map(({ text }) => text),
           },
         ],

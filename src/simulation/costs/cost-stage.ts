@@ -46,6 +46,10 @@ export interface JobOrder {
   readonly jobMs: number;
   /** Default: false */
   readonly fails?: boolean;
+  /** Default: 10 s */
+  readonly ttlMs?: number;
+  /** Mean delay before lockbench calls a lock again that has answered "busy". Default: `retryMs` */
+  readonly retryMs?: number;
 }
 
 export interface StageOptions {
@@ -54,12 +58,14 @@ export interface StageOptions {
   readonly jitterMs?: number;
   /** Limit for the events in virtual time. It is the same on every machine. */
   readonly mostEvents: number;
+  /** For each server. The last value is for all further servers. Default: `roundTripMs` */
+  readonly roundTripsMs?: readonly number[];
 }
 
 export const roundTripMs = 1;
 /** Usual delay before lockbench calls a lock again that has answered "busy". */
 export const retryMs = 20;
-const ttlMs = 10_000;
+const usualTtlMs = 10_000;
 const waitMs = 60_000;
 const connectMs = 100;
 
@@ -76,6 +82,7 @@ export class CostStage {
     readonly setup: CostSetup,
     private readonly seed: number,
     jitterMs: number,
+    roundTripsMs: readonly number[],
   ) {
     const { world } = setup;
     const { time } = world;
@@ -83,8 +90,9 @@ export class CostStage {
     world.onCrash = (_, error) => void (this.#crash ??= `the lock threw an error: ${errorOf(error).text}`);
     world.servers[0]!.replicas = world.servers.length - setup.facts.servers;
     this.origin = time.throughImmediates(() => (this.isTraced ? originOf(new Error()) : null));
-    for (const network of this.servers) {
-      const usualMs = [roundTripMs / 2 - jitterMs, roundTripMs / 2 + jitterMs] as const;
+    for (const [at, network] of this.servers.entries()) {
+      const oneWayMs = (roundTripsMs[at] ?? roundTripsMs.at(-1)!) / 2;
+      const usualMs = [oneWayMs - jitterMs, oneWayMs + jitterMs] as const;
       network.delays = { usualMs, slowShare: 0, slowMs: [0, 0] };
       network.senderOf = () => ({ client: null, place: this.origin() });
       network.accepts = (process) => this.sent.push({ atMs: time.nowMs, process, words: null, origin: null }) > 0;
@@ -99,11 +107,11 @@ export class CostStage {
   /** Returns the result of `script`, or the reason why it did not come to its end. */
   static async play<T extends object>(
     setup: CostSetup,
-    { seed, jitterMs = 0, mostEvents }: StageOptions,
+    { seed, jitterMs = 0, mostEvents, roundTripsMs = [roundTripMs] }: StageOptions,
     script: (stage: CostStage) => Promise<T>,
   ): Promise<T | string> {
     const { world } = setup;
-    const stage = new CostStage(setup, seed, jitterMs);
+    const stage = new CostStage(setup, seed, jitterMs, roundTripsMs);
     let result: T | string | null = null;
     script(stage).then(
       (value) => (result = value),
@@ -150,7 +158,8 @@ export class CostStage {
   }
 
   /** Asks for the lock until the client has done one job. */
-  async job({ process, lock, random }: Client, { name, jobMs, fails = false }: JobOrder): Promise<JobTimes> {
+  async job({ process, lock, random }: Client, job: JobOrder): Promise<JobTimes> {
+    const { name, jobMs, fails = false, ttlMs = usualTtlMs, retryMs: pauseMs = retryMs } = job;
     const times = { askedMs: this.nowMs, enteredMs: Infinity, leftMs: Infinity };
     const order = { name, ttlMs, waitMs, jobMs, fails, extendAfterMs: null };
     for (;;) {
@@ -162,7 +171,7 @@ export class CostStage {
       );
       if (times.enteredMs < Infinity) return { ...times, returnedMs: this.nowMs };
       // A lock that stays after its job would need thousands of attempts.
-      await this.sleep((0.5 + random()) * Math.max(retryMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
+      await this.sleep((0.5 + random()) * Math.max(pauseMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
     }
   }
 

@@ -2,7 +2,7 @@
  * A timer for the latency of relays. Timers of Node.js count whole milliseconds, and would turn a round trip of 1 ms into
  * one of 3 ms. This one blocks its thread for short moments, so use it only in the thread of the relays.
  */
-import { nowMs } from '../../base/clock.js';
+import { nowMs } from './clock.js';
 
 /** A timer of Node.js can be this late. */
 const lateMs = 1.5;

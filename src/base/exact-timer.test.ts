@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nowMs } from '../../base/clock.js';
+import { nowMs } from './clock.js';
 import { exactlyAfter } from './exact-timer.js';
 
 it('is never early, and does not call a timer that was stopped', async () => {

@@ -1,0 +1,66 @@
+/** Replaces a PostgreSQL primary with a replica that has had no connection to it for a moment. */
+import type { AffectedContender, FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
+import { isCommitWaiting, promotePostgres, waitAtCommitsFor } from '../../backends/postgres/postgres-replicas.js';
+import { keepHolderInside } from './aim.js';
+import { anyReplica } from './promotion.js';
+
+/** How long lockbench waits for a grant, before it looks whether commits wait for the replica. */
+const grantWaitMs = 300;
+const maxCatchUpMs = 20;
+
+interface Lag {
+  readonly atMs: number;
+  /** The client that got a lock while the replica had no connection. Null if there was none. */
+  readonly holder: AffectedContender | null;
+  readonly hasCommitWaited: boolean;
+}
+
+/** Disconnects the replica. Tries again if it still stores an older lease, which would keep other clients out by chance. */
+async function cutOff(lab: FaultLab, replica: FaultServer): Promise<Lag> {
+  const link = lab.replicationLink(replica);
+  const untilMs = lab.nowMs() + lab.eventTimeoutMs;
+  for (;;) {
+    const atMs = lab.nowMs();
+    await link.set({ requests: 'hold', replies: 'hold' });
+    // A grant that arrives at once can be older than the cut.
+    await lab.sleep(maxCatchUpMs);
+    const holder = await keepHolderInside(lab, grantWaitMs);
+    const hasCommitWaited = await isCommitWaiting(lab.servers[0]!);
+    const isHit = holder === null ? hasCommitWaited : !(await replica.storesLock(lab.keyPrefix + holder.key, null));
+    if (isHit) return { atMs, holder, hasCommitWaited };
+    holder?.letGo();
+    if (lab.nowMs() > untilMs) return { atMs, holder: null, hasCommitWaited: false };
+    await link.set({ requests: 'pass', replies: 'pass' });
+    await lab.sleep(maxCatchUpMs * (1 + lab.random()));
+  }
+}
+
+export async function promoteCutOffReplica(lab: FaultLab): Promise<InjectedFault> {
+  const primary = lab.servers[0]!;
+  const chosen = anyReplica(lab);
+  const { atMs, holder, hasCommitWaited } = await cutOff(lab, chosen);
+  const killedMs = lab.nowMs();
+  await primary.kill();
+  // No client reaches the old primary again. lockbench needs it only to clean up.
+  lab.onHeal(() => primary.start('kept').then(() => waitAtCommitsFor(primary, 0)));
+  await lab.replicationLink(chosen).reset();
+  await promotePostgres(chosen);
+  const promotedMs = lab.nowMs();
+  await lab.movePrimary(chosen);
+  const during = `while ${chosen.name} had no connection to the primary`;
+  const before =
+    holder === null
+      ? `no client got a lock ${during}${hasCommitWaited ? ', because commits waited for the replica' : ''}`
+      : `client ${holder.name} got the lock on key ${holder.key} ${during}`;
+  return {
+    what: `${before}; then lockbench killed the primary and promoted ${chosen.name}`,
+    atMs,
+    steps: [
+      { atMs, what: `lockbench disconnected ${chosen.name} from the primary`, server: chosen },
+      { atMs: killedMs, what: 'lockbench killed the primary', server: primary },
+      { atMs: promotedMs, what: `${chosen.name} became the new primary`, server: chosen, isPromoted: true },
+    ],
+    lost: holder === null ? [] : [chosen],
+    probe: () => Promise.resolve(holder !== null || hasCommitWaited ? null : before),
+  };
+}

@@ -1,0 +1,144 @@
+/** The three questions of a scorecard, with their answers. */
+import { commandLine, withFullStop } from '../../base/command-line.js';
+import { productNames } from '../../base/server-variables.js';
+import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../run/scorecard-choice.js';
+import { mistakesOf, type ScorecardRow } from '../../run/scorecard-row.js';
+import { situations } from '../../run/scorecard-tests.js';
+import { codeHint, lockNotes, mistakeText } from '../shared/lock-findings.js';
+import type { Question } from '../shared/page.js';
+import { inWords } from '../shared/text.js';
+import { faultOfCase, libraries } from './libraries.js';
+
+/** People want to choose between a few locks. The simplest ones come first. */
+const mostNamed = 3;
+
+/** Returns what a lock is, in a few words. */
+export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
+  const product = productNames[backend];
+  const onPostgres = endsWithSession === true ? 'an advisory lock of PostgreSQL' : 'a row in a PostgreSQL table';
+  const where = {
+    none: 'no server',
+    single: backend === 'postgres' && lockTest === undefined ? onPostgres : `one ${product} server`,
+    quorum: `${servers} independent ${product} servers`,
+    replicated: `${product} with replicas`,
+    sentinel: 'Redis with replicas and Sentinel',
+    'redis-cluster': 'a Redis Cluster',
+    cluster: `a cluster of ${servers} servers`,
+  }[topology];
+  return hasTokens && backend === 'redis' ? `${where}, with tokens` : where;
+}
+
+/** Names a recommended lock, with what it is and what was not tested. */
+function named(row: ScorecardRow): string {
+  const untested = untestedOf(row);
+  const parts = [
+    `${aboutLock(row)}${needsSynchronousReplicas(row) ? ', if its replicas are synchronous' : ''}`,
+    ...(untested.length === 0 ? [] : [`not tested: ${inWords(untested)}`]),
+  ];
+  return `${row.strategy} (${parts.join('; ')})`;
+}
+
+function codeFor(rows: readonly ScorecardRow[]): readonly string[] {
+  const design = rows.find(({ strategy }) => ['single', 'redlock', 'postgres-lease'].includes(strategy))?.strategy;
+  return design === undefined ? [] : [`Code for your app: ${commandLine(`init lock.ts --like ${design}`)}`];
+}
+
+function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly string[] {
+  const fitting = libraries.filter((one) => backend === 'redis' && one.topology === topology);
+  const texts = fitting.map(({ name, fails }) => `${name} (${inWords(fails.map((one) => faultOfCase[one]))})`);
+  return texts.length === 0 ? [] : [`Libraries like ${strategy}: ${texts.join(', ')}.`];
+}
+
+/** Returns a sentence about the servers on which users can keep their own lock. A lock on one server can still fail when a replica takes over. */
+function keepText(row: ScorecardRow, recommended: ScorecardRow): string {
+  const { strategy, backend, topology, servers } = row;
+  if (servers > 1 && cellOf(row, situations[0]!)?.outcome === 'no lock')
+    return `When one of ${servers} servers dies, no client gets the lock ${strategy}. Check that it uses the others, and that it finds a new primary.`;
+  const others = ['sentinel', 'redis-cluster'].filter((kind) => kind !== topology).map((kind) => `--topology ${kind}`);
+  const more =
+    backend === 'redis' ? ` If yours have replicas or are a cluster, also test it with ${inWords(others, 'or')}.` : '';
+  return `${strategy} did as well as ${recommended.strategy} in these tests, so you can keep it on such servers.${more}`;
+}
+
+function duplicateWork({ simplest, fast, available }: Choice): Question {
+  const question = 'If the lock only prevents duplicate work';
+  if (simplest === undefined)
+    return { question, answer: 'none of these', lines: [`${question}, none of these locks can be recommended.`] };
+  const others = available.includes(simplest) ? [] : available.slice(0, 2);
+  return {
+    question,
+    answer: simplest.strategy,
+    lines: [
+      `${question}, use ${named(simplest)}, because none of the others is clearly faster.` +
+        (others.length === 0
+          ? ''
+          : ` If clients must still get the lock when a server dies, use ${inWords(others.map(named), 'or')}.`),
+      ...fast.flatMap((row) => (row.lockTest === undefined || row === simplest ? [] : keepText(row, simplest))),
+      ...codeFor([simplest]),
+      ...librariesFor(simplest),
+    ],
+  };
+}
+
+function sharedData({ fenced }: Choice): Question {
+  const question = 'If two clients must never change the same data';
+  const start = `${question}, use`;
+  const best = fenced.slice(0, mostNamed);
+  if (best.length === 0)
+    return {
+      question,
+      answer: 'none of these',
+      lines: [
+        `${start} none of these locks, because each one failed a test, has no fencing tokens, or was not tested with a late write.`,
+      ],
+    };
+  return {
+    question,
+    answer: inWords(
+      best.map(({ strategy }) => strategy),
+      'or',
+    ),
+    lines: [
+      `${start} ${inWords(best.map(named), 'or')}. The storage must reject old fencing tokens, because no lock is enough by itself.`,
+      ...codeFor(best),
+    ],
+  };
+}
+
+function payments(): Question {
+  const question = 'If work must never be done twice, such as a payment';
+  return {
+    question,
+    answer: 'a unique key',
+    lines: [
+      `${question}, let the storage refuse the second one with a unique key. Then even a broken lock does no harm: ${commandLine('--strategy none --workload payments --fencing unique')}`,
+      `Code for your app: ${commandLine('init lock.ts --like unique-key')}`,
+    ],
+  };
+}
+
+export function questionsOf(rows: readonly ScorecardRow[]): readonly Question[] {
+  const choice = choose(rows);
+  return [duplicateWork(choice), sharedData(choice), payments()];
+}
+
+/** Returns sentences about locks that are broken without any fault. Each is told once, and has no row in the table. */
+export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
+  const mistakes = rows.flatMap(({ strategy, lockTest }) =>
+    mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),
+  );
+  const [first] = rows.filter(({ lockTest }) => mistakesOf(lockTest).length > 0);
+  return [...mistakes, ...(first === undefined ? [] : codeHint(first.backend, first.topology))];
+}
+
+export function notesOf(rows: readonly ScorecardRow[]): readonly string[] {
+  return rows.flatMap(({ strategy, missing, lockTest, hasMistake, breaksWithoutFault }) => [
+    ...(missing === undefined ? [] : [`${strategy} was not tested: ${missing}`]),
+    ...(breaksWithoutFault === undefined
+      ? []
+      : [
+          `${strategy} breaks without any fault, so the table leaves it out. To see it, you may need several runs: ${breaksWithoutFault}`,
+        ]),
+    ...(lockTest === undefined || hasMistake ? [] : lockNotes(strategy, lockTest)),
+  ]);
+}

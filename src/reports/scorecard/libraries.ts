@@ -1,0 +1,35 @@
+/** Published libraries that do the same as a recommended lock, with the faults that `lockbench conform` finds in them. */
+import type { TopologyKind } from '../../contract/index.js';
+
+/** What it means if a library fails a test case. */
+export const faultOfCase = {
+  'does-not-grant-after-late-answers': 'can return an expired lock',
+  'lease-ends-before-key-expires': 'trusts its lease a little too long',
+  'recovers-when-nobody-gets-a-quorum': 'blocks itself after a split vote',
+  'lost-answer-leaves-no-key': 'leaves its key after a lost answer',
+  'keeps-waiting-while-a-server-restarts': 'fails while a server restarts',
+} as const;
+
+export interface Library {
+  /** Name of its strategy. */
+  readonly name: string;
+  readonly topology: TopologyKind;
+  /** The most important test cases that it fails. A test compares them with results/published/libraries.md. */
+  readonly fails: readonly (keyof typeof faultOfCase)[];
+}
+
+export const libraries: readonly Library[] = [
+  { name: 'redis-semaphore', topology: 'single', fails: ['does-not-grant-after-late-answers'] },
+  {
+    name: 'simple-redis-mutex',
+    topology: 'single',
+    fails: ['does-not-grant-after-late-answers', 'keeps-waiting-while-a-server-restarts'],
+  },
+  { name: 'redlock-v4', topology: 'quorum', fails: ['lost-answer-leaves-no-key'] },
+  { name: 'redlock-universal', topology: 'quorum', fails: ['lease-ends-before-key-expires'] },
+  {
+    name: 'redlock-v5',
+    topology: 'quorum',
+    fails: ['does-not-grant-after-late-answers', 'recovers-when-nobody-gets-a-quorum'],
+  },
+];
