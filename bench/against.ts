@@ -7,11 +7,16 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { median } from '../src/base/statistics.js';
-import { formatPercent, formatUs } from '../src/base/units.js';
-import type { Result } from '../src/contract/index.js';
+import { formatMs, formatPercent, formatUs } from '../src/base/units.js';
+import type { Load, Result } from '../src/contract/index.js';
 import { App, changes, firstSentence, type ChangeName } from '../src/revisions/app.testing.js';
 import type { AgainstDocument } from '../src/run/compare/against-document.js';
 import { contention } from '../src/simulation/costs/costs.js';
+import { after, nowMs } from '../src/base/clock.js';
+import { openCatalogue } from '../src/plan/catalogue.js';
+import { resolvePlan } from '../src/plan/resolve.js';
+import { retryMs } from '../src/simulation/costs/cost-stage.js';
+import { VirtualPlayer } from '../src/simulation/virtual-player.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-against-'));
@@ -78,9 +83,32 @@ async function waitRow(name: string): Promise<string> {
   const load = `--keys 1 --workers 2 --contenders ${clients / 2} --hold ${holdMs}ms --think ${thinkMs}ms --ttl 10s --latency 1ms`;
   const more = '--retry uniform:10ms-30ms --duration 20s --env REDIS_URL --format json --threshold cost.wait>0';
   const { out } = await lockbench(folder, '--strategy', file, ...`${load} ${more}`.split(' '));
-  const { waitUs, thresholds } = (JSON.parse(out) as Result).runs[0]!;
+  const { waitUs, latencyUs, thresholds } = (JSON.parse(out) as Result).runs[0]!;
   const [virtual, real] = [thresholds[0]!.observed!, waitUs.p90!];
-  return `| [${name}](../../src/stories/locks/correct/${name}.mjs) | ${formatUs(virtual)} | ${formatUs(real)} | ${formatPercent(real / virtual - 1, 2)} |`;
+  // A release is one round trip.
+  const [tripMs, jobMs] = [latencyUs.release.p50! / 1000, await realLengthOf(holdMs)];
+  const slowed = await virtualWaitUs(file, { clients, holdMs: jobMs, keys: 1, rateHz: 0, latencyMs: [tripMs] });
+  const figures = [virtual, real].map(formatUs);
+  const adjusted = [formatMs(tripMs), formatMs(jobMs), formatUs(slowed), formatPercent(real / slowed - 1, 2)];
+  const link = `[${name}](../../src/stories/locks/correct/${name}.mjs)`;
+  return `| ${[link, ...figures, formatPercent(real / virtual - 1, 2), ...adjusted].join(' | ')} |`;
+}
+
+/** Returns how long a job really takes that waits for a timer. */
+async function realLengthOf(ms: number): Promise<number> {
+  const [startMs, jobs] = [nowMs(), 200];
+  for (let job = 0; job < jobs; job += 1) await new Promise<void>((end) => void after(ms, end));
+  return (nowMs() - startMs) / jobs;
+}
+
+async function virtualWaitUs(file: string, load: Load): Promise<number> {
+  const options = { strategy: file, env: 'REDIS_URL' };
+  const [strategy] = resolvePlan(options, await openCatalogue(options), 0).strategies;
+  const player = await VirtualPlayer.open({ strategy, signal: new AbortController().signal });
+  const trial = { load, jobs: 1_000, thinkMs: contention.thinkMs, ttlMs: 10_000, retryMs };
+  const figures = await player.load(trial).finally(() => player.close());
+  if (typeof figures === 'string') throw new Error(figures);
+  return figures.waitUs.p90;
 }
 
 try {
@@ -113,12 +141,12 @@ The exact part takes ${searches.toFixed(1)} times as long as one default search 
 
 The p90 of the waiting time with ${contention.clients} clients, jobs of ${contention.holdMs} ms and pauses of about ${contention.thinkMs} ms. The real run takes 20 s on the idle machine, with \`--latency 1ms\`.
 
-| lock | virtual time | real time | difference |
-| --- | --: | --: | --: |
+| lock | virtual time | real time | difference | real round trip | real job | virtual time with these | difference |
+| --- | --: | --: | --: | --: | --: | --: | --: |
 ${waits.join('\n')}
 
-Real timers and the relay behind \`--latency\` are late by a part of a millisecond each, so jobs and round trips are longer in real time. The lock is busy about 70 % of the
-time, and at this load a job that is 10 % longer makes the queue about a third longer. Virtual time compares two versions. It does not predict the waiting time of your system.
+A real round trip also has the time of client, relay and server, and a real timer ends a job late. The lock is busy most of the time, so both make its queue much longer.
+The last columns play the load again in virtual time, with the measured lengths. \`compare\` uses virtual time to compare two versions, and not to predict your waiting time.
 `;
   writeFileSync(join(root, 'results', 'published', 'against.md'), text);
   process.exitCode = rows.every(({ isRight }) => isRight) ? 0 : 1;
