@@ -10,6 +10,7 @@ import { LockbenchError, exitCodes } from '../../src/contract/index.js';
 import { cacheFolder } from '../../src/base/cache-folder.js';
 import { freshSeed } from '../../src/base/random.js';
 import { listenForInterruption } from '../../src/cli/step.js';
+import { codeLike } from '../../src/cli/code-to-keep.js';
 import { createProgress } from '../../src/cli/progress.js';
 import { terminalStyle } from '../../src/cli/terminal.js';
 import { openCatalogue } from '../../src/plan/catalogue.js';
@@ -31,11 +32,23 @@ const raw = (name: string): string => fileURLToPath(new URL(`./${name}.js`, impo
 const library = (name: string, client = ''): string[] =>
   ['default', 'pipelined'].map((profile) => `${name}@${client}profile=${profile}`);
 
+/** Writes the locks of `init --like` for both Redis clients, and returns their paths. */
+function codeOf(design: 'single' | 'redlock'): string[] {
+  const folder = join(root, 'results', 'code');
+  mkdirSync(folder, { recursive: true });
+  return ['ioredis', 'redis'].map((client) => {
+    const file = join(folder, `like-${design}-on-${client === 'redis' ? 'node-redis' : client}.ts`);
+    writeFileSync(file, codeLike(design, file, new Set([client])).lock);
+    return design === 'redlock' ? `${file}@nodes=5` : file;
+  });
+}
+
 const groups: Readonly<Record<string, readonly string[]>> = {
   'One server': [
     ...['pipelined', 'ioredis', 'node-redis'].map((client) => `single@client=${client}`),
     'single-fair@client=pipelined',
     'single-notify',
+    ...codeOf('single'),
     ...['redis-semaphore', 'simple-redis-mutex'].flatMap((name) => library(name)),
     `${raw('raw')}@client=ioredis,profile=pipelined`,
     `${raw('raw')}@client=node-redis,profile=pipelined`,
@@ -43,8 +56,10 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   'Five servers': [
     ...['pipelined', 'ioredis', 'node-redis'].map((client) => `redlock@client=${client}`),
     'redlock-fair@client=pipelined',
+    ...codeOf('redlock'),
     ...['redlock-v4', 'redlock-v5', 'sesamecare-redlock', 'redis-semaphore-redlock'].flatMap((name) => library(name)),
     ...library('redlock-universal', 'client=ioredis,'),
+    'redlock-universal@client=node-redis,profile=pipelined',
     `${raw('raw-fanout')}@client=ioredis,profile=pipelined`,
   ],
 };
@@ -124,6 +139,7 @@ async function main(): Promise<number> {
       ...load,
       strategy,
       seed,
+      env: title.startsWith('One') ? 'REDIS_URL' : 'REDIS_URLS',
       workers: '1',
       contenders: values.contenders,
       duration: values.quick ? '3s' : '25s',
