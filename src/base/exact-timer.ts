@@ -33,7 +33,8 @@ export function exactlyAfter(ms: number, run: () => void): () => void {
     if (!isPolling) setImmediate(poll);
     isPolling = true;
   };
-  const timer = ms > lateMs + 1 ? setTimeout(watch, ms - lateMs) : void watch();
+  const timer = ms > lateMs + 1 ? setTimeout(watch, ms - lateMs) : undefined;
+  if (timer === undefined) watch();
   return () => {
     clearTimeout(timer);
     soon.delete(entry);

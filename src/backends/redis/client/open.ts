@@ -87,7 +87,9 @@ export async function openNodes(
     throw error;
   }
   const failures = (): NodeFailure[] => nodes.flatMap(({ index, shared }) => shared.failures.list(index));
-  const answered = async (): Promise<void> => void (await Promise.all(nodes.map(answeredBy)));
+  const answered = async (): Promise<void> => {
+    await Promise.all(nodes.map(answeredBy));
+  };
   return { nodes, meter, failures, answered, close };
 }
 
