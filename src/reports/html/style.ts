@@ -46,7 +46,7 @@ td{position:relative}
 .bar{position:absolute;left:10px;bottom:3px;height:3px;border-radius:2px;width:calc((100% - 20px)*var(--share))}
 table.wide th,table.wide td{white-space:normal;padding:8px 5px}
 table.wide tbody th{overflow-wrap:anywhere;min-width:7.5em}
-table.wide .pill{width:max-content;max-width:8em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
+table.wide .pill{max-width:8em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
 @media screen and (min-width:1160px){.card:has(>table.wide){margin-inline:max(-140px,(920px - 100vw)/2)}}
 th button{font:inherit;color:inherit;background:none;border:0;padding:0;cursor:pointer;text-align:inherit}
 th button:hover{color:var(--ink)}
@@ -116,5 +116,5 @@ svg .silent{fill:var(--card);stroke:var(--red)}
 table.wide thead{display:none}table.wide tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}table.wide tbody th{display:block;border:0}
 table.wide td{display:flex;justify-content:space-between;padding:3px 5px;border:0}table.wide td::before{content:attr(data-title);color:var(--soft)}table.wide .bar{display:none}}
 @page{margin:12mm}
-@media print{table.wide th,table.wide td{padding:5px 3px;font-size:11px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
+@media print{table.wide th,table.wide td{padding:5px 2px;font-size:10px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
 `;
