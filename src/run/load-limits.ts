@@ -1,4 +1,4 @@
-/** What arithmetic says about a load, before any lock is tried. */
+/** Calculates the limits of a load, and settings that fit it, without running a lock. */
 import type { Load } from '../contract/index.js';
 
 export interface Shortage {

@@ -21,7 +21,7 @@ import type { LockTests } from './own-locks.js';
 import { reasonOf } from './scorecard-cell.js';
 import type { Resolve } from './scorecard-tests.js';
 
-/** What one lock does under the load. */
+/** The result of one lock under the load. */
 export interface LoadResult {
   readonly time: 'virtual' | 'real';
   /** Null if the run does not show it, for example because this machine is too small. */

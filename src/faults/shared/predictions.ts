@@ -14,7 +14,7 @@ export const stopsServer: readonly Prediction[] = [
   { outcome: 'no lock', why: 'No other server can grant this lock.' },
 ];
 
-/** What a failover of PostgreSQL does to an advisory lock, which no replica knows. */
+/** Expected result of a PostgreSQL failover for an advisory lock. Replicas do not store such locks. */
 export const noticesFailover: Prediction = {
   locks: ['postgres'],
   outcome: 'held',

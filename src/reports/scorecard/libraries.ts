@@ -1,7 +1,7 @@
 /** Published libraries that do the same as a recommended lock, with the faults that `lockbench conform` finds in them. */
 import type { TopologyKind } from '../../contract/index.js';
 
-/** What it means if a library fails a test case. */
+/** Describes the fault of a library that fails each of these test cases. */
 export const faultOfCase = {
   'does-not-grant-after-late-answers': 'can return an expired lock',
   'lease-ends-before-key-expires': 'trusts its lease a little too long',

@@ -1,4 +1,4 @@
-/** What a scorecard says about the load of a user's system. */
+/** Writes the sentences and the table about the load of a user's system. */
 import { formatCount, formatNumber, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import type { Load } from '../../contract/index.js';
 import { assumedPauseMs, shortagesOf } from '../../run/load-limits.js';

@@ -152,7 +152,7 @@ export interface Cell {
   readonly isGood?: boolean;
   /** A short explanation, which the HTML report shows below the text. */
   readonly remark?: string;
-  /** What the web page shows after a click on the cell. */
+  /** Explanation that the web page shows after a click on the cell. */
   readonly detail?: {
     readonly title: string;
     readonly texts: readonly string[];
