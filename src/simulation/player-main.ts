@@ -105,7 +105,7 @@ async function play(stories: readonly StoryPlan[], isImpatient: boolean): Promis
   return { kind: 'played', outcomes, isFull: false };
 }
 
-process.on('unhandledRejection', (error) => void player?.crashed(error, false));
+process.on('unhandledRejection', (error) => void player?.crashed(error));
 
 async function answer(request: PlayerRequest): Promise<PlayerAnswer> {
   switch (request.kind) {
@@ -126,4 +126,4 @@ async function answer(request: PlayerRequest): Promise<PlayerAnswer> {
   }
 }
 
-answerRequests(answer, undefined, (error) => player?.crashed(error, true) === true);
+answerRequests(answer, undefined, (error) => player?.crashed(error) === true);

@@ -72,8 +72,8 @@ export class StoryPlayer {
   }
 
   /** See `World.crashed`. */
-  crashed(error: unknown, hasLeftEvents: boolean): boolean {
-    return this.#world.crashed(error, hasLeftEvents);
+  crashed(error: unknown): boolean {
+    return this.#world.crashed(error);
   }
 
   /** Finds out how the lock works. Throws if it does not work at all. Call this method before all others. */

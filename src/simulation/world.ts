@@ -43,8 +43,6 @@ export class World {
   #refusal: LockbenchError | null = null;
   /** True after the last event, when the connections are closed. Clients may complain about that. */
   #hasEnded = false;
-  /** Continues the events that are running. Null if there are none. */
-  #playOn: (() => void) | null = null;
   #tokenRandom = real.random;
   readonly #replaced = new Replacements();
   readonly #hasRealWork = watchRealWork(this.#replaced);
@@ -145,8 +143,7 @@ export class World {
    * Call this function with errors that nobody has handled. They end an ordinary program. Returns false if no event of this
    * world has caused the error.
    */
-  crashed(error: unknown, hasLeftEvents: boolean): boolean {
-    if (hasLeftEvents && this.#playOn !== null) real.setImmediate(this.#playOn);
+  crashed(error: unknown): boolean {
     if (this.#hasEnded) return true;
     const { latest } = this.time;
     if (latest === null) return false;
@@ -159,13 +156,18 @@ export class World {
   /** Runs events until there are none, or something real must happen first. */
   #runEvents(isOver: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      this.#playOn = () => {
-        runCallbacks?.();
-        while (!isOver() && !this.#hasRealWork() && this.time.step()) runCallbacks?.();
-        this.#playOn = null;
+      const playOn = (): void => {
+        try {
+          runCallbacks?.();
+          while (!isOver() && !this.#hasRealWork() && this.time.step()) runCallbacks?.();
+        } catch (error) {
+          // The handlers of the process must see this error. The remaining events run after them.
+          real.setImmediate(playOn);
+          throw error;
+        }
         resolve();
       };
-      real.setImmediate(this.#playOn);
+      real.setImmediate(playOn);
     });
   }
 
