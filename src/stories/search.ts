@@ -84,6 +84,8 @@ export const nothingPlayed: SearchResult = {
   refusal: null,
 };
 
+type Phase = 'plots' | 'singles' | 'pairs' | 'random';
+
 const usualSample = 100;
 const shorteningWork = 20_000;
 /** A search ends after this number of mistakes that a new process could not repeat. */
@@ -266,7 +268,7 @@ export class Search {
   }
 
   async #play<T extends Candidate>(
-    phase: 'plots' | 'singles' | 'pairs' | 'random',
+    phase: Phase,
     candidates: Iterable<T>,
     onOutcome: (candidate: T, outcome: Outcome) => void = () => {},
   ): Promise<void> {
@@ -295,7 +297,7 @@ export class Search {
         onOutcome(candidate, outcome);
         // A mistake without a fault says nothing about the chosen faults, unless not even the simplest plot works.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
-        for (const name of outcome.names) await this.#followUp(name, candidate.story, phase === 'random');
+        for (const name of outcome.names) await this.#followUp(name, candidate.story, phase);
         if (outcome.refusedWrites > 0) this.#refusal ??= (await player.tell(candidate.story, false)).story;
       }
       options.onProgress(this.#stories);
@@ -303,10 +305,13 @@ export class Search {
   }
 
   /** Shortens the story of a new finding, and plays it again to prove it. */
-  async #followUp(name: LockFindingName, story: StoryPlan, isRandom: boolean): Promise<void> {
+  async #followUp(name: LockFindingName, story: StoryPlan, phase: Phase): Promise<void> {
     const { player, options } = this;
+    const isRandom = phase === 'random';
     const suspicions = this.#suspicions.get(name) ?? 0;
-    if (this.#findings.has(name) || suspicions >= 3 || this.#counts.unproven >= mostUnproven) return;
+    // A mistake can appear by chance in many plots before the one plot that always shows it.
+    const hasGivenUp = phase !== 'plots' && this.#counts.unproven >= mostUnproven;
+    if (this.#findings.has(name) || suspicions >= 3 || hasGivenUp) return;
     this.#suspicions.set(name, suspicions + 1);
     if (name === 'unusual-name') return void this.#findings.set(name, { name, isMistake: false });
     const isMistake = isMistakeName(name);

@@ -82,7 +82,8 @@ const copiedFolders = new Map<string, Promise<string>>();
 
 /** Returns `folder`, or a copy inside `dir` if `user` cannot access the original folder. */
 export async function reachableFolder(folder: string, user: ServerUser | null, dir: string): Promise<string> {
-  if (user === null || canReach(folder, user)) return folder;
+  // The path can contain a symbolic link into a private folder.
+  if (user === null || (canReach(folder, user) && canReach(await realpath(folder), user))) return folder;
   const place = join(dir, 'programs', basename(folder));
   const key = `${place}\n${folder}`;
   let copy = copiedFolders.get(key);
