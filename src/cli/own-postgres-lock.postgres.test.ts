@@ -1,5 +1,7 @@
-/** Locks of users on PostgreSQL, and in other languages. `npm run bench:real-time` gives them to whole searches. */
+/** Locks of users on other servers than Redis, and in other languages. `npm run bench:real-time` gives them to whole searches. */
 import { cpSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsPgbouncer, startPgbouncer } from '../backends/postgres/pgbouncer.testing.js';
@@ -38,6 +40,29 @@ describe('the server of a lock', () => {
     const { code, err } = await run('--strategy', './postgres/advisory.mjs', '--backend', 'redis');
     expect([code, err]).toEqual([2, expect.stringContaining('Use --backend postgres')]);
   });
+});
+
+it('a late release is found on a server that lockbench does not know', { tags: ['slow'] }, async () => {
+  const endsMs = new Map<string, number>();
+  const server = createServer(({ method, url = '' }, response) => {
+    const isTaken = method === 'PUT' && (endsMs.get(url) ?? 0) < Date.now();
+    if (isTaken) endsMs.set(url, Date.now() + 1_000);
+    if (method === 'DELETE') endsMs.delete(url);
+    response.end(String(isTaken));
+  });
+  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+  writeFileSync(
+    join(room, 'http.mjs'),
+    `const send = async (method, key) => (await fetch('http://127.0.0.1:${(server.address() as AddressInfo).port}/' + key, { method })).json();
+export default () => ({ acquire: async (key) => (await send('PUT', key)) && { key }, release: ({ key }) => send('DELETE', key) });`,
+  );
+  try {
+    const story = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
+    const { code, out, err } = await run('simulate', './http.mjs', '--real-time', '--story', story);
+    expect([code, out], err).toEqual([5, expect.stringContaining('[late-release]')]);
+  } finally {
+    server.close();
+  }
 });
 
 describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {

@@ -206,5 +206,12 @@ function fromOutside(history: History, first: Job, second: Job): Explanation {
         call !== first.call && call.process === process && leftMs <= sentMs && sentMs <= call.returnedMs,
     ),
   );
-  return request === undefined ? { name: 'overlap' } : { name: 'late-release', request };
+  if (request !== undefined) return { name: 'late-release', request };
+  // The commands for an unknown server are invisible, so only the moment of the release can show the cause.
+  const isReleasedLate = ({ call, enteredMs, leftMs }: Job): boolean =>
+    call.lock === first.call.lock &&
+    leftMs - enteredMs > history.facts.leaseMs &&
+    leftMs > first.enteredMs &&
+    leftMs < atMs;
+  return { name: history.requests.length === 0 && history.jobs.some(isReleasedLate) ? 'late-release' : 'overlap' };
 }
