@@ -9,7 +9,8 @@ function inTime<T>(answer: Promise<T>): Promise<T> {
 }
 
 export function connect(url: string) {
-  const redis = createClient({ url });
+  // node-redis builds a large class for each new address in `createClient`, but not for a duplicate.
+  const redis = createClient({}).duplicate({ url });
   // The calls report the errors. The client connects again by itself.
   redis.on('error', () => {});
   redis.connect().catch(() => {});
