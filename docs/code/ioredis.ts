@@ -1,8 +1,13 @@
 import { Redis } from 'ioredis';
 
 export function connect(url: string) {
-  // A command that is sent twice would find its own key, and take it for the lock of another client.
-  const redis = new Redis(url, { commandTimeout: 500, socketTimeout: 2_000, autoResendUnfulfilledCommands: false });
+  const redis = new Redis(url, {
+    commandTimeout: 500,
+    socketTimeout: 2_000,
+    enableAutoPipelining: true,
+    // A command that is sent twice would find its own key, and take it for the lock of another client.
+    autoResendUnfulfilledCommands: false,
+  });
   // The calls report the errors. The client connects again by itself.
   redis.on('error', () => {});
   return {
