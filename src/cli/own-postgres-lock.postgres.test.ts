@@ -1,5 +1,5 @@
 /** Locks of users on other servers than Redis, and in other languages. `npm run bench:real-time` gives them to whole searches. */
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -40,6 +40,23 @@ describe('the server of a lock', () => {
     const { code, err } = await run('--strategy', './postgres/advisory.mjs', '--backend', 'redis');
     expect([code, err]).toEqual([2, expect.stringContaining('Use --backend postgres')]);
   });
+});
+
+it('a search goes on if one process cannot open the lock', { tags: ['slow'] }, async () => {
+  writeFileSync(
+    join(room, 'unlucky.mjs'),
+    `import { appendFileSync, readFileSync } from 'node:fs';
+import open from './correct/plain.mjs';
+const file = ${JSON.stringify(join(room, 'starts'))};
+export default (setup) => {
+  appendFileSync(file, process.pid + ' ');
+  if (readFileSync(file, 'utf8').split(' ')[4] === String(process.pid)) throw new Error('Command timed out');
+  return open(setup);
+};`,
+  );
+  const { code, err } = await run('simulate', './unlucky.mjs', '--real-time', '--story', oneJob);
+  expect(code, err).toBe(0);
+  expect(readFileSync(join(room, 'starts'), 'utf8').split(' ').length).toBeGreaterThan(6);
 });
 
 it('a late release is found on a server that lockbench does not know', { tags: ['slow'] }, async () => {

@@ -23,6 +23,7 @@ export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
   readonly signal: AbortSignal;
 }
 
+const startAttempts = 3;
 const storiesAtOnce = 14;
 /** A client without faults uses the lock only for a part of its story. */
 const sharedClients = storiesAtOnce / 2;
@@ -206,17 +207,13 @@ export class RealPlayer implements Player {
       ...story.clients.flatMap(({ process, end }) => (end === 'dies' ? process : [])),
     ];
     const numbers = onProbe === undefined ? processesOf(story) : story.clients.map(({ process }) => process);
+    const choose = (number: number): ClientProcess => {
+      if (kind === 'new') return this.#start();
+      return kind === 'own' || hitsAll || hit.includes(number) ? this.#take() : this.#sharedOne(number);
+    };
     const processes = new Map(
-      numbers.map((number) => [
-        number,
-        kind === 'new'
-          ? this.#start()
-          : kind === 'own' || hitsAll || hit.includes(number)
-            ? this.#take()
-            : this.#sharedOne(number),
-      ]),
+      await Promise.all(numbers.map(async (number) => [number, await this.#ready(() => choose(number))] as const)),
     );
-    await this.#checked(Promise.all([...processes.values()].map(({ opened }) => opened)));
     const prefix = this.#newPrefix();
     const stage = new RealStage(processes, prefix);
     const director = new Director(story, facts, stage, onProbe !== undefined);
@@ -231,6 +228,20 @@ export class RealPlayer implements Player {
       else void client.kill();
     }
     return director.history;
+  }
+
+  /** Replaces a process that cannot open the lock. On a busy machine, a short timeout of the lock can cause this. */
+  async #ready(choose: () => ClientProcess): Promise<ClientProcess> {
+    for (let attempt = 1; ; attempt += 1) {
+      const client = choose();
+      try {
+        await this.#checked(client.opened);
+        return client;
+      } catch (error) {
+        if (attempt === startAttempts) throw error;
+        await client.kill();
+      }
+    }
   }
 
   /** Lets a refusal or an interruption come before all other errors and results. */
