@@ -122,8 +122,9 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
 
   it.each([
     ['simple-redis-mutex:pause-acquire', 5, '[granted-late]'],
+    ['single-fair:pause-acquire', 0, 'no mistake'],
     ['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends'],
-  ])('%s does not pass for the wrong reason', { tags: ['slow'] }, async (cell, exitCode, text) => {
+  ])('%s gets its result for the right reason', { tags: ['slow'] }, async (cell, exitCode, text) => {
     const { code, out } = await bench(['scorecard', '--explain', cell, '--quiet']).ended;
     expect([code, out.replace(/\s+/g, ' ')]).toEqual([exitCode, expect.stringContaining(text)]);
   });

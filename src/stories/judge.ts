@@ -5,7 +5,7 @@
 import type { LockFindingName } from '../contract/index.js';
 import { explainOverlap } from './explain.js';
 import type { Finding, Leases } from './finding.js';
-import type { History, Job } from './history.js';
+import { statesOn, type History, type Job } from './history.js';
 import { isValidAt, leaseOf, overlapOf } from './lease.js';
 import { blockedForEver, notesOf } from './progress.js';
 import { lostRenewal } from './renewal.js';
@@ -124,7 +124,25 @@ function lateGrants(history: History, leases: Leases): readonly Finding[] {
   return history.jobs.flatMap((job) => {
     const takes = leases.get(job)!.takes.filter((take) => take !== null);
     const isLate = takes.length > 0 && takes.every(({ endMs }) => endMs < job.enteredMs);
-    return isLate ? about('granted-late', job.enteredMs, job) : [];
+    return isLate && !isHandedOver(history, job) ? about('granted-late', job.enteredMs, job) : [];
+  });
+}
+
+/**
+ * Returns whether a job may have got its key from a command of another process, as locks with a queue do. The key is then valid,
+ * and each job that has used it has ended before its last change.
+ */
+function isHandedOver(history: History, job: Job): boolean {
+  const { call, enteredMs } = job;
+  const others = history.jobs.filter((one) => one !== job && one.call.lock === call.lock && one.enteredMs <= enteredMs);
+  return statesOn(history, call.lock).some((all) => {
+    const states = all.filter(({ atMs }) => atMs <= enteredMs);
+    const [take, last] = [
+      states.findLast(({ change }) => change === 'taken' || change === 'overwritten'),
+      states.at(-1),
+    ];
+    if (take === undefined || last === undefined || last.endMs <= enteredMs) return false;
+    return others.every((one) => one.enteredMs < take.atMs || one.leftMs <= last.atMs);
   });
 }
 
