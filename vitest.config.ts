@@ -52,6 +52,7 @@ const longest = [
   'faults/ways.redis',
   'strategies/conform.redis',
   'faults/faults.redis',
+  'cli/code-to-keep.postgres',
   'simulation/simulate.virtual',
   'cli/test-locks.virtual',
   'simulation/soundness.virtual',

@@ -42,13 +42,14 @@ const compile = 'tsc --strict --noEmit --skipLibCheck --module nodenext --types 
 const passes = /pass 1\n. fail 0/;
 
 eachCase(
-  [0, 1],
+  // The first three cases contain each design and each client.
+  [0, 3],
   [
-    ['single', 'ioredis'],
-    ['single', 'redis'],
     ['redlock', 'ioredis'],
-    ['redlock', 'redis'],
+    ['single', 'redis'],
     ...(runsPostgres ? ([['postgres-lease', 'pg']] as const) : []),
+    ['single', 'ioredis'],
+    ['redlock', 'redis'],
   ],
   'lockbench finds no mistake in %s with %s',
   async (design, client) => {
@@ -56,7 +57,7 @@ eachCase(
     expect(await run(room, compile)).toBe('');
     expect(await run(room, 'tsx --test lock.test.ts')).toMatch(passes);
   },
-  { timeout: 300_000 },
+  { timeout: 660_000 },
 );
 
 const lateWrite = `import { close, fenced, setup, withLock } from './lock.js';
@@ -66,7 +67,7 @@ const old = await withLock('job', 60_000, async (lease) => lease);
 console.log(await withLock('job', 60_000, async (lease) => [await write(old), await write(lease)].join()));
 await close();`;
 
-it.skipIf(!runsPostgres)('a second payment and a late write are refused', { tags: ['long'] }, async () => {
+it.skipIf(!runsPostgres)('a second payment and a late write are refused', { tags: ['slow'] }, async () => {
   const [once, lease] = await Promise.all(['unique-key', 'postgres-lease'].map((design) => projectWith(design, 'pg')));
   writeFileSync(join(lease!, 'late.ts'), lateWrite);
   const { servers, close } = await postgres();

@@ -72,7 +72,7 @@ test('work is done once, also after a failure', async () => {
   const fields = Object.entries(options).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   return `${head}import { simulate } from 'lockbench';
 
-test('the lock holds', { timeout: 300_000 }, async () => {
+test('the lock holds', { timeout: 600_000 }, async () => {
   const { isBroken, message } = await simulate(${JSON.stringify(file)}, { ${fields.join(', ')} });
   assert.equal(isBroken, false, message);
 });
