@@ -140,7 +140,10 @@ describe('the other checks', () => {
     const late = historyOf([{ contender: 1, enter: 100, leave: 110, validUntil: 100, flags: rowFlags.lateGrant }]);
     expect(judge(grantedInTime, late)).toMatchObject({ verdict: 'fail', violations: 1 });
     expect(judge(grantedInTime, sound).verdict).toBe('pass');
-    expect(judge(grantedInTime, { ...late, faults: [{ ...faultOf('client-clock-step', [], 0, 100), breaksClocks: true }] }).verdict).toBe('pass');
+    expect(
+      judge(grantedInTime, { ...late, faults: [{ ...faultOf('client-clock-step', [], 0, 100), breaksClocks: true }] })
+        .verdict,
+    ).toBe('pass');
   });
 
   it('count missing updates and updates that nobody made', () => {
