@@ -15,7 +15,8 @@ export type UserModule = Readonly<Record<string, unknown>>;
 const typeScriptErrors = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX', 'ERR_MODULE_NOT_FOUND'];
 
 const { cache } = createRequire(import.meta.url);
-const imported = new Set<string>();
+/** The URL of the latest import of each file. Node remembers a failed import, so the first URL may be unusable. */
+const latestUrls = new Map<string, string>();
 /** The thread of the hook writes the names of packages here. */
 const standIns = new SharedArrayBuffer(1024);
 let copies = 0;
@@ -38,12 +39,15 @@ export async function importFile(file: string, isNew: boolean): Promise<UserModu
 }
 
 function urlOf(file: string, isNew: boolean): string {
-  const { href } = pathToFileURL(file);
-  const isFirst = !imported.has(file);
-  imported.add(file);
-  if (isFirst || !isNew) return href;
-  for (const path of Object.keys(cache)) if (!path.includes('/node_modules/')) delete cache[path];
-  return `${href}?copy=${(copies += 1)}`;
+  const latest = latestUrls.get(file);
+  if (latest !== undefined && !isNew) return latest;
+  let { href } = pathToFileURL(file);
+  if (latest !== undefined) {
+    for (const path of Object.keys(cache)) if (!path.includes('/node_modules/')) delete cache[path];
+    href += `?copy=${(copies += 1)}`;
+  }
+  latestUrls.set(file, href);
+  return href;
 }
 
 /**
