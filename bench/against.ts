@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { median } from '../src/base/statistics.js';
 import { formatMs, formatPercent, formatUs } from '../src/base/units.js';
 import type { Load, Result } from '../src/contract/index.js';
-import { App, changes, firstSentence, type ChangeName } from '../src/revisions/app.testing.js';
-import type { AgainstDocument } from '../src/run/compare/against-document.js';
-import { contention } from '../src/simulation/costs/costs.js';
+import { App, changes, firstSentence, type ChangeName } from '../src/plan/revisions/app.testing.js';
+import type { AgainstDocument } from '../src/measure/compare/against-document.js';
+import { contention } from '../src/judge/virtual-time/costs/costs.js';
 import { after, nowMs } from '../src/base/clock.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';
-import { retryMs } from '../src/simulation/costs/cost-stage.js';
-import { VirtualPlayer } from '../src/simulation/virtual-player.js';
+import { retryMs } from '../src/judge/virtual-time/costs/cost-stage.js';
+import { VirtualRunner } from '../src/judge/virtual-time/virtual-runner.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-against-'));
@@ -90,7 +90,7 @@ async function waitRow(name: string): Promise<string> {
   const slowed = await virtualWaitUs(file, { clients, holdMs: jobMs, keys: 1, rateHz: 0, latencyMs: [tripMs] });
   const figures = [virtual, real].map(formatUs);
   const adjusted = [formatMs(tripMs), formatMs(jobMs), formatUs(slowed), formatPercent(real / slowed - 1, 2)];
-  const link = `[${name}](../../src/stories/locks/correct/${name}.mjs)`;
+  const link = `\`${name}\``;
   return `| ${[link, ...figures, formatPercent(real / virtual - 1, 2), ...adjusted].join(' | ')} |`;
 }
 
@@ -104,9 +104,9 @@ async function realLengthOf(ms: number): Promise<number> {
 async function virtualWaitUs(file: string, load: Load): Promise<number> {
   const options = { strategy: file, env: 'REDIS_URL' };
   const [strategy] = resolvePlan(options, await openCatalogue(options), 0).strategies;
-  const player = await VirtualPlayer.open({ strategy, signal: new AbortController().signal });
+  const runner = await VirtualRunner.open({ strategy, signal: new AbortController().signal });
   const trial = { load, jobs: 1_000, thinkMs: contention.thinkMs, ttlMs: 10_000, retryMs };
-  const figures = await player.load(trial).finally(() => player.close());
+  const figures = await runner.load(trial).finally(() => runner.close());
   if (typeof figures === 'string') throw new Error(figures);
   return figures.waitUs.p90;
 }
@@ -128,7 +128,7 @@ try {
   }
   const text = `# How well \`compare --against\` finds a change
 
-Each commit of [a small app](../../src/revisions/app.testing.ts) was compared with main, with no option but \`--env\`. In every second run, other programs used all cores.
+Each commit of a small app (\`src/plan/revisions/app.testing.ts\`) was compared with main, with no option but \`--env\`. In every second run, other programs used all cores.
 A run is right if it has the exit code and the first sentence that the commit calls for. Made by \`npm run bench:against\` on ${cpus().length} cores (${cpus()[0]?.model.trim()}), Node ${process.version}.
 
 | commit | exit code | right | exact part in all runs | decided in real time | first sentence |

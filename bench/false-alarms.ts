@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../src/base/random.js';
-import type { CompareDocument, OverallVerdict } from '../src/run/compare/document.js';
+import type { CompareDocument, OverallVerdict } from '../src/measure/compare/document.js';
 import { median, proportionText } from '../src/base/statistics.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));

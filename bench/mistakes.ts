@@ -9,7 +9,7 @@ import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findNewestServers } from '../src/backends/shared/newest-servers.js';
+import { findNewestServers } from '../src/servers/install/newest-servers.js';
 import { lockFiles, type LockFile } from '../src/cli/locks.testing.js';
 import { isMistakeName } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
@@ -95,7 +95,7 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
   }
   const isExpected = expected === null ? mistakes === '' : findings.some((one) => one.name === expected);
   const cells = [
-    `[${name}](../../src/stories/locks/${name}.mjs)`,
+    `\`${name}\``,
     `${mistakes || 'none'}${isExpected ? '' : ' **(wrong)**'}`,
     names(false).join(', '),
     stories,

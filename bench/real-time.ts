@@ -110,7 +110,7 @@ else {
   const text = `# What the search finds in real time
 
 Made by \`npm run bench:real-time\`, with ${atOnce} searches at once on ${availableParallelism()} cores, so the machine was busy. The locks are in
-[src/stories/locks](../../src/stories/locks). The files and their labels were written by a model.
+\`test-data/locks/\` of the repository. The files and their labels were written by a model.
 
 ## PostgreSQL and other languages
 

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { every, nowMs, nowNs, yieldTurn } from '../src/base/clock.js';
-import { Coordinator } from '../src/backends/redis/coordinator.js';
-import type { NodeEndpoint } from '../src/backends/shared/endpoint.js';
-import { FrameSource } from '../src/record/frame.js';
-import { recordNs } from '../src/record/histogram.js';
-import { HistoryWriter } from '../src/record/history-writer.js';
-import { allocateOwn, controlOf, liveIndex, workerColumns } from '../src/record/shared.js';
-import { compressedParts, sendParts } from '../src/worker/machine-agent.js';
+import { Coordinator } from '../src/measure/machines/coordinator.js';
+import type { NodeEndpoint } from '../src/servers/endpoint.js';
+import { FrameSource } from '../src/measure/record/frame.js';
+import { recordNs } from '../src/measure/record/histogram.js';
+import { HistoryWriter } from '../src/measure/record/history-writer.js';
+import { allocateOwn, controlOf, liveIndex, workerColumns } from '../src/measure/record/shared.js';
+import { compressedParts, sendParts } from '../src/measure/machines/machine-agent.js';
 import {
   invitations,
   joinedList,
@@ -21,8 +21,8 @@ import {
   type FromMachine,
   type Invitation,
   type ToMachine,
-} from '../src/worker/machine-protocol.js';
-import type { FromWorker, ProcessTask, WorkerReport } from '../src/worker/protocol.js';
+} from '../src/measure/machines/machine-protocol.js';
+import type { FromWorker, ProcessTask, WorkerReport } from '../src/measure/worker/protocol.js';
 
 export interface SimulatedMachine {
   readonly coordinating: NodeEndpoint;

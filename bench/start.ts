@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { nowMs } from '../src/base/clock.js';
 import { freshSeed, seededRandom } from '../src/base/random.js';
-import { openGrants } from '../src/record/grant-files.js';
+import { openGrants } from '../src/measure/record/grant-files.js';
 import { clusteredBootstrap, minClusters, median } from '../src/base/statistics.js';
 
 const program = fileURLToPath(new URL('../../src/bin.mjs', import.meta.url));

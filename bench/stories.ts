@@ -11,10 +11,10 @@ import { seededRandom } from '../src/base/random.js';
 import { median } from '../src/base/statistics.js';
 import { planSimulation } from '../src/cli/simulate-options.js';
 import type { Simulation } from '../src/contract/index.js';
-import { VirtualPlayer } from '../src/simulation/virtual-player.js';
-import { faultsFor } from '../src/stories/enumerate.js';
-import type { Telling } from '../src/stories/outcome.js';
-import { randomStory } from '../src/stories/plots.js';
+import { VirtualRunner } from '../src/judge/virtual-time/virtual-runner.js';
+import { faultsFor } from '../src/judge/stories/enumerate.js';
+import type { Telling } from '../src/judge/stories/outcome.js';
+import { randomStory } from '../src/judge/stories/plots.js';
 
 const { values, positionals } = parseArgs({ options: { against: { type: 'string' } }, allowPositionals: true });
 const root = join(import.meta.dirname, '..', '..');
@@ -31,12 +31,12 @@ function search(folder: string, lock: string): { readonly seconds: number; reado
 /** Plays the same random stories in a new process, and returns everything that happened. */
 async function play(lock: string): Promise<readonly Telling[]> {
   const { strategy } = await planSimulation(lock, {});
-  const player = await VirtualPlayer.open({ strategy, signal: new AbortController().signal });
+  const runner = await VirtualRunner.open({ strategy, signal: new AbortController().signal });
   const random = seededRandom(0);
   const told: Telling[] = [];
   while (told.length < repeated)
-    told.push(await player.tell(randomStory(player.facts, faultsFor(player.facts, null), random), false));
-  await player.close();
+    told.push(await runner.tell(randomStory(runner.facts, faultsFor(runner.facts, null), random), false));
+  await runner.close();
   return told;
 }
 

@@ -3,9 +3,9 @@
  * modules.
  */
 export * from './contract/index.js';
-export * from './earlier/index.js';
-export { openCatalogue, resolvePlan, runBenchmark, type BenchmarkOptions } from './earlier/calls.js';
-export type { LockStrategy } from './earlier/strategy.js';
-export { simulateLock as simulate, type SimulateOptions, type SimulatedLock } from './cli/simulate-lock.js';
+export * from './api/earlier/index.js';
+export { openCatalogue, resolvePlan, runBenchmark, type BenchmarkOptions } from './api/benchmark.js';
+export type { LockStrategy } from './api/earlier/strategy.js';
+export { simulateLock as simulate, type SimulateOptions, type SimulatedLock } from './api/simulate.js';
 export type { RawOptions } from './plan/options.js';
 export type { Observer, Tick } from './base/observer.js';

@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from './cli/testing.js';
-import type { CompareDocument } from './run/compare/document.js';
-import { documentOf, generationsOf, still } from './run/compare/testing.js';
+import type { CompareDocument } from './measure/compare/document.js';
+import { documentOf, generationsOf, still } from './measure/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { studyOf } from './reports/study/testing.js';
-import { lostFields, releasedDocument } from './released/fields.testing.js';
+import { lostFields, releasedDocument } from './api/earlier/fields.testing.js';
 import { eachCase } from './base/slow.testing.js';
-import { minSamplesAbove } from './record/histogram.js';
-import { whyDisturbed } from './run/compare/noise.testing.js';
+import { minSamplesAbove } from './measure/record/histogram.js';
+import { whyDisturbed } from './measure/compare/noise.testing.js';
 
 const folder = fileURLToPath(new URL('../../results/schema/', import.meta.url));
 const short = ['--duration', '500ms', '--warmup', '50ms'];
@@ -241,7 +241,7 @@ const tired = `import { existsSync, writeFileSync } from 'node:fs';
 
 /** Returns the names of a few test cases. */
 async function someCases(): Promise<string> {
-  const { listCases } = await import('./conform/types.js');
+  const { listCases } = await import('./judge/conform/types.js');
   return (await listCases())
     .slice(0, 4)
     .map(({ name }) => name)

@@ -19,7 +19,7 @@ const installedLock = join(root, 'node_modules', '.package-lock.json');
 const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 const dist = join(root, 'dist');
 const stampFile = join(dist, '.built-from.json');
-const sources = ['src', 'strategies', 'bench', 'tsconfig.json', 'package.json'];
+const sources = ['src', 'strategies', 'bench', 'test-data/mutants', 'tsconfig.json', 'package.json'];
 /** @type {(text: string) => void} */
 const say = (text) => void process.stderr.write(`lockbench: ${text}\n`);
 
@@ -158,9 +158,9 @@ const compiled = (file) => import(pathToFileURL(join(dist, 'src', file)).href);
 async function provideRedis(/** @type {boolean} */ forTests) {
   const { findRedis, noRedis } = await compiled('backends/redis/redis-binary.js');
   if (findRedis() !== null) return;
-  const { dockerEngine } = await compiled('backends/shared/docker-engine.js');
+  const { dockerEngine } = await compiled('servers/docker-engine.js');
   if (!forTests && (await dockerEngine()).available) return;
-  const { isOnPath } = await compiled('backends/shared/program-binary.js');
+  const { isOnPath } = await compiled('servers/program-binary.js');
   if (!isOnPath('apt-get')) throw noRedis('it can be downloaded only with apt');
   const { unpackRedis } = await compiled('backends/redis/apt-redis.js');
   await step('downloading Redis to your cache folder (nothing is installed)', unpackRedis);

@@ -36,12 +36,12 @@ describe('the start', () => {
     ['the parser of its options', 'cli/parse.js', ['yargs']],
     ['a run, until its servers are started', 'cli/run.js', []],
     ['servers of Redis', 'backends/redis/redis-servers.js', []],
-    ['servers as processes', 'backends/shared/process-host.js', []],
-    ['what a round takes', 'run/run-round.js', []],
-    ['the guardian', 'backends/shared/guardian-main.js', []],
-    ['a worker thread', 'worker/thread-entry.js', []],
-    ['a worker process', 'worker/process-entry.js', []],
-    ['Redis as an backend, without a client', 'backends/redis/client/open.js', []],
+    ['servers as processes', 'servers/process-host.js', []],
+    ['what a round takes', 'measure/run/run-round.js', []],
+    ['the guardian', 'servers/guardian-main.js', []],
+    ['a worker thread', 'measure/worker/thread-entry.js', []],
+    ['a worker process', 'measure/worker/process-entry.js', []],
+    ['Redis as a backend, without a client', 'backends/redis/client/open.js', []],
     ['its client ioredis', 'backends/redis/client/ioredis-connection.js', ['ioredis']],
     ['its client of our own', 'backends/redis/client/pipelined-connection.js', []],
   ])('of %s loads no other packages', (_, entry, own) => {
@@ -49,14 +49,14 @@ describe('the start', () => {
   });
 
   it('is tested with all imports of a module', () => {
-    const { modules, packages } = loadedWith('record/hdr.js');
+    const { modules, packages } = loadedWith('measure/record/hdr.js');
     expect(packages).toEqual(['hdr-histogram-js']);
-    expect(modules).toContain('record/histogram.js');
+    expect(modules).toContain('measure/record/histogram.js');
   });
 
   it('of a run loads neither checks nor reports', () => {
-    const { modules } = loadedWith('run/benchmark.js');
-    expect(modules.filter((path) => /^(reports|checks)\//.test(path))).toEqual([]);
+    const { modules } = loadedWith('measure/run/benchmark.js');
+    expect(modules.filter((path) => /^(reports|judge)\//.test(path))).toEqual([]);
   });
 });
 

@@ -1,9 +1,9 @@
 /** Runs the conformance tests of locks on real servers. */
 import { TestRunner, describe, expect, it } from 'vitest';
 import { repeatIfMissed } from '../src/base/repeat.testing.js';
-import { conform } from '../src/conform/conform.js';
-import { missingClaims, listCases, type Contestant, type ConformCase } from '../src/conform/types.js';
-import type { CaseResult, ContestantResult } from '../src/conform/results.js';
+import { conform } from '../src/judge/conform/conform.js';
+import { missingClaims, listCases, type Contestant, type ConformCase } from '../src/judge/conform/types.js';
+import type { CaseResult, ContestantResult } from '../src/judge/conform/results.js';
 
 /**
  * Number of test cases that apply to each lock design. Without it, a case could stop to apply, and nobody would notice.

@@ -1,5 +1,5 @@
 import { listPlugins } from '../src/base/plugins.js';
-import type { Contestant } from '../src/conform/types.js';
+import type { Contestant } from '../src/judge/conform/types.js';
 import type { ClientName, LockStrategy, Options, Topology } from '../src/contract/index.js';
 import { testClaims } from './claims.testing.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { openBackend } from '../src/backends/clients.js';
+import { openBackend } from '../src/backends/open-client.js';
 import { after } from '../src/base/clock.js';
 import type { SqlServer, StrategyEnv } from '../src/contract/index.js';
 import { openCatalogue } from '../src/plan/catalogue.js';

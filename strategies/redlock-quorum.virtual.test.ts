@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { noCancel } from '../src/base/cancel.js';
-import { inVirtualTime } from '../src/simulation/virtual-bench.testing.js';
-import type { VirtualClients } from '../src/simulation/virtual-clients.testing.js';
+import { inVirtualTime } from '../src/judge/virtual-time/virtual-bench.testing.js';
+import type { VirtualClients } from '../src/judge/virtual-time/virtual-clients.testing.js';
 
 const mostNodes = 5;
 const sizes = Array.from({ length: mostNodes }, (_, i) => i + 1);

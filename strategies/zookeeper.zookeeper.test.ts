@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../src/base/cancel.js';
 import { delay, nowMs } from '../src/base/clock.js';
-import { openBackend, type BackendClient } from '../src/backends/clients.js';
-import { envOf } from '../src/conform/client.js';
+import { openBackend, type BackendClient } from '../src/backends/open-client.js';
+import { envOf } from '../src/judge/conform/client.js';
 import type { AcquireOutcome, Grant, LockSession } from '../src/contract/index.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';

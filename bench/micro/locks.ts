@@ -5,7 +5,7 @@ import { seededRandom, tokenSource } from '../../src/base/random.js';
 import { openNodes } from '../../src/backends/redis/client/open.js';
 import type { LockStrategy, StrategyEnv, Topology } from '../../src/contract/index.js';
 import { retryPolicy } from '../../src/base/retry.js';
-import type { ServerHost } from '../../src/backends/servers.js';
+import type { ServerHost } from '../../src/backends/open-servers.js';
 import { group } from './group.js';
 
 const ttlMs = 10_000;

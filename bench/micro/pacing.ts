@@ -5,8 +5,8 @@
 import { CancelSource } from '../../src/base/cancel.js';
 import { nowMs, nowNs, sleep, yieldTurn } from '../../src/base/clock.js';
 import { threadTimes } from '../../src/base/thread-times.js';
-import { emptyHistogram, quantileNs, recordNs } from '../../src/record/histogram.js';
-import { Pacer } from '../../src/worker/pacer.js';
+import { emptyHistogram, quantileNs, recordNs } from '../../src/measure/record/histogram.js';
+import { Pacer } from '../../src/measure/worker/pacer.js';
 import { openCatalogue } from '../../src/plan/catalogue.js';
 import { resolvePlan } from '../../src/plan/resolve.js';
 import { group, batch } from './group.js';

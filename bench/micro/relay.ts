@@ -2,7 +2,7 @@
 import { openNodes } from '../../src/backends/redis/client/open.js';
 import type { RedisConnection } from '../../src/contract/index.js';
 import { openRelayThread } from '../../src/faults/relay/thread.js';
-import type { ServerHost } from '../../src/backends/servers.js';
+import type { ServerHost } from '../../src/backends/open-servers.js';
 import { group } from './group.js';
 
 export async function relay(host: ServerHost): Promise<void> {

@@ -3,7 +3,7 @@
  * the ratios in the printed table, because absolute times depend on the machine.
  */
 import { exitCodes } from '../../src/contract/index.js';
-import { openServers, type ServerHost } from '../../src/backends/servers.js';
+import { openServers, type ServerHost } from '../../src/backends/open-servers.js';
 import { locks } from './locks.js';
 import { pacing, planning, waiting } from './pacing.js';
 import { recording } from './recording.js';

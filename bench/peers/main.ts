@@ -18,7 +18,7 @@ import type { RawOptions } from '../../src/plan/options.js';
 import { resolvePlan } from '../../src/plan/resolve.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
-import { runBenchmark } from '../../src/run/benchmark.js';
+import { runBenchmark } from '../../src/measure/run/benchmark.js';
 import { compareReleases, releaseMethod } from './releases.js';
 import { speedMethod, speedTable } from './speed-page.js';
 

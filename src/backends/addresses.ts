@@ -2,7 +2,7 @@
  * Parses the options --etcd, --postgres and --zookeeper. Each option lists the addresses of servers that are already
  * running.
  */
-import type { NodeEndpoint } from './shared/endpoint.js';
+import type { NodeEndpoint } from '../servers/endpoint.js';
 import { LockbenchError, type Addresses, type BackendName } from '../contract/index.js';
 import { ownVariable } from '../base/own-variable.js';
 import { readEtcdNodes } from './etcd/etcd-url.js';

@@ -11,7 +11,7 @@ import {
   type LockStrategy,
   type StrategyPlan,
 } from '../contract/index.js';
-import { importPlugin, lockModuleIn, lockModuleOf, nameOfFile } from './lock-file.js';
+import { importPlugin, lockModuleIn, lockModuleOf, nameOfFile } from './user-code/lock-file.js';
 
 export interface Named {
   readonly name: string;
@@ -19,13 +19,13 @@ export interface Named {
 
 const folders = {
   strategy: [new URL('../../strategies/', import.meta.url), new URL('../../strategies/libraries/', import.meta.url)],
-  workload: [new URL('../workloads/', import.meta.url)],
-  'load shape': [new URL('../worker/load/', import.meta.url)],
-  check: [new URL('../checks/', import.meta.url)],
+  workload: [new URL('../measure/workloads/', import.meta.url)],
+  'load shape': [new URL('../measure/worker/load/', import.meta.url)],
+  check: [new URL('../judge/checks/', import.meta.url)],
   reporter: [new URL('../reports/', import.meta.url)],
   scenario: [new URL('../../bench/scenarios/', import.meta.url)],
   fault: [new URL('../faults/', import.meta.url)],
-  'conformance case': [new URL('../conform/cases/', import.meta.url)],
+  'conformance case': [new URL('../judge/conform/cases/', import.meta.url)],
 } as const;
 
 export type PluginKind = keyof typeof folders;
@@ -91,7 +91,7 @@ async function pluginsIn<T extends Named>(kind: PluginKind, files: readonly Plug
 }
 
 const lockModules = new URL('../../strategies/shared/lock-module.js', import.meta.url).href;
-const earlierStrategies = new URL('../earlier/strategy.js', import.meta.url).href;
+const earlierStrategies = new URL('../api/earlier/strategy.js', import.meta.url).href;
 
 /**
  * Loads a plug-in from a file in any folder. For a lock in another language, `file` can be a command, such as

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { findRedis } from '../backends/redis/redis-binary.js';
 import { eachCase } from '../base/slow.testing.js';
-import { simulateLock } from './simulate-lock.js';
+import { simulateLock } from '../api/simulate.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.js';
 
 afterAll(removeTempFolders);

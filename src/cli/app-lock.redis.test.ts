@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan, Result } from '../contract/index.js';
 import { eachCase } from '../base/slow.testing.js';
 import { startRedis } from '../backends/redis/redis-process.testing.js';
-import { makeRunFolder, removeRunFolder } from '../backends/shared/guardian.js';
+import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);

@@ -1,4 +1,4 @@
-import { invalidity } from '../checks/shared/run-validity.js';
+import { invalidity } from '../measure/metrics/run-validity.js';
 import { exitCodes, type Result, type RunResult } from '../contract/index.js';
 
 /** Share of the time for which workers must have waited for a CPU core, so that the machine counts as overloaded. */

@@ -11,17 +11,17 @@ import {
   type Verdict,
   type Workload,
 } from '../contract/index.js';
-import { combineVerdicts, isViolation, judgeHistory } from '../checks/shared/judge.js';
-import { invalidity } from '../checks/shared/run-validity.js';
+import { combineVerdicts, isViolation, judgeHistory } from '../judge/checks/shared/run-checks.js';
+import { invalidity } from '../measure/metrics/run-validity.js';
 import { nowMs } from '../base/clock.js';
 import { listPlugins, loadPlugin } from '../base/plugins.js';
 import { parseStoredPlan } from '../plan/stored-plan.js';
 import { checkedPage } from '../reports/benchmark/page.js';
-import { readHistograms, readResult, readRounds, readStored, type StoredRound } from '../record/stored-run.js';
-import { contextOfRound } from '../run/conclude.js';
-import { lockTestsOf, withTest } from '../run/own-locks.js';
-import { recordedRounds } from '../run/round-spec.js';
-import { isJudged } from '../run/summarise.js';
+import { readHistograms, readResult, readRounds, readStored, type StoredRound } from '../measure/record/stored-run.js';
+import { contextOfRound } from '../measure/run/conclude.js';
+import { lockTestsOf, withTest } from '../measure/run/own-locks.js';
+import { recordedRounds } from '../measure/run/round-spec.js';
+import { isJudged } from '../measure/run/summarise.js';
 import type { Args } from './args.js';
 import type { Progress } from './progress.js';
 import { runFolder } from './report.js';

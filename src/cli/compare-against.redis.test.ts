@@ -5,8 +5,8 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import type { Result } from '../contract/index.js';
-import { App, changes, firstSentence, type ChangeName } from '../revisions/app.testing.js';
-import type { AgainstDocument } from '../run/compare/against-document.js';
+import { App, changes, firstSentence, type ChangeName } from '../plan/revisions/app.testing.js';
+import type { AgainstDocument } from '../measure/compare/against-document.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);

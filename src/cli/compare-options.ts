@@ -1,9 +1,9 @@
 import { LockbenchError, type Addresses, type Plan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { freshSeed } from '../base/random.js';
-import type { NodeEndpoint } from '../backends/shared/endpoint.js';
-import type { ComparePlan, SidePlan } from '../run/compare/plan.js';
-import type { Revisions } from '../run/compare/revision.js';
+import type { NodeEndpoint } from '../servers/endpoint.js';
+import type { ComparePlan, SidePlan } from '../measure/compare/plan.js';
+import type { Revisions } from '../measure/compare/revision.js';
 import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
 import { allOptions, optionsOf } from '../plan/command-options.js';
 import type { RawOptions } from '../plan/options.js';

@@ -4,10 +4,10 @@ import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
 import { witnessSuffix } from '../base/run-keys.js';
 import { openAdmin } from '../backends/redis/admin.js';
-import type { Admin } from '../backends/shared/admin-commands.js';
+import type { Admin } from '../servers/admin-commands.js';
 import { startRedis } from '../backends/redis/redis-process.testing.js';
-import type { ServerProcess } from '../backends/shared/server-process.js';
-import { makeRunFolder, removeRunFolder } from '../backends/shared/guardian.js';
+import type { ServerProcess } from '../servers/server-process.js';
+import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
 import { bench, removeTempFolders, type Running } from './testing.js';
 import { eachCase } from '../base/slow.testing.js';
 

@@ -11,7 +11,7 @@ import { installedPackage } from '../base/packages.js';
 import { listPlugins, nearest, type Named, type PluginKind } from '../base/plugins.js';
 import { formatSettingMs } from '../base/units.js';
 import { describeField, showDefault } from '../plan/read-options.js';
-import { isLatency, latencyHelp, metrics, statistics } from '../checks/shared/metrics.js';
+import { isLatency, latencyHelp, metrics, statistics } from '../measure/metrics/metrics.js';
 import type { Args } from './args.js';
 import { print } from './terminal.js';
 

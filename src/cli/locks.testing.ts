@@ -1,10 +1,10 @@
-/** The lock files in `src/stories/locks/`. Their first lines say what is right or wrong with them. These labels were made by a model. */
+/** The lock files in `test-data/locks/`. Their first lines say what is right or wrong with them. These labels were made by a model. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { LockFinding, LockFindingName } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
 import { eventText, lockFindingText } from '../reports/shared/lock-findings.js';
-import { simulate } from '../simulation/simulate.js';
+import { simulate } from '../judge/virtual-time/simulate.js';
 import { planSimulation } from './simulate-options.js';
 
 export interface LockFile {
@@ -87,7 +87,7 @@ export const realTimeLocks: readonly (readonly [
   ['exec:sh programs/slow-start.sh', null],
 ];
 
-const folder = new URL('../../../src/stories/locks/', import.meta.url);
+const folder = new URL('../../../test-data/locks/', import.meta.url);
 /** The paths in `realTimeLocks` begin here. */
 export const locksFolder = fileURLToPath(folder);
 

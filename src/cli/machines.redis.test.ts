@@ -5,11 +5,11 @@ import type { Result } from '../contract/index.js';
 import { delay } from '../base/clock.js';
 import { witnessSuffix } from '../base/run-keys.js';
 import { openAdmin } from '../backends/redis/admin.js';
-import { Coordinator } from '../backends/redis/coordinator.js';
+import { Coordinator } from '../measure/machines/coordinator.js';
 import { startRedis } from '../backends/redis/redis-process.testing.js';
-import { makeRunFolder, removeRunFolder } from '../backends/shared/guardian.js';
-import type { ServerProcess } from '../backends/shared/server-process.js';
-import { invitations, joinedList, type Invitation } from '../worker/machine-protocol.js';
+import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
+import type { ServerProcess } from '../servers/server-process.js';
+import { invitations, joinedList, type Invitation } from '../measure/machines/machine-protocol.js';
 import { eachCase } from '../base/slow.testing.js';
 import { bench, removeTempFolders, type Running } from './testing.js';
 

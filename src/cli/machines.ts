@@ -1,10 +1,10 @@
 /** Connects the machines of one run: `bench --machines` gathers them, and `bench worker` makes this machine available. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { setPermission } from '../base/other-servers.js';
+import { setPermission } from '../base/user-code/other-servers.js';
 import { isCommand, isPath, parseStrategies } from '../plan/strategy-text.js';
 import { resolve } from 'node:path';
-import type { Machines } from '../worker/machines.js';
+import type { Machines } from '../measure/machines/machines.js';
 import { textOption, type Args } from './args.js';
 import type { PlannedRun } from './make-plan.js';
 import type { Progress } from './progress.js';
@@ -23,8 +23,8 @@ export async function withMachines<T>(
 ): Promise<T> {
   if (plan.machines === undefined) return run(null);
   const [{ Machines: gathered }, { coordinatorEndpoint }] = await Promise.all([
-    import('../worker/machines.js'),
-    import('../backends/redis/coordinator.js'),
+    import('../measure/machines/machines.js'),
+    import('../measure/machines/coordinator.js'),
   ]);
   const endpoint = coordinatorEndpoint(textOption(args, 'join'), process.env);
   const machines = await gathered.gather(endpoint, plan.machines, { tested: external, observer, signal });
@@ -43,8 +43,8 @@ export async function workerCommand(args: Args): Promise<number> {
       `Example: ${commandLine('worker --join redis://coordinator:6379')}`,
     );
   const [{ serveRuns }, { coordinatorEndpoint }] = await Promise.all([
-    import('../worker/machine-agent.js'),
-    import('../backends/redis/coordinator.js'),
+    import('../measure/machines/machine-agent.js'),
+    import('../measure/machines/coordinator.js'),
   ]);
   const progress = progressFor(args);
   const interruption = listenForInterruption(progress);

@@ -13,7 +13,7 @@ import { freshSeed } from '../base/random.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { parseEndpoints, readRedisAuth } from '../backends/redis/external-url.js';
 import { addressesOf, addressOptions } from '../backends/addresses.js';
-import type { NodeEndpoint } from '../backends/shared/endpoint.js';
+import type { NodeEndpoint } from '../servers/endpoint.js';
 import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
 import { missingUnits } from '../plan/missing-units.js';
 import { resolvePlan } from '../plan/resolve.js';

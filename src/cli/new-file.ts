@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { writeWholeFile } from '../base/whole-file.js';
 import { LockbenchError } from '../contract/index.js';
-import { makeFolder } from '../record/run-folder.js';
+import { makeFolder } from '../measure/record/run-folder.js';
 
 /** Writes a file whose name the user has chosen, and creates its folder if necessary. */
 export function writeNewFile(path: string, text: string): void {

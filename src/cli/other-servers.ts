@@ -1,12 +1,12 @@
 /** Refuses, asks or warns before a user's lock sends anything to a server that lockbench has not named. */
 import { createInterface } from 'node:readline';
-import { announcement, notAllowedError, wrongServerError, type Permission } from '../base/other-servers.js';
-import { unseenText } from '../base/server-use.js';
+import { announcement, notAllowedError, wrongServerError, type Permission } from '../base/user-code/other-servers.js';
+import { unseenText } from '../base/user-code/server-use.js';
 import { printable } from '../base/terminal-text.js';
-import { productNames } from '../base/server-variables.js';
+import { productNames } from '../base/user-code/server-variables.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
-import { lookAtLock } from '../preflight/first-look.js';
+import { lookAtLock } from '../judge/own-lock/first-look.js';
 import type { Progress } from './progress.js';
 
 export interface LocksOfCommand {

@@ -8,7 +8,7 @@ import {
   type WorkerTrouble,
 } from '../contract/index.js';
 import { verdictOf } from '../reports/debate/verdicts.js';
-import { VirtualPlayer } from '../simulation/virtual-player.js';
+import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
 import { planSimulation } from './simulate-options.js';
 
 const workerTroubles: readonly WorkerTrouble[] = ['none', 'before-charge', 'before-answer'];
@@ -28,18 +28,18 @@ export async function recordDebate(): Promise<{ readonly stories: DebateStories;
   let versions = '';
   for (const [lock, checksTokens] of locks) {
     const { strategy: plan } = await planSimulation(`${lock}${checksTokens ? '-fenced' : ''}`, {});
-    const player = await VirtualPlayer.open({ strategy: plan, signal: new AbortController().signal });
+    const runner = await VirtualRunner.open({ strategy: plan, signal: new AbortController().signal });
     try {
-      const { redis, ...clients } = player.versions;
+      const { redis, ...clients } = runner.versions;
       versions = [redis, ...Object.entries(clients).map((one) => one.join(' '))].join(', ');
       for (const worker of workerTroubles)
         for (const server of [...serverTroubles, ...(lock === 'failover' ? (['replica'] as const) : [])]) {
           const choice = { lock, worker, server, checksTokens };
-          const story = await player.pay(choice);
+          const story = await runner.pay(choice);
           stories[choiceKey(choice)] = { ...story, verdict: verdictOf(choice, story) };
         }
     } finally {
-      await player.close();
+      await runner.close();
     }
   }
   return { stories, versions };

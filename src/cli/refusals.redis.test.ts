@@ -6,7 +6,7 @@ import type { Result } from '../contract/index.js';
 import { eachCase } from '../base/slow.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 import { commandOf } from '../base/processes.testing.js';
-import { adviceHere } from '../backends/shared/advice.testing.js';
+import { adviceHere } from '../servers/advice.testing.js';
 
 const short = ['--duration', '600ms', '--warmup', '100ms'];
 const run = (...args: string[]): Promise<Ended> => bench(args).ended;

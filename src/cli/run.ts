@@ -1,8 +1,8 @@
 import { planInFirstVersion, planWithEarlierNames } from '../base/earlier-names.js';
 import { describePlan } from '../plan/describe.js';
 import { variedOptions } from '../plan/study.js';
-import { runBenchmark } from '../run/benchmark.js';
-import { expectedMs } from '../run/run-clock.js';
+import { runBenchmark } from '../measure/run/benchmark.js';
+import { expectedMs } from '../measure/run/run-clock.js';
 import { textOption } from './args.js';
 import { withMachines } from './machines.js';
 import { createPlan } from './make-plan.js';
@@ -40,7 +40,7 @@ export const prepareRun: PrepareCommand = async (args) => {
       // Load the modules for the report after the run, so that the run starts faster.
       const [{ runPage }, { readHistograms }] = await Promise.all([
         import('../reports/benchmark/page.js'),
-        import('../record/stored-run.js'),
+        import('../measure/record/stored-run.js'),
       ]);
       const page = runPage(result, () => readHistograms(result.folder ?? '.'));
       return saveAndPublish(reports, page, result.exitCode, note);

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { readRedisAuth } from '../backends/redis/external-url.js';
 import { omit } from '../base/omit.js';
-import { readCalibration } from '../run/compare/calibration.js';
+import { readCalibration } from '../measure/compare/calibration.js';
 import { ciCommand } from './ci.js';
 import { createPlan } from './make-plan.js';
 import { pageOf } from './report.js';
@@ -31,7 +31,7 @@ const forms: Readonly<Record<string, (text: string) => string | Buffer>> = {
 };
 const latin1 = (text: string): Buffer => Buffer.from(text.replace(/(?<=[:=] ?"?)\b/, 'ü'), 'latin1');
 
-const released = fileURLToPath(new URL('../../../src/released/72363dd/results/', import.meta.url));
+const released = fileURLToPath(new URL('../../../test-data/released/72363dd/results/', import.meta.url));
 
 interface UserFile {
   readonly name: string;
@@ -122,7 +122,7 @@ it('lock files can have all forms that Node reads, and the message names the oth
   for (const [extension, text] of Object.entries(sources))
     for (const [form, save] of Object.entries(forms)) writeFileSync(join(folder, `${form}.${extension}`), save(text));
   cpSync(fileURLToPath(new URL('../../../package.json', import.meta.url)), join(folder, 'package.json'));
-  const lockFile = new URL('../base/lock-file.js', import.meta.url).href;
+  const lockFile = new URL('../base/user-code/lock-file.js', import.meta.url).href;
   const program = `import { importPlugin } from ${JSON.stringify(lockFile)};
     const found = {};
     for (const name of ${JSON.stringify(readdirSync(folder).filter((name) => name !== 'package.json'))})

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
-import type { Scorecard } from '../run/scorecard.js';
+import type { Scorecard } from '../judge/scorecard/scorecard.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
 

@@ -14,13 +14,13 @@ import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { isPath, parseStrategies, strategyText } from '../plan/strategy-text.js';
 import { scorecardPage } from '../reports/scorecard/page.js';
-import { environment } from '../run/environment.js';
-import { isSimulated } from '../run/simulated-cell.js';
-import { shortagesOf } from '../run/load-limits.js';
-import { runScorecard, type Scorecard } from '../run/scorecard.js';
-import { isWorseThanSingle } from '../run/scorecard-choice.js';
-import { mistakesOf, type ScorecardRow } from '../run/scorecard-row.js';
-import { situations, testsOf } from '../run/scorecard-tests.js';
+import { environment } from '../measure/run/environment.js';
+import { isSimulated } from '../judge/scorecard/simulated-cell.js';
+import { shortagesOf } from '../judge/scorecard/load-limits.js';
+import { runScorecard, type Scorecard } from '../judge/scorecard/scorecard.js';
+import { isWorseThanSingle } from '../judge/scorecard/choice.js';
+import { mistakesOf, type ScorecardRow } from '../judge/scorecard/row.js';
+import { situations, testsOf } from '../judge/scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
 import { loadOf } from './scorecard-options.js';
@@ -28,7 +28,7 @@ import { chooseReports, saveAndPublish } from './write-reports.js';
 import { prepareRun } from './run.js';
 import { prepareSimulation } from './simulate.js';
 import type { PrepareCommand, PreparedCommand } from './step.js';
-import { RunStore } from '../record/run-folder.js';
+import { RunStore } from '../measure/record/run-folder.js';
 
 /** The locks that are tested by default. */
 const usual = [

@@ -7,18 +7,18 @@ import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { parseStrategies } from '../plan/strategy-text.js';
-import { troublesOf } from '../simulation/faults.js';
-import { checkSimulation, simulate, type SimulationRequest } from '../simulation/simulate.js';
-import { faultKinds } from '../stories/faults.js';
-import { troublesOfNumber } from '../stories/lock-test.js';
-import { parseStory } from '../stories/story.js';
+import { troublesOf } from '../judge/virtual-time/faults.js';
+import { checkSimulation, simulate, type SimulationRequest } from '../judge/virtual-time/simulate.js';
+import { faultKinds } from '../judge/stories/faults.js';
+import { troublesOfNumber } from '../judge/stories/lock-test.js';
+import { parseStory } from '../judge/stories/story.js';
 import { parsedOption } from './args.js';
 
 export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onProgress'> & { readonly isRealTime?: true };
 
 export async function runSimulation(request: SimulationPlan & SimulationRequest): Promise<Simulation> {
   if (request.isRealTime !== true) return (await simulate(request)).simulation;
-  return (await import('../preflight/real-simulation.js')).simulateInRealTime(request, defaultValues);
+  return (await import('../judge/own-lock/real-simulation.js')).simulateInRealTime(request, defaultValues);
 }
 
 /** `lock`: the path of a file, or the name of a lock of lockbench. */

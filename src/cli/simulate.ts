@@ -3,7 +3,7 @@ import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
-import { realTimePhase } from '../preflight/lock-test.js';
+import { realTimePhase } from '../judge/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
 import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';

@@ -3,12 +3,12 @@
  * steps before it runs the first one.
  */
 import { exitCodes } from '../contract/index.js';
-import { setLoading } from '../base/load-limit.js';
+import { setLoading } from '../base/user-code/load-limit.js';
 import { parsedOption, type Args } from './args.js';
 import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
-import { setPermission, type Permission } from '../base/other-servers.js';
+import { setPermission, type Permission } from '../base/user-code/other-servers.js';
 import type { RawOptions } from '../plan/options.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Study } from '../run/study.js';
+import type { Study } from '../measure/studies/study.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.js';
 
 afterAll(removeTempFolders);

@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
-import { thresholdsFor } from '../checks/shared/thresholds.js';
+import { thresholdsFor } from '../measure/metrics/thresholds.js';
 import { combinationsOf } from '../plan/study.js';
 import { studyPage } from '../reports/study/page.js';
-import { firstHz, rateSearch } from '../run/rate-search.js';
-import { allRuns, findUnfinished, runStudy, type PlannedStudy, type Study } from '../run/study.js';
+import { firstHz, rateSearch } from '../measure/studies/rate-search.js';
+import { allRuns, findUnfinished, runStudy, type PlannedStudy, type Study } from '../measure/studies/study.js';
 import { textOption, type Args } from './args.js';
 import { withMachines } from './machines.js';
 import { createPlan, type PlannedRun } from './make-plan.js';

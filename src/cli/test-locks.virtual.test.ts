@@ -1,9 +1,9 @@
-/** The verdicts about the lock files in `src/stories/locks/`. `npm run bench:mistakes` gives them to whole searches. */
+/** The verdicts about the lock files in `test-data/locks/`. `npm run bench:mistakes` gives them to whole searches. */
 import { describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
 import { firstMistake, lockFiles } from './locks.testing.js';
-import { simulateLock } from './simulate-lock.js';
+import { simulateLock } from '../api/simulate.js';
 
 const broken = lockFiles('broken');
 

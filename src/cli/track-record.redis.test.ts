@@ -1,7 +1,7 @@
 /** Runs the commands of docs/track-record.md. The check that the document names must detect each known error. */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
-import type { ConformDocument } from '../conform/results.js';
+import type { ConformDocument } from '../judge/conform/results.js';
 import { failedIn } from '../faults/testing.js';
 import { removeTempFolders, trackRecord } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';

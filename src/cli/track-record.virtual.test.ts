@@ -1,7 +1,7 @@
 /** Plays the stories of docs/track-record.md. Each must show the known error. */
 import { describe, expect } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
-import { simulateLock } from './simulate-lock.js';
+import { simulateLock } from '../api/simulate.js';
 import { trackRecord } from './testing.js';
 
 /** The mistake in a story that stands for each check of real runs. */

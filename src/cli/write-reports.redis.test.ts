@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { CompareDocument } from '../run/compare/document.js';
-import type { ConformDocument } from '../conform/results.js';
+import type { CompareDocument } from '../measure/compare/document.js';
+import type { ConformDocument } from '../judge/conform/results.js';
 import { parseXml } from '../reports/shared/testing.js';
 import { smallDiskBytes, withSmallDisk } from '../base/small-disk.testing.js';
 import { eachCase } from '../base/slow.testing.js';
@@ -10,7 +10,7 @@ import { result, run } from '../reports/benchmark/testing.js';
 import { runPage } from '../reports/benchmark/page.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { saveAndPublish } from './write-reports.js';
-import { whyDisturbed } from '../run/compare/noise.testing.js';
+import { whyDisturbed } from '../measure/compare/noise.testing.js';
 
 afterAll(removeTempFolders);
 

@@ -8,7 +8,7 @@ import { sanitizeForTerminal, visible } from '../base/terminal-text.js';
 import { loadPlugin } from '../base/plugins.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
-import { makeFolder } from '../record/run-folder.js';
+import { makeFolder } from '../measure/record/run-folder.js';
 import type { Page, Reporter } from '../reports/shared/page.js';
 import type { Args } from './args.js';
 import { whyKept } from './kept-files.js';

@@ -13,7 +13,7 @@ import type { Scene } from './scene.js';
  * - dead-process: a process dies between two commands
  * - different-clocks: the clocks of the processes differ
  * - restart: the server restarts. It keeps its data, but not its connections and loaded scripts
- * Each stands for several faults of `stories/faults.ts`. The order gives the numbers of stories their meaning, so it must stay.
+ * Each stands for several faults of `src/judge/stories/faults.ts`. The order gives the numbers of stories their meaning, so it must stay.
  */
 export const troubles = [
   'none',

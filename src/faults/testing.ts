@@ -7,7 +7,7 @@ import { delay } from '../base/clock.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { runBenchmark } from '../run/benchmark.js';
+import { runBenchmark } from '../measure/run/benchmark.js';
 import { repeatIfMissed } from '../base/repeat.testing.js';
 import { whyMissed } from './missed.testing.js';
 import { listeningPorts, runningProcesses } from '../base/processes.testing.js';

@@ -9,7 +9,7 @@ import {
   type Workload,
 } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
-import { backendOfVariables } from '../base/server-variables.js';
+import { backendOfVariables } from '../base/user-code/server-variables.js';
 import { backendOfModule } from './module-backend.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
@@ -84,7 +84,7 @@ async function loadCatalogue(
 async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
   const { env = [], backend } = given;
   if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
-  const { lookAtLock } = await import('../preflight/first-look.js');
+  const { lookAtLock } = await import('../judge/own-lock/first-look.js');
   // A Redis client does not understand the address of another kind of server, and would not connect.
   for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {
     const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
@@ -100,7 +100,7 @@ async function describe(texts: readonly StrategyText[], given: GivenOptions): Pr
   const own = isCommand(path) ? path : resolve(path);
   const name = revisionOf(texts[0]);
   if (name === undefined) return { file: own, strategy: await describeStrategyFile({ path, file: own, texts, given }) };
-  const { buildAdvice, checkOut, fileIn } = await import('../revisions/checkout.js');
+  const { buildAdvice, checkOut, fileIn } = await import('./revisions/checkout.js');
   const checkout = await checkOut(dirname(own), name);
   const file = await fileIn(checkout, own);
   if (file === null)

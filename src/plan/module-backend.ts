@@ -1,6 +1,6 @@
 /** Chooses the kind of server for a lock from a user's file. */
-import { moduleJudgement } from '../base/lock-file.js';
-import { backendOfVariables } from '../base/server-variables.js';
+import { moduleJudgement } from '../base/user-code/lock-file.js';
+import { backendOfVariables } from '../base/user-code/server-variables.js';
 import type { BackendName } from '../contract/index.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyDescription } from './strategy-file.js';

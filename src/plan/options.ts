@@ -4,7 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import type { OptionField, OptionValue } from '../contract/index.js';
-import { usualLoadLimitMs } from '../base/load-limit.js';
+import { usualLoadLimitMs } from '../base/user-code/load-limit.js';
 import type { PluginKind } from '../base/plugins.js';
 import { allClients } from './resolve-client.js';
 

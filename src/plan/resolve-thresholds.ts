@@ -9,7 +9,7 @@ import {
 import { commandLine } from '../base/command-line.js';
 import { nearest } from '../base/plugins.js';
 import { parseDurationMs } from '../base/units.js';
-import { metricNamed, metrics, type Metric } from '../checks/shared/metrics.js';
+import { metricNamed, metrics, type Metric } from '../measure/metrics/metrics.js';
 import type { Parsed } from './read-options.js';
 import type { Problems } from './problems.js';
 

@@ -5,10 +5,10 @@
 import type { LockStrategy } from '../contract/index.js';
 import { answerRequests } from '../base/child-process.js';
 import { after } from '../base/clock.js';
-import { watchConnections, watchUnseenCode } from '../base/connections.js';
+import { watchConnections, watchUnseenCode } from '../base/user-code/connections.js';
 import { loadPluginFile, strategyOf } from '../base/plugins.js';
-import { serverUrl, serverVariables } from '../base/server-variables.js';
-import { startStandInServer } from '../base/stand-in-server.js';
+import { serverUrl, serverVariables } from '../base/user-code/server-variables.js';
+import { startStandInServer } from '../base/user-code/stand-in-server.js';
 import { checkStrategy } from './check-strategy.js';
 import { backendOfModule } from './module-backend.js';
 import { Problems } from './problems.js';

@@ -4,8 +4,8 @@
  */
 import { LockbenchError, type Judgement, type LockStrategy, type Options, type Topology } from '../contract/index.js';
 import { RequestChild } from '../base/child-process.js';
-import { loadLimitMs, whileLoading } from '../base/load-limit.js';
-import { slowLoadHint } from '../base/lock-file.js';
+import { loadLimitMs, whileLoading } from '../base/user-code/load-limit.js';
+import { slowLoadHint } from '../base/user-code/lock-file.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
 

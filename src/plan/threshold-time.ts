@@ -3,7 +3,7 @@
  * for example 1,000 for p99.
  */
 import type { Plan, ThresholdPlan } from '../contract/index.js';
-import { neededSamples } from '../checks/shared/metrics.js';
+import { neededSamples } from '../measure/metrics/metrics.js';
 
 /**
  * Time in ms in which a contended lock goes from one client to the next, besides the time for which it is held. Most

@@ -2,7 +2,7 @@
  * Prints latency percentiles in us, in the text format of HdrHistogram. Each section contains one latency of one lock.
  * Chart tools read only one section at a time.
  */
-import { percentileDistribution, tagOf, taggedHistograms } from '../record/hdr-text.js';
+import { percentileDistribution, tagOf, taggedHistograms } from '../measure/record/hdr-text.js';
 import type { Reporter } from './shared/page.js';
 import { groupBy } from './shared/text.js';
 

@@ -1,5 +1,5 @@
 /** Prints latencies in the log format of HdrHistogram, in ns. Each line has a tag such as `redlock/acquire`. */
-import { intervalLog, taggedHistograms } from '../record/hdr-text.js';
+import { intervalLog, taggedHistograms } from '../measure/record/hdr-text.js';
 import type { Reporter } from './shared/page.js';
 
 export default {

@@ -1,8 +1,8 @@
 /** Measures each kind of lock on Redis, and checks all its metrics. The tests of the other backends check theirs. */
 import { afterAll, expect, it } from 'vitest';
 import type { LockTest, Plan } from '../contract/index.js';
-import { metricNamed, metrics, valueOf } from '../checks/shared/metrics.js';
-import { flawless, lockFiles } from '../run/lock-files.testing.js';
+import { metricNamed, metrics, valueOf } from '../measure/metrics/metrics.js';
+import { flawless, lockFiles } from '../measure/run/lock-files.testing.js';
 import { runPage } from './benchmark/page.js';
 import { commandMetrics, expectHonestMetrics } from './metrics.testing.js';
 import { printed } from './shared/testing.js';

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { RunResult } from '../contract/index.js';
-import { metrics } from '../checks/shared/metrics.js';
-import { judgeThreshold } from '../checks/shared/thresholds.js';
+import { metrics } from '../measure/metrics/metrics.js';
+import { judgeThreshold } from '../measure/metrics/thresholds.js';
 import { csvTableOf } from './benchmark/columns.js';
 import { result } from './benchmark/testing.js';
 

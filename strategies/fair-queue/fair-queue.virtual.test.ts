@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../../src/base/cancel.js';
 import type { AcquireOutcome, Grant } from '../../src/contract/index.js';
 import type { RawOptions } from '../../src/plan/options.js';
-import { inVirtualTime, type VirtualBench } from '../../src/simulation/virtual-bench.testing.js';
-import { granted, type VirtualClients } from '../../src/simulation/virtual-clients.testing.js';
+import { inVirtualTime, type VirtualBench } from '../../src/judge/virtual-time/virtual-bench.testing.js';
+import { granted, type VirtualClients } from '../../src/judge/virtual-time/virtual-clients.testing.js';
 import { channelPrefix } from './fair-lua.js';
 
 const ttlMs = 2_000;

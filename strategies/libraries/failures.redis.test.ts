@@ -8,7 +8,7 @@ import { after, nowMs, sleep } from '../../src/base/clock.js';
 import { installedPackage } from '../../src/base/packages.js';
 import { seededRandom, tokenSource } from '../../src/base/random.js';
 import { retryPolicy } from '../../src/base/retry.js';
-import { openBackend } from '../../src/backends/clients.js';
+import { openBackend } from '../../src/backends/open-client.js';
 import { startServer } from '../../src/backends/redis/client/testing.js';
 import { removeTempFolders } from '../../src/cli/testing.js';
 import type { Endpoint, LibraryClientName, LibraryServers, Result } from '../../src/contract/index.js';

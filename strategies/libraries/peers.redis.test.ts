@@ -4,7 +4,7 @@ import { after, delay, nowMs, sleep } from '../../src/base/clock.js';
 import { installedPackage } from '../../src/base/packages.js';
 import { listPlugins } from '../../src/base/plugins.js';
 import { seededRandom, tokenSource } from '../../src/base/random.js';
-import { openBackend, type BackendClient } from '../../src/backends/clients.js';
+import { openBackend, type BackendClient } from '../../src/backends/open-client.js';
 import { startServer, type TestServer } from '../../src/backends/redis/client/testing.js';
 import type { AcquireOutcome, Grant, LockSession, LockStrategy, StrategyEnv } from '../../src/contract/index.js';
 import { retryPolicy } from '../../src/base/retry.js';

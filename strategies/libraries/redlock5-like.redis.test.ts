@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/backends/redis/client/testing.js';
-import { openBackend } from '../../src/backends/clients.js';
+import { openBackend } from '../../src/backends/open-client.js';
 import { noCancel } from '../../src/base/cancel.js';
 import { after, delay, nowMs, sleep } from '../../src/base/clock.js';
 import { importPackage, installedPackage } from '../../src/base/packages.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { NewestRequest } from '../shared/apt-newest.js';
-import { keepProgramWithLibraries } from '../shared/own-libraries.js';
-import { unpackPackages } from '../shared/apt-packages.js';
+import type { NewestRequest } from '../../servers/install/apt-newest.js';
+import { keepProgramWithLibraries } from '../../servers/install/own-libraries.js';
+import { unpackPackages } from '../../servers/install/apt-packages.js';
 import { etcdWanted, noEtcd, type EtcdBinary } from './etcd-binary.js';
 
 export function unpackEtcd(): Promise<EtcdBinary> {

@@ -1,6 +1,6 @@
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 import { openEtcdAdmin, type EtcdAdmin } from './etcd-admin.js';
-import type { AdminCommands } from '../shared/admin-commands.js';
+import type { AdminCommands } from '../../servers/admin-commands.js';
 
 /**
  * Descriptions of etcd's durability, for the report. By default, etcd confirms a write when most nodes have synced it

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { after } from '../../base/clock.js';
 import { Deadlines } from '../../base/deadlines.js';
 import { LockbenchError, type Failure } from '../../contract/index.js';
-import type { Admin } from '../shared/admin-commands.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { Admin } from '../../servers/admin-commands.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import {
   createRequest,
   createdIn,

@@ -6,7 +6,7 @@ import {
   type ProgramWanted,
   missingServerError,
   dockerAdvice,
-} from '../shared/program-binary.js';
+} from '../../servers/program-binary.js';
 import { commandLine } from '../../base/command-line.js';
 import type { LockbenchError } from '../../contract/index.js';
 

@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { CancelSource, noCancel } from '../../base/cancel.js';
 import { delay } from '../../base/clock.js';
 import { etcd, runsEtcd, keyPrefix, skipped } from './etcd.testing.js';
-import { openBackend, type BackendClient } from '../clients.js';
+import { openBackend, type BackendClient } from '../open-client.js';
 
 const longMs = 5_000;
 const shortMs = 200;

@@ -5,7 +5,7 @@
 import { nowMs, after } from '../../base/clock.js';
 import { Deadlines } from '../../base/deadlines.js';
 import type { Cancel, EtcdAnswer, EtcdCluster, EtcdHeader, Failure, NodeFailure } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { createdIn, createRequest, keysIn, leaseMessage, momentIn, paths, rangeRequest } from './etcd-messages.js';
 import { EtcdWatches, type WatchResult } from './etcd-watches.js';
 import { FailureCounts } from '../shared/failure-counts.js';

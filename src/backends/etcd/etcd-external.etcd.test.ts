@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { keyPrefix, privateServers, type PrivateServers } from '../shared/private.testing.js';
+import { keyPrefix, privateServers, type PrivateServers } from '../../servers/private.testing.js';
 import { runsEtcd, skipped } from './etcd.testing.js';
 
 const topology = { kind: 'cluster', nodes: 1, replicas: 0 } as const;

@@ -10,9 +10,9 @@ import { delay, nowMs } from '../../base/clock.js';
 import { openEtcdAdmin } from './etcd-admin.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { EtcdBinary } from './etcd-binary.js';
-import type { PidRequest } from '../shared/server-process.js';
-import type { Role } from '../shared/roles.js';
-import { type ServerPlace, type ServerProgram, nextPort } from '../shared/server-process.js';
+import type { PidRequest } from '../../servers/server-process.js';
+import type { Role } from '../../servers/roles.js';
+import { type ServerPlace, type ServerProgram, nextPort } from '../../servers/server-process.js';
 import { createServer } from 'node:net';
 
 const host = '127.0.0.1';

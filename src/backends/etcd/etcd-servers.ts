@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { ownVariable } from '../../base/own-variable.js';
-import { hasBuiltInLock, hostNameOf, type BackendServers } from '../shared/backend.js';
-import type { Role } from '../shared/roles.js';
-import { giveToServerUser, reachableBinary } from '../shared/server-user.js';
+import { hasBuiltInLock, hostNameOf, type BackendServers } from '../../servers/backend-servers.js';
+import type { Role } from '../../servers/roles.js';
+import { giveToServerUser, reachableBinary } from '../../servers/server-user.js';
 import { canSkipFsync, etcdVersion, findEtcd, noEtcd } from './etcd-binary.js';
 import { createTestKey, etcdAdminCommands, synced, unsynced, asEtcd } from './etcd-admin-commands.js';
 import { etcdPrograms } from './etcd-process.js';
 import { LockbenchError } from '../../contract/index.js';
-import type { Fleet, Member } from '../shared/fleet.js';
+import type { Fleet, Member } from '../../servers/fleet.js';
 import { delay, nowMs } from '../../base/clock.js';
 
 const usualImage = 'quay.io/coreos/etcd:v3.5.21';

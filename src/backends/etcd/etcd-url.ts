@@ -3,7 +3,7 @@
  * http://host:port or https://host:port.
  */
 import { isIPv6 } from 'node:net';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 
 type Read = { readonly endpoints: readonly NodeEndpoint[] } | { readonly problem: string };
 

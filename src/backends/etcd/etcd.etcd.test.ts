@@ -3,8 +3,8 @@ import { delay } from '../../base/clock.js';
 import { openEtcdAdmin } from './etcd-admin.js';
 import { EtcdClient } from './etcd-client.js';
 import { etcd, runsEtcd, keyPrefix, skipped } from './etcd.testing.js';
-import type { RunningServers } from '../servers.js';
-import { nextPort } from '../shared/server-process.js';
+import type { RunningServers } from '../open-servers.js';
+import { nextPort } from '../../servers/server-process.js';
 
 const limitMs = 5_000;
 

@@ -8,7 +8,7 @@ import { connect as connectTls } from 'node:tls';
 import { after, nowMs } from '../../base/clock.js';
 import type { Deadlines, Expiring } from '../../base/deadlines.js';
 import type { Failure } from '../../contract/index.js';
-import { serverNameOption, type NodeEndpoint } from '../shared/endpoint.js';
+import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
 import { downFailure, resetFailure, timeoutFailure } from '../shared/failures.js';
 
 export type GrpcAnswer = { readonly failure: null; readonly message: Buffer } | { readonly failure: Failure };

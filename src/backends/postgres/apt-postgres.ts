@@ -1,12 +1,12 @@
 import { symlink } from 'node:fs/promises';
 import { basename, join, relative } from 'node:path';
-import type { NewestRequest } from '../shared/apt-newest.js';
-import { call, fetchPackages, filesBelow, keepLibraries } from '../shared/apt-packages.js';
-import { copyFolderTree, findSingleFolder, repairLinks } from '../shared/apt-packages.js';
-import { addLibraries } from '../shared/own-libraries.js';
+import type { NewestRequest } from '../../servers/install/apt-newest.js';
+import { call, fetchPackages, filesBelow, keepLibraries } from '../../servers/install/apt-packages.js';
+import { copyFolderTree, findSingleFolder, repairLinks } from '../../servers/install/apt-packages.js';
+import { addLibraries } from '../../servers/install/own-libraries.js';
 import { noPostgres } from './postgres-binary.js';
 import { postgresCacheName, unpackedFolders, postgresIn } from './postgres-binary.js';
-import { withLibraries } from '../shared/program-binary.js';
+import { withLibraries } from '../../servers/program-binary.js';
 
 /**
  * Matches the files of PostgreSQL's just-in-time compiler. lockbench does not need these large files, because it turns

@@ -2,9 +2,9 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { runsPostgres, skipped as skippedPostgres } from './postgres.testing.js';
-import { startServer, type ServerProgram } from '../shared/server-process.js';
+import { startServer, type ServerProgram } from '../../servers/server-process.js';
 
 // Debian installs PgBouncer into /usr/sbin, which only root has on PATH.
 const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];

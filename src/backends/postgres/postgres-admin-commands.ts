@@ -1,8 +1,8 @@
 /** Inspects PostgreSQL servers with SQL. */
 import { delay, nowMs } from '../../base/clock.js';
-import { unlessForbidden, type Admin, type AdminCommands } from '../shared/admin-commands.js';
+import { unlessForbidden, type Admin, type AdminCommands } from '../../servers/admin-commands.js';
 import { LockbenchError, type Reply } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { heldLeases, leaseTableOf, removeLeases } from './postgres-lease-table.js';
 import { heldBy, sessionsOfLock } from './postgres-locks.js';
 import { openSession } from './postgres-session.js';

@@ -8,8 +8,8 @@ import { LockbenchError } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
-import { missingServerError, dockerAdvice, unpackedFolderOf } from '../shared/program-binary.js';
-import { reachableFolder, type ServerUser } from '../shared/server-user.js';
+import { missingServerError, dockerAdvice, unpackedFolderOf } from '../../servers/program-binary.js';
+import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
 
 interface Programs {
   /**

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, afterEach, describe, expect, it } from
 import { CancelSource, noCancel } from '../../base/cancel.js';
 import { delay } from '../../base/clock.js';
 import { runsPostgres, postgres, skipped } from './postgres.testing.js';
-import { openBackend, type BackendClient } from '../clients.js';
+import { openBackend, type BackendClient } from '../open-client.js';
 import { applySettings, closeConnection, openConnection, query } from './postgres-connection.js';
 import { maxSessions } from './postgres-pool.js';
 

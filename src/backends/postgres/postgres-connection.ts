@@ -3,7 +3,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { Client, type QueryConfig } from 'pg';
 import { yieldTurn } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
-import type { NodeEndpoint, SslMode } from '../shared/endpoint.js';
+import type { NodeEndpoint, SslMode } from '../../servers/endpoint.js';
 import { connectionConfig } from './postgres-options.js';
 
 const unverified: ConnectionOptions = { rejectUnauthorized: false };

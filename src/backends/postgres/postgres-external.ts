@@ -6,8 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Client } from 'pg';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
-import type { ServerSettings } from '../shared/backend.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { ServerSettings } from '../../servers/backend-servers.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { postgresAdminCommands } from './postgres-admin-commands.js';
 import { closeConnection, openConnection, query, unreachable } from './postgres-connection.js';
 import { chooseLeaseTable } from './postgres-lease-table.js';

@@ -6,8 +6,8 @@ import type { SqlServer, StrategyEnv } from '../../contract/index.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { retryPolicy } from '../../base/retry.js';
-import { openBackend } from '../clients.js';
-import type { PrivateServers } from '../shared/private.testing.js';
+import { openBackend } from '../open-client.js';
+import type { PrivateServers } from '../../servers/private.testing.js';
 import { postgres, runsPostgres, skipped } from './postgres.testing.js';
 
 const catalogue = await openCatalogue();

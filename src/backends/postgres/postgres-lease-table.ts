@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { LockbenchError } from '../../contract/index.js';
-import { unlessForbidden, type Admin } from '../shared/admin-commands.js';
-import type { ServerSettings } from '../shared/backend.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import { unlessForbidden, type Admin } from '../../servers/admin-commands.js';
+import type { ServerSettings } from '../../servers/backend-servers.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 
 const sharedTable = 'lockbench_lease';
 const idDigits = 8;

@@ -2,7 +2,7 @@
  * Finds locks in PostgreSQL. The server identifies an advisory lock only by a number. To find the locks of a benchmark
  * run, lockbench gives all connections of the run the same application name.
  */
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 
 const heldLocks = `SELECT DISTINCT activity.pid, ((classid::bigint << 32) | objid::bigint)::text
   FROM pg_locks JOIN pg_stat_activity AS activity USING (pid)

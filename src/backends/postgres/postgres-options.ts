@@ -1,6 +1,6 @@
 import { types, type ClientConfig } from 'pg';
 import type { SqlValue } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { versionOf } from '../redis/client/client-options.js';
 
 const keepAliveMs = 30_000;

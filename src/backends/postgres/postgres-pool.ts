@@ -11,7 +11,7 @@ import {
   type SqlServer,
 } from '../../contract/index.js';
 import { BorrowQueue } from '../shared/borrow-queue.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Meter, ClientRequest, BackendClient } from '../shared/client.js';
 import { FailureCounts } from '../shared/failure-counts.js';
 import { leaseTableOf } from './postgres-lease-table.js';

@@ -8,12 +8,12 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } fr
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LockbenchError, type Persistence } from '../../contract/index.js';
-import type { PidRequest } from '../shared/server-process.js';
+import type { PidRequest } from '../../servers/server-process.js';
 import type { PostgresBinaries } from './postgres-binary.js';
-import { startTimeOf } from '../shared/process-identity.js';
-import { withLibraries } from '../shared/program-binary.js';
-import type { ServerPlace, ServerProgram } from '../shared/server-process.js';
-import { giveToServerUser, type ServerUser } from '../shared/server-user.js';
+import { startTimeOf } from '../../servers/process-identity.js';
+import { withLibraries } from '../../servers/program-binary.js';
+import type { ServerPlace, ServerProgram } from '../../servers/server-process.js';
+import { giveToServerUser, type ServerUser } from '../../servers/server-user.js';
 import { connectionTo } from './postgres-replicas.js';
 
 const run = promisify(execFile);

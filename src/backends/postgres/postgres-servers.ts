@@ -1,7 +1,7 @@
 import { ownVariable } from '../../base/own-variable.js';
 import { randomBytes } from 'node:crypto';
-import type { BackendServers } from '../shared/backend.js';
-import { giveToServerUser } from '../shared/server-user.js';
+import type { BackendServers } from '../../servers/backend-servers.js';
+import { giveToServerUser } from '../../servers/server-user.js';
 import { findPostgres, noPostgres, reachablePostgres } from './postgres-binary.js';
 import { postgresAdminCommands as adminCommands } from './postgres-admin-commands.js';
 import { inspectPostgres } from './postgres-external.js';

@@ -6,7 +6,7 @@ import { TLSSocket } from 'node:tls';
 import type { Client } from 'pg';
 import { after } from '../../base/clock.js';
 import type { SqlAnswer, SqlFailure, SqlSession, SqlValue } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Meter } from '../shared/client.js';
 import { applySettings, backendIdOf, closeConnection, openConnection, unreachable } from './postgres-connection.js';
 import { serverSettings, valueParsers } from './postgres-options.js';

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { readSmallFile, whyUnreadable } from '../../base/small-file.js';
 import { LockbenchError } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { closeConnection, openConnection } from './postgres-connection.js';
 
 const connectLimitMs = 10_000;

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { delay } from '../../base/clock.js';
-import type { SslMode } from '../shared/endpoint.js';
-import { giveToServerUser } from '../shared/server-user.js';
+import type { SslMode } from '../../servers/endpoint.js';
+import { giveToServerUser } from '../../servers/server-user.js';
 import { closeConnection, openConnection, query } from './postgres-connection.js';
 import { postgres, runsPostgres, skipped } from './postgres.testing.js';
 

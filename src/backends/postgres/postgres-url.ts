@@ -3,7 +3,7 @@
  * messages must not repeat the value of the option, because it may contain a password.
  */
 import { ownVariable } from '../../base/own-variable.js';
-import { sslModes, type NodeEndpoint } from '../shared/endpoint.js';
+import { sslModes, type NodeEndpoint } from '../../servers/endpoint.js';
 
 const defaultPort = 5432;
 const form = 'expected postgres://user@host:port/database';

@@ -5,10 +5,10 @@ import { openSession } from './postgres-session.js';
 import { noPostgres } from './postgres-binary.js';
 import { findPostgres } from './postgres-binary.js';
 import { runsPostgres, postgres, skipped } from './postgres.testing.js';
-import { keyPrefix } from '../shared/private.testing.js';
-import { startTimeOf } from '../shared/process-identity.js';
+import { keyPrefix } from '../../servers/private.testing.js';
+import { startTimeOf } from '../../servers/process-identity.js';
 import { workingFolders } from '../../base/processes.testing.js';
-import { adviceHere } from '../shared/advice.testing.js';
+import { adviceHere } from '../../servers/advice.testing.js';
 
 const lock = `SELECT pg_advisory_lock(hashtextextended('a', 0))`;
 

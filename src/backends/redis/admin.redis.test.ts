@@ -3,8 +3,8 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startRedis } from './redis-process.testing.js';
-import type { ServerProcess } from '../shared/server-process.js';
-import { makeRunFolder, removeRunFolder } from '../shared/guardian.js';
+import type { ServerProcess } from '../../servers/server-process.js';
+import { makeRunFolder, removeRunFolder } from '../../servers/guardian.js';
 import { addressText, openAdmin } from './admin.js';
 
 const limitMs = 300;

@@ -4,8 +4,8 @@
  */
 import { after } from '../../base/clock.js';
 import { LockbenchError, type Endpoint, type Reply } from '../../contract/index.js';
-import { isForbidden, unlessForbidden, type Admin } from '../shared/admin-commands.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import { isForbidden, unlessForbidden, type Admin } from '../../servers/admin-commands.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { connectPipelined } from './client/pipelined-connection.js';
 import { passwordHint, accessError } from './server-errors.js';
 import type { RawConnection, RawConnectionEvents } from './client/raw-connection.js';

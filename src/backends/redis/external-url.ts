@@ -3,7 +3,7 @@
  * contain a password.
  */
 import { isIPv6 } from 'node:net';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { statSync } from 'node:fs';
 import { ownVariable } from '../../base/own-variable.js';
 import { shellQuoted } from '../../base/shell-text.js';

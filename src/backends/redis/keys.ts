@@ -3,7 +3,7 @@
  * clients of the server.
  */
 import { nowMs } from '../../base/clock.js';
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 import { LockbenchError } from '../../contract/index.js';
 import { callIfAllowed, isRefusal } from './admin.js';
 

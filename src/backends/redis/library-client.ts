@@ -11,7 +11,7 @@ import {
   type LibraryClientOptions,
   type LibraryServers,
 } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { type ClientRequest, type BackendClient } from '../shared/client.js';
 import { LibraryMeter, type CountedClient } from './library-meter.js';
 import { libraryVersion } from './client/client-options.js';

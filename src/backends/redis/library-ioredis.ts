@@ -1,8 +1,8 @@
 /** Creates ioredis clients for lock libraries from npm, and counts the commands that these libraries send. */
 import { Cluster, Redis } from 'ioredis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
-import { socketsOfLockbench } from '../../base/connections.js';
-import { serverNameOption, type NodeEndpoint } from '../shared/endpoint.js';
+import { socketsOfLockbench } from '../../base/user-code/connections.js';
+import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
   backoffMs,

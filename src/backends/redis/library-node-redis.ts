@@ -10,7 +10,7 @@ import {
   TimeoutReadError,
 } from 'redis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
-import { serverNameOption, type NodeEndpoint } from '../shared/endpoint.js';
+import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
   backoffMs,

@@ -1,11 +1,11 @@
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { delay } from '../../base/clock.js';
 import { openAdmin } from './admin.js';
-import type { Admin } from '../shared/admin-commands.js';
-import { openServers, type ServerHost } from '../servers.js';
+import type { Admin } from '../../servers/admin-commands.js';
+import { openServers, type ServerHost } from '../open-servers.js';
 import { startRedis } from './redis-process.testing.js';
-import type { ServerProcess } from '../shared/server-process.js';
-import { makeRunFolder, removeRunFolder } from '../shared/guardian.js';
+import type { ServerProcess } from '../../servers/server-process.js';
+import { makeRunFolder, removeRunFolder } from '../../servers/guardian.js';
 
 const dir = makeRunFolder();
 const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;

@@ -4,9 +4,9 @@
  * other runs.
  */
 import { addressText, isRefusal, openAdmin } from './admin.js';
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 import { prefixOfRun } from '../../base/run-keys.js';
-import { adminLimitMs, type Fleet, type Member } from '../shared/fleet.js';
+import { adminLimitMs, type Fleet, type Member } from '../../servers/fleet.js';
 import { keysWith } from './keys.js';
 
 const channelPrefix = 'lockbench:run:';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { cacheFolder } from '../../base/cache-folder.js';
-import { manifestName } from '../shared/program-binary.js';
+import { manifestName } from '../../servers/program-binary.js';
 import { findRedis } from './redis-binary.js';
 
 let folder = '';

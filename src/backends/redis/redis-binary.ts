@@ -7,7 +7,7 @@ import {
   type ProgramBinary,
   type ProgramWanted,
   dockerAdvice,
-} from '../shared/program-binary.js';
+} from '../../servers/program-binary.js';
 
 export type RedisBinary = ProgramBinary;
 

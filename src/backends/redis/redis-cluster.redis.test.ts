@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
 import type { Topology } from '../../contract/index.js';
-import { openServers, type RunningServers, type ServerHost } from '../servers.js';
+import { openServers, type RunningServers, type ServerHost } from '../open-servers.js';
 
 const keyPrefix = 'lockbench:cluster:';
 const topology: Topology = { kind: 'redis-cluster', nodes: 3, replicas: 3 };

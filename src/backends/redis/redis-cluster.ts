@@ -4,7 +4,7 @@
  */
 import { delay, nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
-import type { Fleet, Member } from '../shared/fleet.js';
+import type { Fleet, Member } from '../../servers/fleet.js';
 import { callIfAllowed } from './admin.js';
 import { parseInfo, reportedRoleOf } from './redis-facts.js';
 

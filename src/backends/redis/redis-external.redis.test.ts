@@ -3,13 +3,13 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { delay } from '../../base/clock.js';
 import { bench, removeTempFolders } from '../../cli/testing.js';
 import type { Result, Topology } from '../../contract/index.js';
-import { openServers, type RunningServers } from '../servers.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
-import { makeRunFolder, removeRunFolder } from '../shared/guardian.js';
+import { openServers, type RunningServers } from '../open-servers.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { makeRunFolder, removeRunFolder } from '../../servers/guardian.js';
 import { openAdmin } from './admin.js';
 import { performHandshake } from './client/handshake.js';
 import { connectPipelined } from './client/pipelined-connection.js';
-import { Coordinator } from './coordinator.js';
+import { Coordinator } from '../../measure/machines/coordinator.js';
 import { startRedis } from './redis-process.testing.js';
 
 const dir = makeRunFolder();

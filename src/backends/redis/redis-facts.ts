@@ -1,5 +1,5 @@
 import type { Reply } from '../../contract/index.js';
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 import { callIfAllowed } from './admin.js';
 
 /** Redis settings that the report shows, because they affect performance or durability. */

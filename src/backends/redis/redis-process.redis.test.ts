@@ -7,9 +7,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openAdmin } from './admin.js';
 import { findRedis } from './redis-binary.js';
 import { startRedis, type StartOptions } from './redis-process.testing.js';
-import type { ServerProcess } from '../shared/server-process.js';
-import { makeRunFolder, removeRunFolder } from '../shared/guardian.js';
-import { canReach, giveToServerUser, reachableBinary, serverUser } from '../shared/server-user.js';
+import type { ServerProcess } from '../../servers/server-process.js';
+import { makeRunFolder, removeRunFolder } from '../../servers/guardian.js';
+import { canReach, giveToServerUser, reachableBinary, serverUser } from '../../servers/server-user.js';
 
 const binary = findRedis()!;
 const user = serverUser();

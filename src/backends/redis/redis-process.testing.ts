@@ -1,5 +1,5 @@
-import { startServer, type ServerOptions, type ServerProcess } from '../shared/server-process.js';
-import { giveToServerUser, reachableBinary } from '../shared/server-user.js';
+import { startServer, type ServerOptions, type ServerProcess } from '../../servers/server-process.js';
+import { giveToServerUser, reachableBinary } from '../../servers/server-user.js';
 import { findRedis, type RedisBinary } from './redis-binary.js';
 import { redisProgram, type RedisOptions } from './redis-process.js';
 

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { delay, nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
-import { hostNameOf, type BackendServers } from '../shared/backend.js';
-import type { AdminCommands } from '../shared/admin-commands.js';
-import type { Fleet } from '../shared/fleet.js';
-import { giveToServerUser, reachableBinary } from '../shared/server-user.js';
+import { hostNameOf, type BackendServers } from '../../servers/backend-servers.js';
+import type { AdminCommands } from '../../servers/admin-commands.js';
+import type { Fleet } from '../../servers/fleet.js';
+import { giveToServerUser, reachableBinary } from '../../servers/server-user.js';
 import { callIfAllowed, openAdmin, ping } from './admin.js';
 import { keysWith, removeKeysWith, storesLock } from './keys.js';
 import { OtherRuns } from './other-runs.js';

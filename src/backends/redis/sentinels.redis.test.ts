@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Reply, Topology } from '../../contract/index.js';
 import { startRelay } from '../../faults/relay/relay.js';
-import { ContainerHost } from '../shared/container-host.js';
+import { ContainerHost } from '../../servers/container-host.js';
 import { redisServers } from './redis-servers.js';
-import { openServers, type RunningServers, type ServerHost } from '../servers.js';
+import { openServers, type RunningServers, type ServerHost } from '../open-servers.js';
 
 const keyPrefix = 'lockbench:sentinels:';
 const topology: Topology = { kind: 'sentinel', nodes: 1, replicas: 2 };

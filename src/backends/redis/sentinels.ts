@@ -3,9 +3,9 @@
  * failovers faster, because elections would then often fail.
  */
 import { delay, nowMs } from '../../base/clock.js';
-import type { NodeEndpoint, ServerAddress, SentinelRole } from '../shared/endpoint.js';
+import type { NodeEndpoint, ServerAddress, SentinelRole } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint, type FaultServer, type Reply } from '../../contract/index.js';
-import type { Fleet } from '../shared/fleet.js';
+import type { Fleet } from '../../servers/fleet.js';
 import { fieldsOf, infoOf } from './redis-facts.js';
 
 const masterName = 'lockbench';

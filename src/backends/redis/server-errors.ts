@@ -1,5 +1,5 @@
 import { LockbenchError } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 
 export const passwordHint =
   'Set the variable LOCKBENCH_REDIS_PASSWORD, and LOCKBENCH_REDIS_USERNAME if the server needs a user name. ' +

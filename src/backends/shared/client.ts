@@ -7,7 +7,7 @@ import {
   type ScriptDecl,
   type Command,
 } from '../../contract/index.js';
-import type { NodeEndpoint } from './endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 
 export interface ClientSettings {
   /** Timeout in ms for each attempt to connect, including login and the loading of Lua scripts. */

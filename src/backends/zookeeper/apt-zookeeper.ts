@@ -7,8 +7,8 @@ import {
   copyFolderTree,
   findSingleFolder,
   repairLinks,
-} from '../shared/apt-packages.js';
-import type { NewestRequest } from '../shared/apt-newest.js';
+} from '../../servers/install/apt-packages.js';
+import type { NewestRequest } from '../../servers/install/apt-newest.js';
 import { noZookeeper, serverJar, zookeeperCacheName } from './zookeeper-jars.js';
 import { findJava, javaCacheName, javaInHome, noJava } from './java-binary.js';
 

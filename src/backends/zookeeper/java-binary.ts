@@ -5,8 +5,8 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache-folder.js';
-import { missingServerError } from '../shared/program-binary.js';
-import { reachableFolder, type ServerUser } from '../shared/server-user.js';
+import { missingServerError } from '../../servers/program-binary.js';
+import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
 import type { LockbenchError } from '../../contract/index.js';
 
 export interface JavaBinary {

@@ -2,12 +2,12 @@
  * Inspects ZooKeeper servers. Each lock is a node in ZooKeeper's tree (a znode), which also exists while the lock is
  * free. The children of this znode belong to the holder and to the waiting clients.
  */
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 import { openZookeeperAdmin } from './zookeeper-admin.js';
 import { modeIn } from './zookeeper-four-letter-words.js';
 import { childrenOf, lockName, queueOf } from './zookeeper-locks.js';
-import type { AdminCommands } from '../shared/admin-commands.js';
-import type { LeaseRules } from '../shared/lease-rules.js';
+import type { AdminCommands } from '../../servers/admin-commands.js';
+import type { LeaseRules } from '../../servers/lease-rules.js';
 
 const settingNames = ['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout'] as const;
 

@@ -1,6 +1,6 @@
 import { LockbenchError, type Reply, type ZookeeperAnswer } from '../../contract/index.js';
-import type { Admin } from '../shared/admin-commands.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { Admin } from '../../servers/admin-commands.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { ZkSession, type SessionSettings } from './zookeeper-session.js';
 import { isProhibited } from './zookeeper-wire.js';
 import { sendAdminCommand, modeIn, unreachable } from './zookeeper-four-letter-words.js';

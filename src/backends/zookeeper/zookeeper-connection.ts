@@ -8,7 +8,7 @@ import { Deadlines, type Expiring } from '../../base/deadlines.js';
 import { Fifo } from '../../base/fifo.js';
 import { atTurnEnd } from '../../base/event-loop-turn.js';
 import type { ZookeeperFailure } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { resetFailure, timeoutFailure } from '../shared/failures.js';
 import {
   connectFrame,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bench, removeTempFolders } from '../../cli/testing.js';
 import type { Result } from '../../contract/index.js';
-import { changedServers, type PrivateServers } from '../shared/private.testing.js';
+import { changedServers, type PrivateServers } from '../../servers/private.testing.js';
 import { zookeeperServers } from './zookeeper-servers.js';
 import { connectFrame, FrameReader, noIdentity, readHead, requestFrame, type Op } from './zookeeper-wire.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';

@@ -9,8 +9,8 @@ import { commandLine } from '../../base/command-line.js';
 import { findJava, reachableJava, type JavaBinary } from './java-binary.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
-import { missingServerError, dockerAdvice } from '../shared/program-binary.js';
-import { reachableFolder, type ServerUser } from '../shared/server-user.js';
+import { missingServerError, dockerAdvice } from '../../servers/program-binary.js';
+import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
 
 export interface ZookeeperJars {
   readonly java: JavaBinary;

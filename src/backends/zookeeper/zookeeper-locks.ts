@@ -1,5 +1,5 @@
 /** Finds locks and their holders. Works with every lock that puts its clients into a numbered queue. */
-import type { Admin } from '../shared/admin-commands.js';
+import type { Admin } from '../../servers/admin-commands.js';
 
 type Server = Pick<Admin, 'call'>;
 

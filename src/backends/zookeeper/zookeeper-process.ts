@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { nowMs } from '../../base/clock.js';
 import { sendAdminCommand, modeIn } from './zookeeper-four-letter-words.js';
 import type { Persistence } from '../../contract/index.js';
-import type { RelayPeers } from '../shared/backend.js';
-import type { PidRequest } from '../shared/server-process.js';
-import { nextPort, type ServerPlace, type ServerProgram } from '../shared/server-process.js';
-import { giveToServerUser } from '../shared/server-user.js';
+import type { RelayPeers } from '../../servers/backend-servers.js';
+import type { PidRequest } from '../../servers/server-process.js';
+import { nextPort, type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
+import { giveToServerUser } from '../../servers/server-user.js';
 import type { ZookeeperJars } from './zookeeper-jars.js';
 
 const host = '127.0.0.1';

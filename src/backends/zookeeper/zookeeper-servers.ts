@@ -1,13 +1,13 @@
 import { ownVariable } from '../../base/own-variable.js';
-import { isForbidden } from '../shared/admin-commands.js';
-import { hasBuiltInLock, hostNameOf, type BackendServers } from '../shared/backend.js';
-import { giveToServerUser } from '../shared/server-user.js';
+import { isForbidden } from '../../servers/admin-commands.js';
+import { hasBuiltInLock, hostNameOf, type BackendServers } from '../../servers/backend-servers.js';
+import { giveToServerUser } from '../../servers/server-user.js';
 import { zookeeperAdminCommands } from './zookeeper-admin-commands.js';
 import { findZookeeper, noZookeeper, reachableJars } from './zookeeper-jars.js';
 import { membershipsOf, zookeeperProgram, durabilityIn, zookeeperSettings } from './zookeeper-process.js';
 import { delay, nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
-import type { Fleet } from '../shared/fleet.js';
+import type { Fleet } from '../../servers/fleet.js';
 
 const usualImage = 'zookeeper:3.8';
 const clientPort = 2181;

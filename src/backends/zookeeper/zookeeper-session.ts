@@ -12,7 +12,7 @@ import {
   type ZookeeperFailure,
   type ZookeeperSession,
 } from '../../contract/index.js';
-import type { NodeEndpoint } from '../shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { downFailure } from '../shared/failures.js';
 import type { Meter } from '../shared/client.js';
 import { ZookeeperConnection } from './zookeeper-connection.js';

@@ -1,5 +1,5 @@
-import { privateServers, type PrivateServers } from '../shared/private.testing.js';
-import type { ServerSettings } from '../servers.js';
+import { privateServers, type PrivateServers } from '../../servers/private.testing.js';
+import type { ServerSettings } from '../open-servers.js';
 import { runsOn } from '../shared/required.testing.js';
 import { findZookeeper } from './zookeeper-jars.js';
 

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
 import { makeTempFolder, oddFolderName, removeTempFolders } from '../../cli/testing.js';
 import { ZkSession } from './zookeeper-session.js';
-import type { ServerControl } from '../shared/host.js';
+import type { ServerControl } from '../../servers/host.js';
 import { noZookeeper, findZookeeper } from './zookeeper-jars.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';
-import { adviceHere } from '../shared/advice.testing.js';
+import { adviceHere } from '../../servers/advice.testing.js';
 
 const limitMs = 10_000;
 

@@ -1,7 +1,7 @@
 /** A TCP relay between clients and one server. To simulate network faults, it can delay, hold or drop the data. */
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { seededRandom, type Random } from '../../base/random.js';
-import type { NodeEndpoint } from '../../backends/shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint } from '../../contract/index.js';
 import { Connection } from './connection.js';
 import { clearState, repliesOf, requestsOf, type RelayState, RelayDirection, type Latency } from './state.js';

@@ -4,7 +4,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { fromErrorData } from '../../contract/errors.js';
-import type { NodeEndpoint } from '../../backends/shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint, type FaultLink, type LinkState, type ErrorData } from '../../contract/index.js';
 import { refuseTls } from './relay.js';
 

@@ -4,8 +4,8 @@
  */
 import type { AffectedContender, ContenderAction, FaultContenders, FaultEvent } from '../../contract/index.js';
 import { after } from '../../base/clock.js';
-import type { FromWorker, ToWorker } from '../../worker/protocol.js';
-import type { WorkerPool } from '../../worker/worker-pool.js';
+import type { FromWorker, ToWorker } from '../../measure/worker/protocol.js';
+import type { WorkerPool } from '../../measure/worker/worker-pool.js';
 
 /**
  * Actions that a fault can use at each event. At `acquire-sent`, the contender does not have the lock yet, so killing

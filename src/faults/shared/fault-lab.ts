@@ -19,7 +19,7 @@ import type { CancelSource } from '../../base/cancel.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { persistenceOf } from './fault-needs.js';
 import { targetOf, type Target } from './targets.js';
-import type { RunningServers } from '../../backends/servers.js';
+import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from './server-links.js';
 
 export interface World {

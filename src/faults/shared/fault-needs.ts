@@ -1,7 +1,7 @@
 import { LockbenchError, type Fault, type Plan, type BackendName, type Persistence } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { choosePlugins } from '../../base/plugins.js';
-import type { RunningServers, ServerHost, ShimNeeds } from '../../backends/servers.js';
+import type { RunningServers, ServerHost, ShimNeeds } from '../../backends/open-servers.js';
 
 export async function faultsOf({ faults }: Plan): Promise<readonly Fault[]> {
   const names = faults.map(({ name }) => name);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { etcdServers } from '../../backends/etcd/etcd-servers.js';
 import { runsEtcd, skipped } from '../../backends/etcd/etcd.testing.js';
-import { changedServers } from '../../backends/shared/private.testing.js';
+import { changedServers } from '../../servers/private.testing.js';
 import { pauseMs } from './pause.js';
 
 describe.skipIf(!runsEtcd)(`the pause of a client of etcd${skipped}`, () => {

@@ -3,7 +3,7 @@
  * The relays must run before the servers start, because each server reads the addresses of the others only once.
  */
 import type { FaultLink } from '../../contract/index.js';
-import type { RelayPeers } from '../../backends/servers.js';
+import type { RelayPeers } from '../../backends/open-servers.js';
 import { openRelayThread, type RelayThread } from '../relay/thread.js';
 
 interface PeerLink {

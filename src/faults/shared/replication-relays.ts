@@ -4,12 +4,12 @@
  * sentinelRefreshInstanceInfo in sentinel.c.
  */
 import { delay, nowMs } from '../../base/clock.js';
-import type { NodeEndpoint, SentinelRole } from '../../backends/shared/endpoint.js';
+import type { NodeEndpoint, SentinelRole } from '../../servers/endpoint.js';
 import { followPostgres, waitForReplicas } from '../../backends/postgres/postgres-replicas.js';
 import type { BackendName, Endpoint } from '../../contract/index.js';
 import type { RelayLink, RelayThread } from '../relay/thread.js';
 import { monitorPrimaryAt } from '../../backends/redis/sentinels.js';
-import type { RunningServers } from '../../backends/servers.js';
+import type { RunningServers } from '../../backends/open-servers.js';
 
 export interface ReplicationRelays {
   /**

@@ -3,9 +3,9 @@
  * own relay to each server, so that a fault can affect a single worker.
  */
 import type { FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';
-import type { NodeEndpoint } from '../../backends/shared/endpoint.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { openRelayThread, type RelayLink, type RelayThread, type Route } from '../relay/thread.js';
-import type { RunningServers } from '../../backends/servers.js';
+import type { RunningServers } from '../../backends/open-servers.js';
 import type { PeerRelays } from './peer-relays.js';
 import { relayReplication, type ReplicationRelays } from './replication-relays.js';
 

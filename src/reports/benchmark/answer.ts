@@ -1,9 +1,9 @@
 import { defaultRetry, type Comparison, type Result, type RunResult } from '../../contract/index.js';
 import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
-import { heldTwice, isExclusion, isViolation } from '../../checks/shared/judge.js';
-import { endedBeforeMetrics } from '../../checks/shared/metrics.js';
-import { hasNoFreeRate, invalidity, rateReached } from '../../checks/shared/run-validity.js';
+import { heldTwice, isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
+import { hasNoFreeRate, invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { codeHint, lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
@@ -19,7 +19,7 @@ import {
   invalidityFindings,
   whyDespiteExclusion,
 } from './verdicts.js';
-import { isUnanswered } from '../../record/counters.js';
+import { isUnanswered } from '../../measure/record/counters.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;

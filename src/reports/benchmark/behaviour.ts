@@ -1,13 +1,13 @@
 import { longestFirst } from '../../base/outages.js';
 import type { NodeFailure, Result, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent, formatSettingMs } from '../../base/units.js';
-import { refusedWrites } from '../../checks/shared/run-validity.js';
+import { refusedWrites } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { createFinding, runsWithoutLock, windowMs } from './contestant.js';
 import { momentText } from './diagnosis.js';
-import { isUnanswered } from '../../record/counters.js';
+import { isUnanswered } from '../../measure/record/counters.js';
 
 /**
  * The report warns about an unfair lock if Jain's fairness index is lower than this. 1 means that all clients get the

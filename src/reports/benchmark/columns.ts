@@ -3,7 +3,7 @@
  * joined.
  */
 import { latencyNames, type FaultRecord, type Result, type RunResult, type Verdict } from '../../contract/index.js';
-import { endedBeforeMetrics, metrics, valueOf } from '../../checks/shared/metrics.js';
+import { endedBeforeMetrics, metrics, valueOf } from '../../measure/metrics/metrics.js';
 import { highestRate } from '../shared/evidence.js';
 import type { Field, Page } from '../shared/page.js';
 import { cleanGrants, libraryOf, throughputOf } from './contestant.js';

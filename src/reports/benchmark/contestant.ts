@@ -1,7 +1,7 @@
 import type { FaultRecord, RunResult } from '../../contract/index.js';
-import { isExclusion, isViolation } from '../../checks/shared/judge.js';
-import { metricNamed, valueOf } from '../../checks/shared/metrics.js';
-import { invalidity } from '../../checks/shared/run-validity.js';
+import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
+import { invalidity } from '../../measure/metrics/run-validity.js';
 import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { plural } from '../shared/text.js';

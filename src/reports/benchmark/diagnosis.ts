@@ -3,7 +3,7 @@ import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs } from '../../base/units.js';
-import { rateReached } from '../../checks/shared/run-validity.js';
+import { rateReached } from '../../measure/metrics/run-validity.js';
 import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
 import { rateHzAt, startMs } from '../shared/timeline.js';
 import { inWords } from '../shared/text.js';

@@ -1,11 +1,11 @@
 /**
  * Explains differences between the locks of one run. Reports a difference only if one value is at least 1.5 times the
- * other, and if the values of repeated measurements do not overlap. `src/run/ranking.ts` decides which lock is faster,
+ * other, and if the values of repeated measurements do not overlap. `src/measure/run/ranking.ts` decides which lock is faster,
  * so the findings do not mention speeds that were compared there.
  */
 import type { Result, RetryPlan, RunResult } from '../../contract/index.js';
 import { formatFigure, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
-import { metricNamed, valueOf, type Metric } from '../../checks/shared/metrics.js';
+import { metricNamed, valueOf, type Metric } from '../../measure/metrics/metrics.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { createFinding, runsWithoutLock } from './contestant.js';

@@ -1,6 +1,6 @@
 import { exitCodes, type Resources, type Result, type RunResult } from '../../contract/index.js';
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
-import { invalidity, rateReached } from '../../checks/shared/run-validity.js';
+import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { plural } from '../shared/text.js';

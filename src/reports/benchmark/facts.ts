@@ -15,7 +15,7 @@ import {
   formatSettingMs,
   formatUs,
 } from '../../base/units.js';
-import { isInvalid, isViolation, isExclusion } from '../../checks/shared/judge.js';
+import { isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './contestant.js';

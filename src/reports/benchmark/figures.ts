@@ -1,7 +1,7 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { formatCount, formatFigure, formatNumber, noFigure } from '../../base/units.js';
-import { hasHarmlessOverlaps, violationsOrUndecided } from '../../checks/shared/judge.js';
-import { metrics, valueOf, type Metric } from '../../checks/shared/metrics.js';
+import { hasHarmlessOverlaps, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import { metrics, valueOf, type Metric } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { runsWithoutLock, trialsText } from './contestant.js';
 import { outageColumns } from './overview.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Result, RunResult } from '../../contract/index.js';
-import { withoutEffect } from '../../checks/shared/judge.js';
+import { withoutEffect } from '../../judge/checks/shared/run-checks.js';
 import {
   calm,
   control,

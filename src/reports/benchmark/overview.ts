@@ -1,6 +1,6 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
-import { hasHarmlessOverlaps, heldTwice } from '../../checks/shared/judge.js';
-import { hasNoFreeRate } from '../../checks/shared/run-validity.js';
+import { hasHarmlessOverlaps, heldTwice } from '../../judge/checks/shared/run-checks.js';
+import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';

@@ -3,9 +3,9 @@ import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatCount, formatNumber, formatUs } from '../../base/units.js';
-import { heldTwice, isInvalid, isViolation, violationsOrUndecided } from '../../checks/shared/judge.js';
-import { metricNamed, valueOf } from '../../checks/shared/metrics.js';
-import { invalidity } from '../../checks/shared/run-validity.js';
+import { heldTwice, isInvalid, isViolation, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
+import { invalidity } from '../../measure/metrics/run-validity.js';
 import { evidenceItemsOf, reasonOf, sentence } from '../shared/evidence.js';
 import {
   levels,

@@ -1,7 +1,7 @@
 /** Reports a late read or write that the storage refused. It shows how fencing tokens protect the data. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
-import { hasHarmlessOverlaps, isViolation } from '../../checks/shared/judge.js';
+import { hasHarmlessOverlaps, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { evidenceItemsOf, isRefusal, type Refusal } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { plural } from '../shared/text.js';

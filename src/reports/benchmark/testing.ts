@@ -10,9 +10,9 @@ import type {
   SeriesPoint,
   Verdict,
 } from '../../contract/index.js';
-import mutualExclusion from '../../checks/mutual-exclusion.js';
-import { withoutEffect } from '../../checks/shared/judge.js';
-import { historyOf, verdictOf } from '../../checks/testing.js';
+import mutualExclusion from '../../judge/checks/mutual-exclusion.js';
+import { withoutEffect } from '../../judge/checks/shared/run-checks.js';
+import { historyOf, verdictOf } from '../../judge/checks/testing.js';
 import type { Finding, Reporter } from '../shared/page.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';

@@ -1,7 +1,7 @@
 import type { Result, RunResult, Verdict } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent } from '../../base/units.js';
-import { isExclusion, isInvalid, isViolation, violationsOrUndecided } from '../../checks/shared/judge.js';
-import { invalidity } from '../../checks/shared/run-validity.js';
+import { isExclusion, isInvalid, isViolation, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import { invalidity } from '../../measure/metrics/run-validity.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';

@@ -12,8 +12,8 @@ import {
   type AgainstDocument,
   type RealTimePart,
   type Version,
-} from '../../run/compare/against-document.js';
-import type { CostChange } from '../../run/compare/cost-changes.js';
+} from '../../measure/compare/against-document.js';
+import type { CostChange } from '../../measure/compare/cost-changes.js';
 import {
   coverageText,
   lockFindingText,

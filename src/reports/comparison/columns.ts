@@ -1,7 +1,7 @@
-import type { CompareDocument } from '../../run/compare/document.js';
-import type { SideCounts } from '../../run/compare/exact.js';
-import type { Metric } from '../../run/compare/judge.js';
-import { sides } from '../../run/compare/plan.js';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import type { SideCounts } from '../../measure/compare/exact.js';
+import type { Metric } from '../../measure/compare/judge.js';
+import { sides } from '../../measure/compare/plan.js';
 import type { Field, Page } from '../shared/page.js';
 
 type Columns = Readonly<Record<string, (document: CompareDocument, metric: Metric) => Field>>;

@@ -1,8 +1,8 @@
 /** Says how a cost has changed, and why. A cause is named only if the runs show it. */
 import { formatFigure, formatNumber, formatSettingMs } from '../../base/units.js';
 import { costKinds, type CostName, type Costs, type JobCommand, type Origin } from '../../contract/index.js';
-import type { AgainstDocument } from '../../run/compare/against-document.js';
-import type { CostChange } from '../../run/compare/cost-changes.js';
+import type { AgainstDocument } from '../../measure/compare/against-document.js';
+import type { CostChange } from '../../measure/compare/cost-changes.js';
 import { leftText, originText } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { CompareDocument } from '../../run/compare/document.js';
-import type { WorkerSetResults } from '../../run/compare/generation.js';
-import { documentOf, generationsOf, plan, side, still, type World } from '../../run/compare/testing.js';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import type { WorkerSetResults } from '../../measure/compare/generation.js';
+import { documentOf, generationsOf, plan, side, still, type World } from '../../measure/compare/testing.js';
 import markdown from '../markdown.js';
 import { outcomesOf, printed } from '../shared/testing.js';
 import table from '../table.js';

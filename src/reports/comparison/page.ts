@@ -1,7 +1,7 @@
-import type { CompareDocument } from '../../run/compare/document.js';
-import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../run/compare/earlier-fields.js';
-import type { Metric } from '../../run/compare/judge.js';
-import { sides } from '../../run/compare/plan.js';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../measure/compare/earlier-fields.js';
+import type { Metric } from '../../measure/compare/judge.js';
+import { sides } from '../../measure/compare/plan.js';
 import { outcomeOf, type ChartPoint, type Page, type Table, type TestCase } from '../shared/page.js';
 import { csvTableOf } from './columns.js';
 import {

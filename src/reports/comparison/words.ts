@@ -1,9 +1,9 @@
 import { formatCount, formatNumber, formatPercent, formatRate, formatSettingMs, formatUs } from '../../base/units.js';
-import { calibrationOf, floorsOf } from '../../run/compare/calibration.js';
-import type { CompareDocument } from '../../run/compare/document.js';
-import type { SideCounts } from '../../run/compare/exact.js';
-import type { Metric, MetricName } from '../../run/compare/judge.js';
-import { contended, sides, type Side } from '../../run/compare/plan.js';
+import { calibrationOf, floorsOf } from '../../measure/compare/calibration.js';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import type { SideCounts } from '../../measure/compare/exact.js';
+import type { Metric, MetricName } from '../../measure/compare/judge.js';
+import { contended, sides, type Side } from '../../measure/compare/plan.js';
 import { highestRate } from '../shared/evidence.js';
 import { inWords, plural } from '../shared/text.js';
 

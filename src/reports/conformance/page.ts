@@ -8,7 +8,7 @@ import {
   type CaseVerdict,
   type ConformDocument,
   type ContestantResult,
-} from '../../conform/results.js';
+} from '../../judge/conform/results.js';
 import {
   outcomeOf,
   type Block,

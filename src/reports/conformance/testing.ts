@@ -1,4 +1,4 @@
-import type { CaseResult, ConformDocument, ContestantResult } from '../../conform/results.js';
+import type { CaseResult, ConformDocument, ContestantResult } from '../../judge/conform/results.js';
 
 export const nasty = 'two <were> "inside" & \u0000 ]]> 100 %, a: b\nat once';
 

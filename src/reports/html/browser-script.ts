@@ -1,4 +1,4 @@
-/** Puts the compiled files of `src/player` into one script for a web page that loads nothing from the network. */
+/** Puts the compiled files of `src/reports/player` into one script for a web page that loads nothing from the network. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
@@ -14,7 +14,7 @@ export function browserScript(name: 'debate' | 'stories'): string {
     // A file comes after the files that it imports.
     texts.set(file.href, code.replace(/^import .*$/gm, '').replace(/^export /gm, ''));
   };
-  add(new URL(`../../player/${name}.js`, import.meta.url));
+  add(new URL(`../player/${name}.js`, import.meta.url));
   return `(() => {${[...texts.values()].join('')}})();`;
 }
 

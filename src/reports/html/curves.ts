@@ -1,7 +1,7 @@
 /** Draws latency by percentile, latency by load, and results by option, each as SVG with a logarithmic y-axis. */
 import type { LatencyName, StoredHistograms } from '../../contract/index.js';
 import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js';
-import { percentileCurve } from '../../record/hdr-text.js';
+import { percentileCurve } from '../../measure/record/hdr-text.js';
 import type { Trend } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { forBothLayouts, labelHeight, pathOf, shortened, type Layout, type Point } from './drawing.js';

@@ -1,9 +1,9 @@
 /** The three questions of a scorecard, with their answers. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { productNames } from '../../base/server-variables.js';
-import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../run/scorecard-choice.js';
-import { mistakesOf, type ScorecardRow } from '../../run/scorecard-row.js';
-import { situations } from '../../run/scorecard-tests.js';
+import { productNames } from '../../base/user-code/server-variables.js';
+import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../judge/scorecard/choice.js';
+import { mistakesOf, type ScorecardRow } from '../../judge/scorecard/row.js';
+import { situations } from '../../judge/scorecard/tests.js';
 import { codeHint, lockNotes, mistakeText } from '../shared/lock-findings.js';
 import type { Question } from '../shared/page.js';
 import { inWords } from '../shared/text.js';

@@ -1,10 +1,10 @@
 /** The words in the cells of a scorecard, and what each cell says on a click. */
 import { formatCount, noFigure } from '../../base/units.js';
 import type { FaultOutcome } from '../../contract/index.js';
-import type { ScorecardCell } from '../../run/scorecard-cell.js';
-import { cellOf, isOpen, isOutOfReach } from '../../run/scorecard-choice.js';
-import type { ScorecardRow } from '../../run/scorecard-row.js';
-import type { Situation } from '../../run/scorecard-tests.js';
+import type { ScorecardCell } from '../../judge/scorecard/cell.js';
+import { cellOf, isOpen, isOutOfReach } from '../../judge/scorecard/choice.js';
+import type { ScorecardRow } from '../../judge/scorecard/row.js';
+import type { Situation } from '../../judge/scorecard/tests.js';
 import type { Cell } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 

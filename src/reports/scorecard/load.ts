@@ -1,9 +1,9 @@
 /** Writes the sentences and the table about the load of a user's system. */
 import { formatCount, formatNumber, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import type { Load } from '../../contract/index.js';
-import { assumedPauseMs, shortagesOf } from '../../run/load-limits.js';
-import { usualSettings, type LoadResult, type Tuning } from '../../run/scorecard-load.js';
-import type { ScorecardRow } from '../../run/scorecard-row.js';
+import { assumedPauseMs, shortagesOf } from '../../judge/scorecard/load-limits.js';
+import { usualSettings, type LoadResult, type Tuning } from '../../judge/scorecard/load.js';
+import type { ScorecardRow } from '../../judge/scorecard/row.js';
 import { numberCell, type Block, type Cell } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 

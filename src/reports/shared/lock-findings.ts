@@ -12,7 +12,7 @@ import type {
 } from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatMs } from '../../base/units.js';
-import { serverUseText } from '../../base/server-use.js';
+import { serverUseText } from '../../base/user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { inWords, plural } from './text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';

@@ -8,7 +8,7 @@ import {
   type Story,
   type StoryEvent,
 } from '../../contract/index.js';
-import { productNames } from '../../base/server-variables.js';
+import { productNames } from '../../base/user-code/server-variables.js';
 import { formatCount } from '../../base/units.js';
 import { coverageText, eventText, lockFindingText, noteTexts, untestedText } from '../shared/lock-findings.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';

@@ -2,9 +2,9 @@
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { median } from '../../base/statistics.js';
-import { heldTwice } from '../../checks/shared/judge.js';
-import { invalidity, rateReached } from '../../checks/shared/run-validity.js';
-import { settingsText, type Study } from '../../run/study.js';
+import { heldTwice } from '../../judge/checks/shared/run-checks.js';
+import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
+import { settingsText, type Study } from '../../measure/studies/study.js';
 import { failureAnswer, safetyAnswer } from '../benchmark/answer.js';
 import { runsWithoutLock } from '../benchmark/contestant.js';
 import { groupBy, inWords, plural } from '../shared/text.js';

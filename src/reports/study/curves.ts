@@ -1,6 +1,6 @@
 /** Builds the charts of a study, which have one of the varied options on the x-axis. */
 import type { RunResult } from '../../contract/index.js';
-import { settingsText, type Study } from '../../run/study.js';
+import { settingsText, type Study } from '../../measure/studies/study.js';
 import { throughputOf } from '../benchmark/contestant.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';

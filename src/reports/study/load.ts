@@ -2,8 +2,8 @@
  * Finds the load at which clients begin to wait much longer. In a chart of the waiting time, the curve bends there.
  */
 import type { RunResult } from '../../contract/index.js';
-import { rateReached } from '../../checks/shared/run-validity.js';
-import type { Study } from '../../run/study.js';
+import { rateReached } from '../../measure/metrics/run-validity.js';
+import type { Study } from '../../measure/studies/study.js';
 import { isValid, resultsOf } from './measured.js';
 
 /** The curve bends where clients wait more than this many times as long as with the lowest load. */

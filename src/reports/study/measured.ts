@@ -1,6 +1,6 @@
 import type { Result, RunResult, Settings } from '../../contract/index.js';
-import { invalidity } from '../../checks/shared/run-validity.js';
-import type { Study } from '../../run/study.js';
+import { invalidity } from '../../measure/metrics/run-validity.js';
+import type { Study } from '../../measure/studies/study.js';
 
 /** The result of one lock in one run of a study. */
 export interface Measured {

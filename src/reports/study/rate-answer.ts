@@ -1,9 +1,9 @@
 /** Says how many requests per second a lock can take: for several values of `--rate`, and for `--rate max`. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount, formatUs } from '../../base/units.js';
-import { rateReached } from '../../checks/shared/run-validity.js';
-import { rateRangeOf, type RatedRun } from '../../run/rate-search.js';
-import type { Study } from '../../run/study.js';
+import { rateReached } from '../../measure/metrics/run-validity.js';
+import { rateRangeOf, type RatedRun } from '../../measure/studies/rate-search.js';
+import type { Study } from '../../measure/studies/study.js';
 import { thresholdText } from '../benchmark/facts.js';
 import { inWords } from '../shared/text.js';
 import { curvesOf } from './curves.js';

@@ -1,6 +1,6 @@
 import { exitCodes, type RunResult, type Settings } from '../../contract/index.js';
 import { combinationsOf } from '../../plan/study.js';
-import type { Study } from '../../run/study.js';
+import type { Study } from '../../measure/studies/study.js';
 import { result } from '../benchmark/testing.js';
 
 /** Creates a study. `runsOf` returns the results for one combination, or null if it was not measured. */

@@ -3,7 +3,7 @@
  * itself, because the error messages would otherwise depend on the client library.
  */
 import { LockbenchError, type Command, type Reply, type ScriptDecl } from '../../../contract/index.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { accessError } from '../server-errors.js';
 import type { ReplyHandler, RawConnection } from './raw-connection.js';
 

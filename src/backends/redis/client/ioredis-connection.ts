@@ -5,7 +5,7 @@
 import { Command as IoredisCommand, Redis } from 'ioredis';
 import { atTurnEnd } from '../../../base/event-loop-turn.js';
 import type { Command } from '../../../contract/index.js';
-import { serverNameOption, type NodeEndpoint } from '../../shared/endpoint.js';
+import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import {
   tell,
   type RawReply,

@@ -4,7 +4,7 @@
  */
 import { after } from '../../../base/clock.js';
 import type { LockbenchError, ScriptDecl } from '../../../contract/index.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { performHandshake, type RoleAddress } from './handshake.js';
 import { LockConnection } from './lock-connection.js';
 import type { RoundMeter } from '../../shared/client.js';

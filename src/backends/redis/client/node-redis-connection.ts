@@ -4,7 +4,7 @@
  */
 import { createClient, ErrorReply } from 'redis';
 import type { Command } from '../../../contract/index.js';
-import { serverNameOption, type NodeEndpoint } from '../../shared/endpoint.js';
+import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import {
   tell,
   type RawReply,

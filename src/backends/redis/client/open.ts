@@ -1,7 +1,7 @@
 import { after, delay, nowMs, yieldTurn } from '../../../base/clock.js';
 import { once } from '../../../base/once.js';
 import type { ClientName, LockbenchError, NodeFailure, RedisNode, ScriptDecl } from '../../../contract/index.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { RoundMeter, type Meter, clientOf, type ClientRequest, type BackendClient } from '../../shared/client.js';
 import type { LinkSettings } from './link.js';
 import { ClientNode } from './node.js';

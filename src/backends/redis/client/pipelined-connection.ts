@@ -6,7 +6,7 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { Fifo } from '../../../base/fifo.js';
 import type { Command, Reply } from '../../../contract/index.js';
-import { serverNameOption, type NodeEndpoint } from '../../shared/endpoint.js';
+import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import { pipelinedOptions } from './client-options.js';
 import { frameOf, ReplyReader } from './resp.js';
 import type { ReplyHandler, RawConnection, RawConnectionEvents } from './raw-connection.js';

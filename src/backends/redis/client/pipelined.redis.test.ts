@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { yieldTurn } from '../../../base/clock.js';
 import { seededRandom } from '../../../base/random.js';
 import type { Command, RedisNode } from '../../../contract/index.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { openNodes, type NodeSet } from './open.js';
 import { ask, askWithin, incarnationOf, longTimeoutMs, settings, startServer, until } from './testing.js';
 import type { TestServer } from './testing.js';

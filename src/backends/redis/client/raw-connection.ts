@@ -3,7 +3,7 @@
  * the library could then send a command twice.
  */
 import type { Command, Reply } from '../../../contract/index.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 
 /**
  * Receives the result of one command: `reply`, or `refuse` if the server answers with an error. The results arrive in

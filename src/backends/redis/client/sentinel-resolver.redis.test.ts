@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { noCancel } from '../../../base/cancel.js';
 import { delay } from '../../../base/clock.js';
-import { openServers, type RunningServers, type ServerHost } from '../../servers.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import { openServers, type RunningServers, type ServerHost } from '../../open-servers.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { openNodes, type NodeSet } from './open.js';
 import { ask, clients, incarnationOf, settings, tell, until } from './testing.js';
 

@@ -5,7 +5,7 @@
  */
 import { after } from '../../../base/clock.js';
 import type { Command, RedisConnection, Reply } from '../../../contract/index.js';
-import type { NodeEndpoint, SentinelRole } from '../../shared/endpoint.js';
+import type { NodeEndpoint, SentinelRole } from '../../../servers/endpoint.js';
 import { PersistentConnection, type LinkSettings } from './link.js';
 import { RoundMeter } from '../../shared/client.js';
 import { fixedAddress, type RoleAddress } from './handshake.js';

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { delay, nowMs } from '../../../base/clock.js';
 import type { Command, Failure, RedisConnection, RedisNode, Reply } from '../../../contract/index.js';
 import { startRedis } from '../redis-process.testing.js';
-import type { ServerProcess } from '../../shared/server-process.js';
-import { makeRunFolder, removeRunFolder } from '../../shared/guardian.js';
-import type { NodeEndpoint } from '../../shared/endpoint.js';
+import type { ServerProcess } from '../../../servers/server-process.js';
+import { makeRunFolder, removeRunFolder } from '../../../servers/guardian.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import type { ClientSettings } from './open.js';
 
 export const clients = ['ioredis', 'node-redis', 'pipelined'] as const;

@@ -1,0 +1,131 @@
+/** The functions of the npm package that run benchmarks. They also accept the arguments of earlier versions. */
+import { resolve } from 'node:path';
+import {
+  LockbenchError,
+  planSchemaVersion,
+  type Addresses,
+  type Endpoint,
+  type LockStrategy,
+  type Plan,
+  type PortName,
+  type Result,
+  type StrategyPlan,
+} from '../contract/index.js';
+import { addressesInFirstVersion, addressesOf, withEarlierNames, withEngine } from '../base/earlier-names.js';
+import { omit } from '../base/omit.js';
+import { missingLibrary } from '../base/packages.js';
+import { loadPluginFile } from '../base/plugins.js';
+import type { NodeEndpoint } from '../servers/endpoint.js';
+import { openCatalogue as openCurrentCatalogue, type Catalogue as CurrentCatalogue } from '../plan/catalogue.js';
+import { checkStrategy } from '../plan/check-strategy.js';
+import type { RawOptions } from '../plan/options.js';
+import { resolvePlan as resolveCurrentPlan } from '../plan/resolve.js';
+import { parseStoredPlan, restorePlan, storedOptions } from '../plan/stored-plan.js';
+import {
+  runBenchmark as runCurrentBenchmark,
+  type BenchmarkOptions as CurrentOptions,
+} from '../measure/run/benchmark.js';
+
+/** The earlier name of `backend`. */
+interface WithEngine {
+  readonly engine: PortName;
+}
+
+export interface Catalogue extends CurrentCatalogue {
+  readonly strategies: readonly (LockStrategy & WithEngine)[];
+  /** Errors for locks whose package is not installed. The key is the name of the lock. */
+  readonly missing: ReadonlyMap<string, LockbenchError>;
+}
+
+export interface EarlierPlan extends Omit<Plan, 'external' | 'strategies'> {
+  /** Addresses of Redis servers. */
+  readonly external: readonly Endpoint[];
+  /** Addresses of all other servers. */
+  readonly addresses: Addresses;
+  readonly strategies: readonly (StrategyPlan & WithEngine)[];
+}
+
+export interface BenchmarkOptions extends CurrentOptions {
+  /** The earlier name of `external.redis`. */
+  readonly endpoints?: readonly NodeEndpoint[];
+  /** The earlier name of all other addresses in `external`. */
+  readonly addresses?: Addresses<NodeEndpoint>;
+}
+
+/** Earlier versions expected the paths of the user's own locks, such as `['./our-lock.mjs']`, instead of options. */
+export async function openCatalogue(given: RawOptions | readonly string[] = {}): Promise<Catalogue> {
+  const paths = isList(given) ? (given as readonly string[]) : [];
+  const catalogue = await openCurrentCatalogue(isList(given) ? {} : given);
+  const files = new Map(catalogue.files);
+  for (const path of paths) {
+    const file = resolve(path);
+    files.set(path, { file, strategy: checkStrategy(path, await loadPluginFile<LockStrategy>('strategy', file)) });
+  }
+  const missing = new Map<string, LockbenchError>();
+  for (const strategy of catalogue.strategies) {
+    const error = missingLibrary(strategy);
+    if (error !== null) missing.set(strategy.name, error);
+  }
+  return { ...catalogue, files, missing, strategies: catalogue.strategies.map(withEngine) };
+}
+
+type CurrentArguments = readonly [seed: number, external?: Addresses];
+type EarlierArguments = readonly [redis: readonly Endpoint[], seed: number, addresses?: Addresses];
+
+export function resolvePlan(raw: RawOptions, catalogue: CurrentCatalogue, ...rest: CurrentArguments): Plan;
+export function resolvePlan(raw: RawOptions, catalogue: CurrentCatalogue, ...rest: EarlierArguments): EarlierPlan;
+export function resolvePlan(
+  raw: RawOptions,
+  catalogue: CurrentCatalogue,
+  ...rest: CurrentArguments | EarlierArguments
+): Plan | EarlierPlan {
+  if (!isList(rest[0])) return resolveCurrentPlan(raw, catalogue, checkSeed(rest[0]), rest[1] as Addresses);
+  const [redis, seed, addresses] = rest as EarlierArguments;
+  const plan = resolveCurrentPlan(raw, catalogue, checkSeed(seed), addressesOf(redis, addresses));
+  return Object.freeze({ ...plan, ...addressesInFirstVersion(plan), strategies: plan.strategies.map(withEngine) });
+}
+
+/** For a plan in the earlier form, the result has the earlier form too. */
+export async function runBenchmark(
+  plan: Plan | EarlierPlan,
+  { endpoints, addresses, ...options }: BenchmarkOptions,
+): Promise<Result> {
+  const hasAddresses = endpoints !== undefined || addresses !== undefined;
+  const external = hasAddresses ? { external: addressesOf(endpoints ?? [], addresses) } : {};
+  const result = await runCurrentBenchmark(await toCurrentPlan(plan), { ...options, ...external });
+  if (!isEarlierPlan(plan)) return withEarlierNames(result);
+  const { firstVersionOf } = await import('../reports/benchmark/first-version.js');
+  return firstVersionOf(result) as Result;
+}
+
+function isEarlierPlan(plan: Plan | EarlierPlan): plan is EarlierPlan {
+  return isList(plan.external);
+}
+
+async function toCurrentPlan(plan: Plan | EarlierPlan): Promise<Plan> {
+  if (!isEarlierPlan(plan)) return plan;
+  if (plan.schemaVersion !== planSchemaVersion) {
+    // The program has read the plan from a file.
+    const stored = parseStoredPlan(JSON.stringify(plan));
+    return restorePlan(stored, await openCurrentCatalogue(storedOptions(stored)));
+  }
+  const { external, addresses, strategies, ...same } = plan;
+  return {
+    ...same,
+    external: addressesOf(external, addresses),
+    strategies: strategies.map((strategy) => omit(strategy, 'engine')),
+  };
+}
+
+function checkSeed(seed: unknown): number {
+  if (typeof seed === 'number') return seed;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `resolvePlan() needs a number as its seed, but got ${JSON.stringify(seed)}`,
+    'Example: resolvePlan(options, catalogue, 42)',
+  );
+}
+
+function isList(value: unknown): value is readonly unknown[] {
+  return Array.isArray(value);
+}

@@ -1,0 +1,41 @@
+/**
+ * Lua scripts with the function `model`, which does the same in the simulated Redis database of earlier versions. lockbench
+ * itself does not need it any more.
+ */
+import type { ScriptDecl } from '../../contract/index.js';
+import {
+  raiseFence as currentRaiseFence,
+  takeWithFence as currentTakeWithFence,
+} from '../../../strategies/shared/fences.js';
+import {
+  compareAndDelete as currentCompareAndDelete,
+  compareAndExpire as currentCompareAndExpire,
+  script as currentScript,
+} from '../../../strategies/shared/scripts.js';
+
+type Model = NonNullable<ScriptDecl['model']>;
+export type ModelledScript = ScriptDecl & { readonly model: Model };
+
+const withModel = (decl: ScriptDecl, model: Model): ModelledScript => ({ ...decl, model });
+
+export function script(name: string, lua: string, model: Model, keys = 1): ModelledScript {
+  return withModel(currentScript(name, lua, keys), model);
+}
+
+export const compareAndDelete = withModel(currentCompareAndDelete, (db, [key = ''], [token]) =>
+  db.get(key) === token && db.del(key) ? 1 : 0,
+);
+
+export const compareAndExpire = withModel(currentCompareAndExpire, (db, [key = ''], [token, ttlMs]) =>
+  db.get(key) === token && db.pexpire(key, Number(ttlMs)) ? 1 : 0,
+);
+
+export const takeWithFence = withModel(currentTakeWithFence, (db, [key = '', counter = ''], [token = '', ttlMs]) =>
+  db.setIfAbsent(key, token, Number(ttlMs)) ? db.incr(counter) : 0,
+);
+
+export const raiseFence = withModel(currentRaiseFence, (db, [key = '', counter = ''], [token, fence = '0']) => {
+  if (db.get(key) !== token) return 0;
+  if (Number(db.get(counter) ?? 0) < Number(fence)) db.set(counter, fence, null);
+  return 1;
+});

@@ -1,0 +1,54 @@
+/** Does the work of the export `simulate()`. Runs in a child process, because a test may have replaced its own timers. */
+import { answerRequests } from '../base/child-process.js';
+import { LockbenchError } from '../contract/index.js';
+import { setLoading } from '../base/user-code/load-limit.js';
+import { nearest } from '../base/plugins.js';
+import { simulationText } from '../reports/simulation/page.js';
+import { removeCheckouts } from '../plan/revisions/checkout.js';
+import { parsedOption } from '../cli/args.js';
+import { planSimulation, runSimulation, simulateCommand } from '../cli/simulate-options.js';
+import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate.js';
+
+const known: Readonly<Record<keyof SimulateOptions, true>> = {
+  env: true,
+  backend: true,
+  sql: true,
+  realTime: true,
+  client: true,
+  nodes: true,
+  topology: true,
+  replicas: true,
+  fault: true,
+  stories: true,
+  story: true,
+  seed: true,
+  pairs: true,
+  accept: true,
+  loadTimeout: true,
+};
+
+function refuseUnknown(options: object): void {
+  const names = Object.keys(known);
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown === undefined) return;
+  const [similar] = nearest(unknown, names);
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `simulate() has no option "${unknown}". ${similar === undefined ? `Its options are ${names.join(', ')}.` : `Did you mean "${similar}"?`}`,
+  );
+}
+
+answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
+  refuseUnknown(options);
+  setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
+  const given = { ...options, 'real-time': options.realTime };
+  const simulation = await planSimulation(lock, given)
+    .then((plan) => runSimulation({ ...plan, signal: new AbortController().signal }))
+    // The parent kills this process after the answer.
+    .finally(removeCheckouts);
+  const message = simulationText(simulation, simulateCommand(lock, given));
+  const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
+  // A test that checks only `isBroken` must not pass without a result.
+  if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);
+  return { kind: 'simulated', result: { ...simulation, isBroken, message } };
+});

@@ -1,0 +1,105 @@
+/**
+ * Chooses the servers of a run. If the user gives server addresses, lockbench uses these servers. Otherwise, it starts
+ * servers as local processes, or in Docker containers if no server program is installed.
+ */
+import { LockbenchError, type BackendName, type StrategyPlan, type Topology } from '../contract/index.js';
+import type { BackendServers, ServerSettings } from '../servers/backend-servers.js';
+import type { ServerHost } from '../servers/host.js';
+
+export type { ServerControl } from '../servers/host.js';
+export type { Disturbances } from '../servers/admin-commands.js';
+export type { RunningServers, ServerHost, ServerNeeds } from '../servers/host.js';
+export type { RelayPeers, ServerSettings } from '../servers/backend-servers.js';
+export type { ShimNeeds } from '../servers/preload/preload.js';
+
+const backends: Readonly<Record<BackendName, () => Promise<BackendServers>>> = {
+  redis: async () => (await import('./redis/redis-servers.js')).redisServers,
+  postgres: async () => (await import('./postgres/postgres-servers.js')).postgresServers,
+  etcd: async () => (await import('./etcd/etcd-servers.js')).etcdServers,
+  zookeeper: async () => (await import('./zookeeper/zookeeper-servers.js')).zookeeperServers,
+};
+
+/**
+ * Prepares the servers of one backend, but does not start them yet. Rejects with NO_REDIS or NO_SERVER if there is
+ * neither a server program nor Docker.
+ */
+export async function openServers(name: BackendName, settings: ServerSettings): Promise<ServerHost> {
+  const { kind, persistence } = settings;
+  if (settings.keyPrefix === '')
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      '--key-prefix must not be empty, because an empty prefix matches every key on the server',
+    );
+  const backend = await backends[name]();
+  const { external = {} } = settings;
+  const endpoints = external[name] ?? [];
+  if (endpoints.length > 0) {
+    const { ExternalHost } = await import('../servers/external-host.js');
+    return new ExternalHost(backend, endpoints, settings);
+  }
+  if (kind === 'external' && Object.values(external).every((given) => given.length === 0))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--servers external also needs the option ${backend.option}`,
+      `List the addresses of your servers: ${backend.option} host:port,host:port,...`,
+    );
+  const found = kind === 'container' ? { missing: '' } : backend.findProcesses(persistence);
+  if (!('missing' in found)) {
+    const { ProcessHost } = await import('../servers/process-host.js');
+    return new ProcessHost(backend, found, settings);
+  }
+  if (kind === 'process')
+    throw backend.unavailable(`${found.missing}. Docker is not used, because --servers process is set`);
+  const engine = await (await import('../servers/docker-engine.js')).dockerEngine();
+  if (!engine.available)
+    throw backend.unavailable(
+      [found.missing, `Docker is not available (${engine.reason})`].filter((reason) => reason !== '').join('. '),
+    );
+  const { ContainerHost } = await import('../servers/container-host.js');
+  return new ContainerHost(backend, backend.containers(settings), settings);
+}
+
+type DesignWithServers = Pick<StrategyPlan, 'backend'> & { readonly topology: Topology };
+
+/**
+ * Gives access to the servers of a run. Each backend, such as Redis or etcd, is prepared when it is needed for the
+ * first time.
+ */
+export class ServerHosts {
+  readonly #open = new Map<BackendName, Promise<ServerHost>>();
+
+  constructor(private readonly settings: ServerSettings) {}
+
+  /** Returns the object that starts the servers of this backend. The first call for a backend creates the object. */
+  hostFor(name: BackendName): Promise<ServerHost> {
+    let host = this.#open.get(name);
+    if (host === undefined) this.#open.set(name, (host = openServers(name, this.settings)));
+    return host;
+  }
+
+  /** Returns whether the user has given addresses of running servers for this backend. */
+  isExternal(name: BackendName): boolean {
+    return (this.settings.external?.[name] ?? []).length > 0;
+  }
+
+  /**
+   * Prepares the servers for all lock designs, so that a missing server program is reported before the measurement
+   * starts.
+   */
+  async all(designs: readonly DesignWithServers[]): Promise<readonly ServerHost[]> {
+    const backends = designs.filter(({ topology }) => topology.kind !== 'none').map(({ backend }) => backend);
+    return Promise.all([...new Set(backends)].map((backend) => this.hostFor(backend)));
+  }
+
+  /** Stops all servers that lockbench has started, and removes their temporary files. May be called twice. */
+  async close(): Promise<void> {
+    await Promise.all(
+      [...this.#open.values()].map((opening) =>
+        opening.then(
+          (host) => host.close(),
+          () => {},
+        ),
+      ),
+    );
+  }
+}

@@ -1,0 +1,123 @@
+/** Notices to which servers the code in this process connects, or keeps it from connecting. */
+import childProcesses from 'node:child_process';
+import { statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
+import { basename } from 'node:path';
+import threads from 'node:worker_threads';
+import type { BackendName } from '../../contract/index.js';
+
+export interface Connected {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Returns `host:port`, with one spelling for all names of this machine. */
+export function addressOf({ host, port }: Connected): string {
+  const plain = host.toLowerCase().replace(/^\[|\]$/g, '');
+  if (plain === 'localhost' || plain === '::1') return `127.0.0.1:${port}`;
+  return `${plain.includes(':') ? `[${plain}]` : plain}:${port}`;
+}
+
+/** Returns the address or the path of the Unix socket in the arguments of `connect`. Null if it is not a server. */
+export function addressIn(args: readonly unknown[]): string | null {
+  // Node calls `connect` with the normalised arguments as an array, or with the arguments of the user.
+  const [first, second] = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
+  const isPath = typeof first === 'string' && !/^\d+$/.test(first);
+  const { port, host, path } = (
+    typeof first === 'object' && first !== null
+      ? first
+      : { [isPath ? 'path' : 'port']: first, host: typeof second === 'string' ? second : undefined }
+  ) as { port?: unknown; host?: string | null; path?: string | null };
+  // tsx looks for its parent process at such a path.
+  if (typeof path === 'string' && path !== '') return /\/tsx-[^/]+\/\d+\.pipe$/.test(path) ? null : path;
+  return addressOf({ host: host || 'localhost', port: Number(port) });
+}
+
+/** Returns whether a Unix socket is newer than this process. Native add-ons talk to their own code through such sockets. */
+function isOwnSocket(address: string): boolean {
+  try {
+    return address.startsWith('/') && statSync(address).ctimeMs > Date.now() - 1000 * process.uptime();
+  } catch {
+    return false;
+  }
+}
+
+/** Connections that lockbench has opened beside those of a user's lock. */
+export const socketsOfLockbench = new WeakSet<object>();
+
+type Connect = (this: Socket, ...args: unknown[]) => Socket;
+
+/**
+ * Calls `onConnect` for each new connection of this process, before the connection is opened. If it returns false, the
+ * socket stays unconnected, and keeps the data that is written to it.
+ */
+export function watchConnections(onConnect: (address: string, socket: Socket) => boolean): void {
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with the socket as `this`
+  const connect = Socket.prototype.connect as Connect;
+  Socket.prototype.connect = function watched(this: Socket & { connecting: boolean }, ...args: unknown[]): Socket {
+    const address = addressIn(args);
+    if (address === null || isOwnSocket(address) || onConnect(address, this)) return connect.apply(this, args);
+    this.connecting = true;
+    return this;
+  } as typeof Socket.prototype.connect;
+}
+
+/** Returns the backend to which a client talks, by the first bytes that it sends. Null if they fit neither Redis nor PostgreSQL. */
+export function protocolOf(first: Buffer | string): BackendName | null {
+  const start = Buffer.from(first.slice(0, 16));
+  if (/^\*\d+\r\n/.test(start.toString())) return 'redis';
+  // After its length, the first message has the version 3, or the number of a request for encryption.
+  return /^0000.{4}(0003|04d2)/.test(start.toString('hex')) ? 'postgres' : null;
+}
+
+/**
+ * Calls `decide` before the first data of a socket is sent or encrypted, with the protocol of this data. If `decide`
+ * returns false, the socket never sends anything.
+ */
+export function beforeFirstByte(socket: Socket, decide: (protocol: BackendName | null) => boolean): void {
+  const sends = (chunk: Buffer | string): boolean => {
+    Reflect.deleteProperty(socket, '_write');
+    Reflect.deleteProperty(socket, '_writev');
+    if (decide(protocolOf(chunk))) return true;
+    socket._write = socket._writev = () => {};
+    return false;
+  };
+  socket._write = (chunk: Buffer | string, encoding, done) => {
+    if (sends(chunk)) socket._write(chunk, encoding, done);
+  };
+  socket._writev = (parts, done) => {
+    if (sends(parts[0]!.chunk as Buffer | string)) socket._writev!(parts, done);
+  };
+}
+
+/**
+ * Calls `onStart` before this process starts code whose connections Node does not see. The argument says what it is,
+ * such as "loads the native add-on glide.node".
+ */
+export function watchUnseenCode(onStart: (what: string) => void): void {
+  const wrap = (target: object, name: string, describe: (first: unknown, second: unknown) => string): void => {
+    const check = ([first, second]: unknown[]): void => {
+      if (!isCompiling()) onStart(describe(first, second));
+    };
+    const watched = new Proxy(Reflect.get(target, name) as (...args: unknown[]) => unknown, {
+      apply: (original, self, args: unknown[]) => (check(args), original.apply(self, args)),
+      construct: (original, args: unknown[], subclass) => (
+        check(args),
+        Reflect.construct(original, args, subclass) as object
+      ),
+    });
+    Reflect.set(target, name, watched);
+  };
+  wrap(process, 'dlopen', (_, file) => `loads the native add-on ${basename(String(file))}`);
+  wrap(childProcesses.ChildProcess.prototype, 'spawn', () => 'starts other programs');
+  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
+    wrap(childProcesses, name, () => 'starts other programs');
+  wrap(threads, 'Worker', () => 'starts threads');
+  syncBuiltinESMExports();
+}
+
+/** tsx compiles TypeScript with esbuild, which uses a thread or a program, but returns only when the work is done. */
+export function isCompiling(): boolean {
+  return new Error().stack?.includes('/node_modules/esbuild/') === true;
+}

@@ -1,0 +1,159 @@
+/** Loads locks and other plug-ins from the files of users. */
+import { basename } from 'node:path';
+import {
+  LockbenchError,
+  type Judgement,
+  type LockModule,
+  type ModuleLock,
+  type StrategyPlan,
+} from '../../contract/index.js';
+import { after } from '../clock.js';
+import { documentPath } from '../documents.js';
+import { withoutLoopWatch } from './endless-loops.js';
+import { loadLimitMs } from './load-limit.js';
+import { readTextFile } from '../small-file.js';
+import { explainImportError, importFile, type UserModule } from './import-file.js';
+import { hidePasswords } from '../passwords.js';
+import { serverVariables } from './server-variables.js';
+import { printable } from '../terminal-text.js';
+
+const execModules = new URL('../../../strategies/shared/exec-module.js', import.meta.url).href;
+
+class SlowLoad extends Error {}
+
+export const slowLoadHint = 'If your app needs more time, set --load-timeout.';
+
+function withinMs<T>(limitMs: number, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stop = after(limitMs, () => reject(new SlowLoad(`loading the file took longer than ${limitMs / 1000} s`)));
+    work.then(resolve, reject).finally(stop);
+  });
+}
+
+/**
+ * Returns the default export of a file, or the lock that runs the command of "exec:python3 our_lock.py". With `isNew`,
+ * a file that was loaded before is loaded again.
+ */
+export async function importPlugin(kind: string, file: string, isNew = false): Promise<unknown> {
+  const command = commandOf(file);
+  if (command !== null) {
+    const { execModule } = (await import(execModules)) as { execModule(program: { command: string }): unknown };
+    return execModule({ command });
+  }
+  let module: UserModule;
+  try {
+    module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));
+  } catch (cause) {
+    const { reason, hint } =
+      cause instanceof SlowLoad ? { reason: cause.message, hint: slowLoadHint } : explainImportError(file, cause);
+    throw new LockbenchError('BAD_PLUGIN', `the ${kind} ${file} cannot be loaded: ${reason}`, hint, { cause });
+  }
+  const { default: exported } = module;
+  // TypeScript can compile `export default` to the field `default` of a CommonJS module.
+  if (isObject(exported) && exported['__esModule'] === true && 'default' in exported) return exported['default'];
+  if (exported !== undefined) return exported;
+  if (isLock(module)) return module;
+  const [name] = Object.keys(module);
+  throw new LockbenchError(
+    'BAD_PLUGIN',
+    `the ${kind} ${file} has no default export${name === undefined ? '' : `, but exports ${name}${lineOfExport(file, name)}`}`,
+    `Export the ${kind} with "export default${name === undefined ? '' : ` ${name}`}". See ${documentPath('own-lock.md')}.`,
+  );
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null;
+}
+
+function lineOfExport(file: string, name: string): string {
+  const lines = readTextFile(file).split('\n');
+  const at = lines.findIndex((line) => /\bexports?\b/.test(line) && line.includes(name));
+  return at === -1 ? '' : ` in line ${at + 1}`;
+}
+
+function commandOf(file: string): string | null {
+  return /^exec:(.*)$/s.exec(file)?.[1] ?? null;
+}
+
+/** Returns the name of a lock from the path of its file, or from its command. */
+export function nameOfFile(file: string): string {
+  const command = commandOf(file);
+  return printable(
+    command === null
+      ? basename(file).replace(/\.[cm]?[jt]s$/, '')
+      : basename(hidePasswords(command).trim().split(/\s+/).at(-1)!),
+  );
+}
+
+/** Returns the function that a lock file exports. Null if the file exports a complete strategy instead. */
+export async function loadLockModule(file: string, isNew = false): Promise<LockModule | null> {
+  return lockModuleOf(await importPlugin('strategy', file, isNew), file);
+}
+
+/** A function with this many parameters is the function `withLock` itself. */
+const withLockParameters = 3;
+
+/** Returns the lock module in what a file exports. Null if the file exports a complete strategy instead. */
+export function lockModuleOf(exported: unknown, file: string): LockModule | null {
+  if (typeof exported === 'function' && !isLock(exported))
+    return exported.length === withLockParameters
+      ? () => ({ withLock: exported }) as unknown as ModuleLock
+      : (exported as LockModule);
+  if (isLock(exported) && (typeof exported === 'function' || !('open' in exported))) return () => exported;
+  if (isObject(exported) && ['judge', 'open', 'topology'].some((field) => field in exported)) return null;
+  throw new LockbenchError(
+    'BAD_PLUGIN',
+    `${file}: ${whyNoLock(exported, 'the file exports')}`,
+    `See ${documentPath('own-lock.md')}.`,
+  );
+}
+
+/** Loads one lock after the other, because each of them gets the addresses of its servers in `process.env`. */
+let loading: Promise<unknown> = Promise.resolve();
+
+/**
+ * Returns a lock module that loads the user's file only when it is called. The addresses of the servers are then known.
+ * The file is loaded again for each call, so that each client has its own connections.
+ */
+export function lockModuleIn(file: string, env: readonly string[], topology: StrategyPlan['topology']): LockModule {
+  return (servers) => {
+    const opened = loading.then(async () => {
+      Object.assign(process.env, serverVariables(env, topology, servers.urls));
+      const module = await loadLockModule(file, true);
+      return module!(servers);
+    });
+    loading = opened.catch(() => {});
+    return opened;
+  };
+}
+
+function isLock(value: unknown): value is ModuleLock {
+  // A class can have the methods as static ones.
+  if (!isObject(value) && typeof value !== 'function') return false;
+  const has = (method: string): boolean => typeof Reflect.get(value, method) === 'function';
+  return has('withLock') || (has('acquire') && has('release'));
+}
+
+/** Returns what is wrong with the object that a lock file has returned, or null if it can be used. */
+export function whyNoLock(lock: unknown, origin = 'the exported function returned'): string | null {
+  if (isLock(lock)) return null;
+  const found = isObject(lock)
+    ? `an object with these fields: ${Object.keys(lock).join(', ') || 'none'}`
+    : String(lock);
+  return `${origin} ${found}. It must be an object with the methods acquire and release, or with the method withLock`;
+}
+
+/** Returns what every lock from a small file promises. */
+export function moduleJudgement({ kind, nodes }: StrategyPlan['topology']): Judgement {
+  return {
+    claims: {
+      exclusion: true,
+      expires: true,
+      ownerRelease: true,
+      toleratesDown: kind === 'quorum' || kind === 'cluster' ? Math.ceil(nodes / 2) - 1 : 0,
+      toleratesLoss: 0,
+      honoursWaitTime: false,
+    },
+    ttl: { minMs: 10, maxMs: 86_400_000 },
+  };
+}

@@ -1,0 +1,26 @@
+/** Says which servers a user's lock uses, if they are not the servers that lockbench has given to it. */
+import type { LockFinding } from '../../contract/index.js';
+
+export function variableAdvice(example: string): string {
+  return `If your app reads the address from an environment variable, name this variable with --env, such as --env ${example}`;
+}
+
+export const envAdvice = variableAdvice('REDIS_URL');
+
+/** Returns what is unusual about the servers that a lock uses. Null if it uses the servers that lockbench has named. */
+export function serverUseText({ name, servers = [], server }: LockFinding): string | null {
+  if (name === 'unused-servers')
+    return `this lock does not use all servers that it was given. It never connected to ${servers.join(', ')}`;
+  if (name !== 'other-servers') return null;
+  return `${otherServersText(servers)}. What happens when a server fails is therefore not decided. ${server === 'PostgreSQL' ? variableAdvice('DATABASE_URL') : envAdvice}`;
+}
+
+/** `what`: the reason, such as "starts threads". */
+export function unseenText(what: string): string {
+  return `lockbench cannot see all connections of this lock, because it ${what}. It must use only the servers that lockbench names`;
+}
+
+export function otherServersText(servers: readonly string[]): string {
+  const where = servers.length === 0 ? 'does not connect to' : `connects to ${servers.join(', ')}, and not to`;
+  return `this lock ${where} the servers that lockbench has given to it`;
+}

@@ -1,0 +1,60 @@
+/**
+ * Checks that the records of a run can be trusted: no record is missing, the records are sorted by time, and no other
+ * user disturbed the run, for example by restarting a server.
+ */
+import type { Check, CountEvidence, CountName, Evidence } from '../../contract/index.js';
+import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
+
+/**
+ * Maximum time for which lockbench itself may stand still, for example because the machine was suspended. After a
+ * longer pause, the results of the run cannot be trusted.
+ */
+const standstillLimitMs = 2000;
+
+/** Returns an error for the report if lockbench itself stood still for too long. Otherwise returns null. */
+export function standstillEvidence(standstillMs: number): CountEvidence | null {
+  if (standstillMs <= standstillLimitMs) return null;
+  return { kind: 'count', what: 'standstill-ms', seen: standstillMs, expected: standstillLimitMs, key: null };
+}
+
+export default {
+  name: 'assumptions',
+  help: 'the records of the run are complete, and nothing disturbed it (the machine was not suspended, for example)',
+  open(history) {
+    const { windowNs, disturbances, standstillMs } = history;
+    let seen = 0;
+    let backwards = 0;
+    let outOfOrder = 0;
+    let lastNs = 0;
+    return {
+      rows: ({ count, enterNs, leaveNs }) => {
+        seen += count;
+        for (let row = 0; row < count; row += 1) {
+          if (!(enterNs[row] > 0 && leaveNs[row] >= enterNs[row])) backwards += 1;
+          if (enterNs[row] < lastNs) outOfOrder += 1;
+          lastNs = enterNs[row];
+        }
+      },
+      close: () => {
+        const missing = recordsMissing(history);
+        if (missing !== null) return undecided(this.name, true, missing);
+        if (seen === 0) return undecided(this.name, true, because('nothing-granted'));
+        const counts: [what: CountName, seen: number, expected: number][] = [
+          ['records-backwards', backwards, 0],
+          ['records-out-of-order', outOfOrder, 0],
+          ['records-read', seen, history.rows.count],
+        ];
+        const wrong: CountEvidence[] = counts.flatMap(([what, found, expected]) =>
+          found === expected ? [] : [{ kind: 'count', what, seen: found, expected, key: null }],
+        );
+        const others: Evidence[] = [
+          ...(windowNs[1] > windowNs[0] ? [] : [because('empty-window')]),
+          ...disturbances.map((text) => ({ kind: 'text' as const, text })),
+          ...[standstillEvidence(standstillMs) ?? []].flat(),
+        ];
+        const violations = wrong.reduce((sum, one) => sum + Math.abs(one.seen - one.expected), others.length);
+        return judged(this.name, true, violations, seen, [...wrong, ...others]);
+      },
+    };
+  },
+} satisfies Check;

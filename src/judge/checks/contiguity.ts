@@ -1,0 +1,73 @@
+/**
+ * Checks that clients do not use the protected data too late, which means after the next holder of the lock has
+ * started. For example, a client is late if it was paused just before its write.
+ */
+import type { Check, ResourceRows } from '../../contract/index.js';
+import { excuseForLateness, judgedIfComplete } from './shared/verdict.js';
+import { SectionFinder, diagramOfGrants, refused, resourceEvidence } from './shared/resource-operations.js';
+
+const maxEvidence = 4;
+
+/**
+ * Two row numbers. `late`: an operation that came too late, because the next holder of the lock had already started.
+ * `newer`: the first operation of this next holder.
+ */
+interface Late {
+  readonly newer: number;
+  readonly late: number;
+}
+
+export default {
+  name: 'contiguity',
+  help: 'when the next holder begins to use the protected data, the previous holder no longer uses it',
+  open(history, context) {
+    // If the lock is only there to avoid double work, two holders at the same time do no harm. This check is then
+    // skipped.
+    if (history.resource?.kind !== 'server' || context.harm?.costOnly === true) return null;
+    const { rows } = history.resource;
+    const { grants, late } = findLate(rows);
+    const described = late.slice(0, maxEvidence).filter(({ newer }) => newer >= 0);
+    const grantsToDraw = new SectionFinder(
+      rows,
+      described.slice(0, 1).flatMap(({ newer, late: operation }) => [newer, operation]),
+    );
+    return {
+      rows: (block) => grantsToDraw.rows(block),
+      close: () => {
+        const evidence = described.map(({ newer, late: operation }, at) => {
+          const diagram =
+            at === 0 ? diagramOfGrants(history, context, rows, [newer, operation], grantsToDraw.found) : null;
+          return resourceEvidence({ what: 'late', diagram }, history, context, rows, operation, newer);
+        });
+        const lateContender = described.length > 0 ? rows.contender[described[0].late] : null;
+        const section = grantsToDraw.found.find(({ contender }) => contender === lateContender);
+        return {
+          ...judgedIfComplete(history, this.name, context.claims.exclusion, late.length, grants, evidence),
+          excuse: excuseForLateness(history, context, section),
+        };
+      },
+    };
+  },
+} satisfies Check;
+
+/** Finds operations that a holder made after the next holder had begun to use it. */
+function findLate(rows: ResourceRows): { readonly grants: number; readonly late: readonly Late[] } {
+  const firstOfNewest = new Map<number, number>();
+  const lastGrant = new Map<number, number>();
+  const late: Late[] = [];
+  let grants = 0;
+  for (let row = 0; row < rows.count; row += 1) {
+    if (refused(rows.op[row])) continue;
+    const [key, contender] = [rows.key[row], rows.contender[row]];
+    const newest = firstOfNewest.get(key) ?? -1;
+    const isNewest = newest >= 0 && rows.contender[newest] === contender && rows.grant[newest] === rows.grant[row];
+    if (isNewest) continue;
+    if (rows.grant[row] <= (lastGrant.get(contender) ?? -1)) late.push({ newer: newest, late: row });
+    else {
+      grants += 1;
+      lastGrant.set(contender, rows.grant[row]);
+      firstOfNewest.set(key, row);
+    }
+  }
+  return { grants, late };
+}

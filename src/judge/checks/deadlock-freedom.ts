@@ -1,0 +1,84 @@
+/** Checks that a lock does not stay free for too long while contenders wait for it. */
+import type { Check, CheckContext, Evidence, History, StallEvidence } from '../../contract/index.js';
+import { GapFinder, type Gap } from './shared/gaps.js';
+import { because, judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
+
+const name = 'deadlock-freedom';
+const busyMachineMs = 1000;
+
+export default {
+  name,
+  help: 'if clients wait for a free lock, one of them soon gets it',
+  open(history, context) {
+    const { claims } = context;
+    const { windowNs, rows } = history;
+    const limitMs = stallLimitMs(context, history);
+    // Searches only within the measured time (`windowNs`), because lockbench stops the contenders afterwards.
+    const watch = new GapFinder(history, { leastNs: limitMs * 1e6, windowNs });
+    return {
+      rows: (block) => watch.rows(block),
+      close: () => {
+        watch.close();
+        const undecidedBy = (reason: Evidence) => undecided(name, claims.expires, reason);
+        if (watch.longest === null) {
+          const runMs = (windowNs[1] - windowNs[0]) / 1e6;
+          if (runMs > limitMs) return judged(name, claims.expires, 0, rows.count, []);
+          return undecidedBy({ kind: 'count', what: 'run-ms', seen: runMs, expected: limitMs, key: null });
+        }
+        if (rows.count === 0 && context.isTtlDoubtful === true) return undecidedBy(because('nothing-granted'));
+        const silent = Math.max(history.silentServers, history.unreachable.length);
+        if (silent > claims.toleratesDown)
+          return undecidedBy({
+            kind: 'count',
+            what: 'servers-silent',
+            seen: silent,
+            expected: claims.toleratesDown,
+            key: null,
+          });
+        const excuse = excuseForStall(history);
+        if (excuse !== null) return undecidedBy(excuse);
+        return judged(name, claims.expires, 1, rows.count, [stallEvidence(history, context, watch.longest)]);
+      },
+    };
+  },
+} satisfies Check;
+
+/**
+ * Returns how long a lock may stay free while contenders wait for it: the sum of the lease, the longest retry delay,
+ * the time for a failover (in runs with faults), and 1 s for a busy machine.
+ */
+export function stallLimitMs({ ttlMs, retryMaxMs, claims }: CheckContext, history: History): number {
+  const failoverMs = history.faults.length > 0 ? (claims.recoversMs ?? 0) : 0;
+  return leaseMs(history, ttlMs) + retryMaxMs + failoverMs + busyMachineMs;
+}
+
+function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {
+  return Math.max(ttlMs, longestLeaseMs);
+}
+
+/**
+ * Returns a reason why the lock may have stayed free although its design is correct, such as missing records. Returns
+ * null if there is no such reason.
+ */
+export function excuseForStall(history: History): Evidence | null {
+  const { standstillMs } = history;
+  if (standstillMs <= busyMachineMs) return recordsMissing(history);
+  return { kind: 'count', what: 'standstill-ms', seen: standstillMs, expected: busyMachineMs, key: null };
+}
+
+export function stallEvidence(
+  history: History,
+  { claims, ttlMs }: CheckContext,
+  { key, fromNs, toNs }: Gap,
+  serversDown: readonly string[] = [],
+): StallEvidence {
+  return {
+    kind: 'stall',
+    key,
+    fromMs: sinceOpeningMs(history, fromNs),
+    untilMs: sinceOpeningMs(history, toNs),
+    serversDown,
+    toleratesDown: claims.toleratesDown,
+    leaseMs: claims.expires ? leaseMs(history, ttlMs) : null,
+  };
+}

@@ -1,0 +1,34 @@
+/**
+ * Checks that a client does not get a lock whose lease has already ended, for example because the answer of the server
+ * was slow. Another client may already have the lock at that time.
+ */
+import { rowFlags, type Check, type LeaseEvidence } from '../../contract/index.js';
+import { judgedIfComplete, leaseEvidence } from './shared/verdict.js';
+
+const maxEvidence = 5;
+
+export default {
+  name: 'granted-in-time',
+  help: 'no client gets a lock whose lease has already ended',
+  open(history, context) {
+    const { exclusion } = context.claims;
+    const hasWrongClocks = history.faults.some(({ breaksClocks }) => breaksClocks);
+    let late = 0;
+    const evidence: LeaseEvidence[] = [];
+    return {
+      rows: (block) => {
+        for (let row = 0; row < block.count; row += 1) {
+          const flags = block.flags[row];
+          if ((flags & rowFlags.lateGrant) === 0) continue;
+          const waitedMs = block.acquireUs[row] / 1000;
+          // After a step of its wall clock, a client can take a new lease for an expired one. This harms nobody.
+          if (hasWrongClocks && waitedMs < context.ttlMs / 2) continue;
+          late += 1;
+          if (evidence.length === maxEvidence) continue;
+          evidence.push({ ...leaseEvidence('granted-late', history, context, block, row), waitedMs });
+        }
+      },
+      close: () => judgedIfComplete(history, this.name, exclusion, late, history.rows.count, evidence),
+    };
+  },
+} satisfies Check;

@@ -1,0 +1,37 @@
+/**
+ * Checks that no keys remain on the servers after all locks have been released. A remaining key blocks its lock until
+ * the TTL ends.
+ */
+import { rowFlags, type Check } from '../../contract/index.js';
+import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
+
+const maxEvidence = 5;
+
+export default {
+  name: 'keys-left',
+  help: 'no lock keys remain on the servers after all clients have released their locks',
+  open(history, context) {
+    const { keysLeft, unreachable, counters } = history;
+    if (keysLeft === null) return null;
+    const claimed = context.claims.ownerRelease;
+    let hasCrashed = false;
+    return {
+      rows: ({ count, flags }) => {
+        for (let row = 0; row < count; row += 1) hasCrashed ||= (flags[row] & rowFlags.open) !== 0;
+      },
+      close: () => {
+        const left = keysLeft.length > 0 ? [because('keys-left', keysLeft.slice(0, maxEvidence))] : [];
+        // If a worker crashed, it could not release its locks. Keys that remain on the servers are then no proof of a
+        // bug in the lock.
+        const missing = recordsMissing(history);
+        if (missing !== null) return undecided(this.name, claimed, missing);
+        if (left.length === 0 && unreachable.length > 0)
+          return undecided(this.name, claimed, because('no-answer', unreachable));
+        if (left.length > 0 && hasCrashed) return undecided(this.name, claimed, because('worker-killed'));
+        if (left.length > 0 && history.hasWaiters === true)
+          return undecided(this.name, claimed, because('still-waiting'));
+        return judged(this.name, claimed, keysLeft.length, counters.attempts, left);
+      },
+    };
+  },
+} satisfies Check;

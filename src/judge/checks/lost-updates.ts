@@ -1,0 +1,69 @@
+/**
+ * Checks that no update of the protected data was lost because two clients worked at the same time. Two signs of a lost
+ * update are a counter that is too low, and two writes of the same value to the same item.
+ */
+import type {
+  Check,
+  CheckContext,
+  CountEvidence,
+  History,
+  CheckResult,
+  ResourceHistory,
+} from '../../contract/index.js';
+import { excuseForLateness, because, judgedIfComplete, undecided } from './shared/verdict.js';
+import { SectionFinder, diagramOfGrants, resourceEvidence, writesSeen } from './shared/resource-operations.js';
+
+const name = 'lost-updates';
+const maxEvidence = 4;
+
+export default {
+  name,
+  help: 'no update of the protected data is lost or made twice',
+  open(history, context) {
+    const { resource } = history;
+    if (resource === null || context.harm?.costOnly === true) return null;
+    if (resource.kind === 'memory') return { close: () => inMemory(history, context, resource) };
+    const { exclusion } = context.claims;
+    const { rows } = resource;
+    const { accepted, repeated } = writesSeen(rows);
+    const grantsToDraw = new SectionFinder(
+      rows,
+      repeated.slice(0, 1).flatMap(({ first, again }) => [first, again]),
+    );
+    return {
+      rows: (block) => grantsToDraw.rows(block),
+      close: () => {
+        if (accepted === 0 && history.lost.length === 0) return undecided(name, exclusion, because('nothing-written'));
+        const evidence = repeated.slice(0, maxEvidence).map(({ first, again }, at) => {
+          const diagram = at === 0 ? diagramOfGrants(history, context, rows, [first, again], grantsToDraw.found) : null;
+          const found = { what: 'written-twice', harm: context.harm?.one ?? null, diagram } as const;
+          return resourceEvidence(found, history, context, rows, again, first);
+        });
+        return {
+          ...judgedIfComplete(history, name, exclusion, repeated.length, accepted, evidence),
+          excuse: excuseForLateness(history, context, grantsToDraw.found[0]),
+        };
+      },
+    };
+  },
+} satisfies Check;
+
+function inMemory(
+  history: History,
+  context: CheckContext,
+  { believed, found }: Extract<ResourceHistory, { kind: 'memory' }>,
+): CheckResult {
+  const evidence: CountEvidence[] = believed.flatMap((expected, key) => {
+    const seen = found[key];
+    // A worker that crashed could not report its last updates, but they are in the shared memory. So the memory may
+    // contain more updates than were reported.
+    const isExplained = seen === expected || (seen > expected && history.lost.length > 0);
+    return isExplained ? [] : [{ kind: 'count', what: 'updates', seen, expected, key }];
+  });
+  const lost = evidence.reduce((sum, { seen, expected }) => sum + Math.abs(expected - seen), 0);
+  const made = believed.reduce((sum, count) => sum + count, 0);
+  return {
+    ...judgedIfComplete(history, name, context.claims.exclusion, lost, made, evidence),
+    excuse: excuseForLateness(history, context, undefined),
+  };
+}

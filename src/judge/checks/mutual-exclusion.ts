@@ -1,0 +1,57 @@
+/**
+ * Checks that a lock is never granted while another contender still has a valid lease. If several contenders get the
+ * lock during the same lease, this counts as one violation.
+ */
+import type { Check, CheckContext, History, OverlapEvidence } from '../../contract/index.js';
+import { overlapDiagram } from './shared/diagram.js';
+import { OverlapSweep, releasedNs, type BrokenLease } from './shared/overlaps.js';
+import { diagramSourceOf, findWrongRelease } from './shared/diagram-source.js';
+import { because, judgedIfComplete, sinceOpeningMs, spanMs, undecided } from './shared/verdict.js';
+
+const maxEvidence = 4;
+
+export default {
+  name: 'mutual-exclusion',
+  help: 'two clients never hold the same lock at the same time (checked with the recorded times)',
+  open(history, context) {
+    const { exclusion } = context.claims;
+    const sweep = new OverlapSweep(history.rows.keys);
+    return {
+      rows: (block) => sweep.rows(block),
+      close: () => {
+        const { count } = history.rows;
+        if (count === 0 && history.lost.length === 0)
+          return undecided(this.name, exclusion, because('nothing-granted'));
+        const evidence = sweep.broken
+          .slice(0, maxEvidence)
+          .map((broken, at) => evidenceOf(history, context, broken, at === 0));
+        return judgedIfComplete(history, this.name, exclusion, sweep.brokenLeases, count, evidence);
+      },
+    };
+  },
+} satisfies Check;
+
+function evidenceOf(history: History, context: CheckContext, broken: BrokenLease, isDrawn: boolean): OverlapEvidence {
+  const story = diagramSourceOf(history);
+  const { inside, entering, entered } = broken;
+  // Looks for a contender that released the lock of the holder by mistake. Skips the search if the lock design prevents
+  // this mistake and the run has faults, because a fault is then the more likely cause.
+  const releasedBy = context.claims.ownerRelease && history.faults.length > 0 ? null : findWrongRelease(story, broken);
+  return {
+    kind: 'overlap',
+    key: inside.key,
+    atMs: sinceOpeningMs(history, entering.enterNs),
+    entering: context.contenderNames(entering.contender),
+    inside: context.contenderNames(inside.contender),
+    leaseLeftMs: spanMs(entering.enterNs, inside.validUntilNs),
+    moreEntered: entered - 1,
+    wrongReleaser:
+      releasedBy === null
+        ? null
+        : {
+            contender: context.contenderNames(releasedBy.contender),
+            lateMs: (releasedNs(releasedBy) - releasedBy.validUntilNs) / 1e6,
+          },
+    diagram: isDrawn ? overlapDiagram(story, context, broken) : null,
+  };
+}

@@ -1,0 +1,38 @@
+/**
+ * Checks that holders stop when their lease ends. If a holder continues and the next contender gets the lock, two
+ * contenders work at the same time. This is a mistake of the holder, not of the lock.
+ */
+import type { Check } from '../../contract/index.js';
+import { excuseForLateness, judgedIfComplete, sinceOpeningMs, spanMs } from './shared/verdict.js';
+import { overlapDiagram } from './shared/diagram.js';
+import { OverlapSweep } from './shared/overlaps.js';
+import { diagramSourceOf } from './shared/diagram-source.js';
+
+export default {
+  name: 'overstay',
+  help: 'a client stops its work before another client gets its lock',
+  open(history, context) {
+    const sweep = new OverlapSweep(history.rows.keys);
+    return {
+      rows: (block) => sweep.rows(block),
+      close: () => {
+        const evidence = sweep.overstayed.slice(0, 1).map((overlap) => ({
+          kind: 'overlap' as const,
+          key: overlap.entering.key,
+          atMs: sinceOpeningMs(history, overlap.entering.enterNs),
+          entering: context.contenderNames(overlap.entering.contender),
+          inside: context.contenderNames(overlap.inside.contender),
+          leaseLeftMs: spanMs(overlap.entering.enterNs, overlap.inside.validUntilNs),
+          moreEntered: 0,
+          wrongReleaser: null,
+          diagram: overlapDiagram(diagramSourceOf(history), context, overlap),
+        }));
+        const excuses = sweep.overstayed.map(({ inside }) => excuseForLateness(history, context, inside));
+        return {
+          ...judgedIfComplete(history, this.name, false, sweep.overstays, history.rows.count, evidence),
+          excuse: excuses.includes(null) ? null : (excuses[0] ?? null),
+        };
+      },
+    };
+  },
+} satisfies Check;

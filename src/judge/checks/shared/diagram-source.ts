@@ -1,0 +1,171 @@
+/** Collects the events for a diagram that shows what clients and servers did with one lock, in the order of time. */
+import type { History, Moment, CheckContext, TraceStep } from '../../../contract/index.js';
+import { releasedNs, sectionOf, type Overlap, type HoldingPeriod } from './overlaps.js';
+
+export interface DiagramSpan {
+  readonly key: number;
+  readonly fromNs: number;
+  readonly toNs: number;
+  /** Numbers of the contenders, in the order of their columns in the diagram. */
+  readonly contenders: readonly number[];
+}
+
+/** The recorded history of a run. `sections` reads only the grants that a diagram needs, instead of all grants. */
+export interface DiagramSource extends Omit<History, 'rows'> {
+  sections(span: Omit<DiagramSpan, 'contenders'>): readonly HoldingPeriod[];
+}
+
+export function diagramSourceOf(history: History): DiagramSource {
+  return {
+    ...history,
+    sections({ key, fromNs, toNs }) {
+      const rows = history.rows.during(key, fromNs, toNs);
+      return Array.from({ length: rows.count }, (_, row) => sectionOf(rows, row));
+    },
+  };
+}
+
+export interface DiagramMoment extends Pick<Moment, 'event' | 'text'> {
+  readonly atNs: number;
+  /** Number of the contender that caused the event. Null if the event is a fault. */
+  readonly contender: number | null;
+  readonly answers?: ReadonlyMap<number, string | null>;
+  readonly hit?: readonly string[];
+}
+
+/**
+ * Maximum time until the answer to a release arrives. The next contender may get the lock before this answer arrives.
+ */
+export const answerNs = 20e6;
+
+/**
+ * Finds a contender that released its lock too late, and so released the lock of the next holder. Returns null if there
+ * is none.
+ */
+export function findWrongRelease(story: DiagramSource, { inside, entering }: Overlap): HoldingPeriod | null {
+  const isSame = (a: HoldingPeriod, b: HoldingPeriod): boolean =>
+    a.contender === b.contender && a.enterNs === b.enterNs;
+  // The late release can belong to a much older grant. So the search also includes grants before the lease of `inside`.
+  const untilNs = inside.validUntilNs === Infinity ? entering.enterNs : inside.validUntilNs;
+  const before = story.sections({
+    key: inside.key,
+    fromNs: inside.enterNs - (untilNs - inside.enterNs),
+    toNs: entering.enterNs,
+  });
+  const found = before.find(
+    (one) =>
+      !isSame(one, inside) &&
+      !isSame(one, entering) &&
+      releasedNs(one) > inside.enterNs &&
+      releasedNs(one) <= entering.enterNs + answerNs &&
+      one.validUntilNs < releasedNs(one),
+  );
+  return found ?? null;
+}
+
+/**
+ * Each grant is recorded twice: in the list of grants, and in the trace of commands. The two times differ by at most
+ * this value.
+ */
+const linkLimitNs = 20e6;
+/**
+ * Events that the diagram does not take from the trace of commands, because the list of grants contains them with more
+ * precise times.
+ */
+const describedByRows: ReadonlySet<string> = new Set(['granted', 'leaves', 'released']);
+
+/**
+ * Returns the commands that the given contenders sent. The trace does not contain the name of the contender, so the
+ * contender is found by the token of its lock.
+ */
+export function traceMoments(story: DiagramSource, context: CheckContext, scene: DiagramSpan): DiagramMoment[] {
+  const steps = story.trace.filter((step) => step.atNs <= scene.toNs && isOfKey(step, scene.key));
+  const owners = ownersOf(steps, story, context, scene);
+  const owned = steps.filter((step) => step.atNs >= scene.fromNs && owners.has(step.token));
+  const moment = ({ atNs, token, what }: TraceStep): DiagramMoment => {
+    return { atNs, event: 'step', contender: owners.get(token)!, text: what };
+  };
+  return [
+    ...owned.filter(({ node, what }) => node === null && !describedByRows.has(what)).map(moment),
+    ...groupCommands(owned.filter(({ node }) => node !== null)).map(({ first, answers }) => ({
+      ...moment(first),
+      answers,
+    })),
+  ];
+}
+
+/**
+ * Returns whether a command is about the lock with the given number. The last number in `key` is the number of the
+ * lock. Commands without a number belong to all locks.
+ */
+function isOfKey({ key }: TraceStep, number: number): boolean {
+  const digits = /(\d+)\D*$/.exec(key);
+  return digits === null || Number(digits[1]) === number;
+}
+
+function ownersOf(
+  steps: readonly TraceStep[],
+  story: DiagramSource,
+  context: CheckContext,
+  scene: DiagramSpan,
+): ReadonlyMap<string, number> {
+  const owners = new Map<string, number>();
+  const granted = steps.filter(isGranted);
+  for (const section of story.sections(scene)) {
+    if (!scene.contenders.includes(section.contender)) continue;
+    const free = granted.filter(({ token }) => !owners.has(token));
+    const token = tokenOf(free, context, section);
+    if (token !== null) owners.set(token, section.contender);
+  }
+  return owners;
+}
+
+/**
+ * Returns when the contender sent its first command to get the lock. If this command was not recorded, returns when the
+ * contender got the lock.
+ */
+export function beganNs({ trace }: DiagramSource, context: CheckContext, section: HoldingPeriod): number {
+  const steps = trace.filter((step) => isOfKey(step, section.key));
+  const token = tokenOf(steps.filter(isGranted), context, section);
+  const first = steps.find((step) => step.token === token)?.atNs ?? Infinity;
+  return Math.min(section.enterNs, first);
+}
+
+function isGranted({ node, what }: TraceStep): boolean {
+  return node === null && what === 'granted';
+}
+
+/**
+ * Returns the lock token that the contender used in `section`. To find it, compares the time of `section` with the
+ * times in `granted`. Returns null if no time is close enough.
+ */
+function tokenOf(granted: readonly TraceStep[], context: CheckContext, section: HoldingPeriod): string | null {
+  const worker = context.workerOf(section.contender);
+  const distanceNs = ({ atNs }: TraceStep): number => Math.abs(atNs - section.enterNs);
+  const near = granted.filter((step) => (worker === null || step.worker === worker) && distanceNs(step) <= linkLimitNs);
+  return near.sort((a, b) => distanceNs(a) - distanceNs(b)).at(0)?.token ?? null;
+}
+
+interface CommandGroup {
+  readonly first: TraceStep;
+  readonly answers: Map<number, string | null>;
+}
+
+/**
+ * Redlock sends the same command to several servers. Combines these commands into one group, because the diagram shows
+ * them as one event.
+ */
+function groupCommands(steps: readonly TraceStep[]): CommandGroup[] {
+  const all: CommandGroup[] = [];
+  const latest = new Map<string, CommandGroup>();
+  for (const step of steps) {
+    const [name, node] = [`${step.token} ${step.what}`, step.node!];
+    let group = latest.get(name);
+    if (group === undefined || (step.answer === null && group.answers.has(node))) {
+      latest.set(name, (group = { first: step, answers: new Map() }));
+      all.push(group);
+    }
+    group.answers.set(node, step.answer);
+  }
+  return all;
+}

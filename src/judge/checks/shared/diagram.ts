@@ -1,0 +1,235 @@
+/**
+ * Creates the data for a diagram that shows step by step what clients and servers did with one lock before an error.
+ */
+import {
+  duringLimit,
+  resourceOps,
+  rowFlags,
+  type CheckContext,
+  type Diagram,
+  type Moment,
+} from '../../../contract/index.js';
+import { releasedNs, type Overlap } from './overlaps.js';
+import {
+  answerNs,
+  findWrongRelease,
+  type DiagramSpan,
+  type DiagramMoment,
+  type DiagramSource,
+  beganNs,
+  traceMoments,
+} from './diagram-source.js';
+import { sinceOpeningMs, spanMs } from './verdict.js';
+
+const refusal = 'refused';
+const momentsLimit = 15;
+const contendersLimit = 4;
+/**
+ * If a holder leaves the lock at almost the same time as its lease ends, the diagram shows one event instead of two.
+ * This is the maximum difference between the two times.
+ */
+const sameTimeNs = 10_000;
+
+const operationWords: Readonly<Record<number, { readonly text: string; readonly answer: string }>> = {
+  [resourceOps.read]: { text: 'reads', answer: 'OK' },
+  [resourceOps.write]: { text: 'writes', answer: 'OK' },
+  [resourceOps.refusedRead]: { text: 'tries to read', answer: refusal },
+  [resourceOps.refusedWrite]: { text: 'tries to write', answer: refusal },
+};
+/** The process that stores the protected data. It is not in the list of servers, so it has a number of its own. */
+const storage = { name: 'storage', node: -1 };
+
+export function overlapDiagram(story: DiagramSource, context: CheckContext, overlap: Overlap): Diagram {
+  const { inside, entering } = overlap;
+  const releasedBy = findWrongRelease(story, overlap);
+  const beganAtNs = [inside, entering].map((one) => beganNs(story, context, one));
+  const span = {
+    key: inside.key,
+    fromNs: Math.min(...beganAtNs, inside.enterNs, ...(releasedBy === null ? [] : [releasedBy.leaveNs - 1])),
+    toNs: entering.enterNs,
+  };
+  const others = story.sections(span).filter(({ enterNs }) => enterNs >= inside.enterNs);
+  const everybody = [inside, ...(releasedBy === null ? [] : [releasedBy]), entering, ...others].map(
+    ({ contender }) => contender,
+  );
+  const contenders = [...new Set(everybody)].slice(0, contendersLimit);
+  const hidden = others.filter(({ contender }) => !contenders.includes(contender)).length;
+  return diagramOf(story, context, { ...span, contenders }, others.length < duringLimit - 1 ? hidden : null);
+}
+
+export function diagramOf(
+  story: DiagramSource,
+  context: CheckContext,
+  requested: DiagramSpan,
+  otherGrants: Diagram['otherGrants'] = 0,
+): Diagram {
+  const scene = withEntries(story, requested);
+  const all = momentsOf(story, context, scene);
+  const moments = shorten(all);
+  const promotions = story.faults.flatMap(({ steps }) => steps.filter(({ isPromoted }) => isPromoted));
+  const nameOf = (node: number, atNs: number): string => {
+    if (node === storage.node) return storage.name;
+    // After a failover, the new primary answers at the address of the old one.
+    const promoted = promotions.findLast(({ atMs }) => node === 0 && story.windowNs[0] + atMs * 1e6 <= atNs);
+    return promoted?.server ?? context.nodeNames.at(node) ?? `server ${node + 1}`;
+  };
+  const names = new Set(
+    moments.flatMap(({ atNs, answers, hit }) => [
+      ...[...(answers?.keys() ?? [])].sort((a, b) => a - b).map((node) => nameOf(node, atNs)),
+      ...(hit ?? []),
+    ]),
+  );
+  const order = [...context.nodeNames, storage.name];
+  const servers = [...names].sort((a, b) => order.indexOf(a) - order.indexOf(b));
+  return {
+    contenders: scene.contenders.map(context.contenderNames),
+    servers,
+    moments: moments.map(({ atNs, event, contender, text, answers, hit }) => ({
+      atMs: sinceOpeningMs(story, atNs),
+      event,
+      contender: contender === null ? null : scene.contenders.indexOf(contender),
+      text,
+      answers: [...(answers ?? [])].map(([node, answer]) => ({ server: servers.indexOf(nameOf(node, atNs)), answer })),
+      hit: (hit ?? []).map((name) => servers.indexOf(name)),
+    })),
+    holders: story.sections(scene).flatMap(({ contender, enterNs, leaveNs, validUntilNs }) => {
+      if (!scene.contenders.includes(contender)) return [];
+      return {
+        contender: scene.contenders.indexOf(contender),
+        fromMs: sinceOpeningMs(story, enterNs),
+        untilMs: sinceOpeningMs(story, leaveNs),
+        validUntilMs: spanMs(story.windowNs[0], validUntilNs),
+      };
+    }),
+    leftOut: all.length - moments.length,
+    otherGrants,
+  };
+}
+
+/**
+ * If a contender already has the lock at the start of the diagram, moves the start back to the time at which the
+ * contender got the lock.
+ */
+function withEntries(story: DiagramSource, scene: DiagramSpan): DiagramSpan {
+  const entriesNs = story
+    .sections({ ...scene, toNs: scene.fromNs })
+    .filter(({ contender, leaveNs }) => scene.contenders.includes(contender) && leaveNs > scene.fromNs)
+    .map(({ enterNs }) => enterNs);
+  return { ...scene, fromNs: Math.min(scene.fromNs, ...entriesNs) };
+}
+
+function momentsOf(story: DiagramSource, context: CheckContext, scene: DiagramSpan): DiagramMoment[] {
+  const moments = [
+    ...holderMoments(story, scene),
+    ...traceMoments(story, context, scene),
+    ...resourceMoments(story, scene),
+    ...faultMoments(story, scene),
+  ];
+  return moments.sort((a, b) => a.atNs - b.atNs);
+}
+
+/**
+ * Selects the events to remove if a diagram has too many events. The first function selects the least important events.
+ */
+const importance: readonly ((moment: DiagramMoment) => boolean)[] = [
+  ({ event, answers }) => event === 'step' && answers === undefined,
+  ({ event }) => event === 'step',
+  () => true,
+];
+
+/** If a diagram has too many events, removes some from the middle. The first and the last event always remain. */
+function shorten(moments: readonly DiagramMoment[]): readonly DiagramMoment[] {
+  let kept = [...moments];
+  for (const isDroppable of importance) {
+    while (kept.length > momentsLimit) {
+      const middle = (kept.length - 1) / 2;
+      const found = kept
+        .map((moment, at) => ({ moment, at }))
+        .filter(({ moment, at }) => isDroppable(moment) && at > 0 && at < kept.length - 1)
+        .sort((a, b) => Math.abs(a.at - middle) - Math.abs(b.at - middle))
+        .at(0);
+      if (found === undefined) break;
+      kept = kept.filter((moment) => moment !== found.moment);
+    }
+  }
+  return kept;
+}
+
+/** If a release takes longer than this time, the request probably reached the server late. */
+const lateReleaseNs = 20e6;
+
+function holderMoments(story: DiagramSource, scene: DiagramSpan): DiagramMoment[] {
+  return story.sections(scene).flatMap((section) => {
+    const { contender, enterNs, leaveNs, validUntilNs, flags, fence } = section;
+    if (!scene.contenders.includes(contender)) return [];
+    const moment = (atNs: number, event: Moment['event'], text = ''): DiagramMoment[] =>
+      atNs < scene.fromNs || atNs > scene.toNs ? [] : [{ atNs, event, contender, text }];
+    const endNs = releasedNs(section);
+    // The answer to a release may arrive shortly after the last event of the diagram. `answerNs` is the tolerance for
+    // such answers.
+    const isReleasedLate = endNs > validUntilNs && endNs - leaveNs > lateReleaseNs && endNs <= scene.toNs + answerNs;
+    const leavesWithLease = Math.abs(leaveNs - validUntilNs) < sameTimeNs;
+    return [
+      ...moment(enterNs, 'enter', fence === undefined ? '' : `token ${fence}`),
+      ...(validUntilNs > enterNs && validUntilNs < leaveNs && !leavesWithLease
+        ? moment(validUntilNs, 'lease-end')
+        : []),
+      ...(leaveNs > enterNs && (flags & rowFlags.open) === 0
+        ? moment(leaveNs, leavesWithLease ? 'lease-end' : 'leave')
+        : []),
+      ...(isReleasedLate
+        ? moment(Math.min(endNs, scene.toNs - 1), 'step').map((moment) => ({
+            ...moment,
+            text: 'releases the lock after its lease has ended',
+          }))
+        : []),
+    ];
+  });
+}
+
+function resourceMoments({ resource }: DiagramSource, scene: DiagramSpan): DiagramMoment[] {
+  if (resource?.kind !== 'server') return [];
+  const { rows } = resource;
+  const moments: DiagramMoment[] = [];
+  // The answers of the storage are shown only if they differ.
+  const hasRefusals = rows.op.some((op) => operationWords[op].answer === refusal);
+  for (let row = 0; row < rows.count; row += 1) {
+    const [atNs, contender] = [rows.atNs[row], rows.contender[row]];
+    if (rows.key[row] !== scene.key || atNs < scene.fromNs || atNs > scene.toNs) continue;
+    if (!scene.contenders.includes(contender)) continue;
+    const item = rows.item[row] === 0 ? '' : ` (item ${rows.item[row]})`;
+    const token = rows.fence[row] < 0n ? '' : `, token ${rows.fence[row]}`;
+    const value = Number.isNaN(rows.value[row]) ? '' : ` ${rows.value[row]}`;
+    const { text, answer } = operationWords[rows.op[row]];
+    moments.push({
+      atNs,
+      event: 'step',
+      contender,
+      text: `${text}${value}${item}${token}`,
+      ...(hasRefusals ? { answers: new Map([[storage.node, answer]]) } : {}),
+    });
+  }
+  return moments;
+}
+
+function faultMoments(story: DiagramSource, { fromNs, toNs }: DiagramSpan): DiagramMoment[] {
+  const atNs = (fromOpeningMs: number): number => story.windowNs[0] + fromOpeningMs * 1e6;
+  return story.faults.flatMap(({ name, servers, what, startedMs, healedMs, effective, steps }) => {
+    if (startedMs === null || atNs(startedMs) > toNs) return [];
+    const healedNs = healedMs === null ? Infinity : atNs(healedMs);
+    if (healedNs < fromNs) return [];
+    const fault = { event: 'fault', contender: null, hit: servers } as const;
+    if (steps.length > 0)
+      return steps.map((step): DiagramMoment => {
+        return {
+          ...fault,
+          atNs: atNs(step.atMs),
+          text: `${name}: ${step.what}`,
+          hit: step.server === null || step.isPromoted ? [] : [step.server],
+        };
+      });
+    const began = { ...fault, atNs: atNs(startedMs), text: `${name}: ${what}${effective ? '' : ' (without effect)'}` };
+    if (healedNs > toNs || healedMs === startedMs) return [began];
+    return [began, { ...fault, event: 'healed', atNs: healedNs, text: name }];
+  });
+}

@@ -1,0 +1,162 @@
+/**
+ * Finds contenders that got a lock while another contender was still using it. To save memory, remembers only two
+ * holders of each lock.
+ */
+import { rowFlags, type GrantRows } from '../../../contract/index.js';
+
+/** A period in which a contender used a lock, from the grant until the contender stopped. */
+export interface HoldingPeriod {
+  readonly key: number;
+  readonly contender: number;
+  readonly enterNs: number;
+  readonly leaveNs: number;
+  /** Duration of the request that released the lock. Missing if it is unknown. */
+  readonly releaseNs?: number;
+  readonly validUntilNs: number;
+  readonly flags: number;
+  /** Fencing token of the grant. Missing if it has none, or if the token is unknown. */
+  readonly fence?: bigint;
+}
+
+export interface Overlap {
+  readonly entering: HoldingPeriod;
+  readonly inside: HoldingPeriod;
+}
+
+/**
+ * A lease that was broken, because the lock was also granted to other contenders. `entered`: number of these other
+ * grants.
+ */
+export interface BrokenLease extends Overlap {
+  entered: number;
+}
+
+/** Maximum number of examples that are kept for the report, for each kind of violation. All violations are counted. */
+const keptLimit = 16;
+
+export class OverlapSweep {
+  /**
+   * Number of leases during which the lock was also granted to another contender. If this happened several times during
+   * the same lease, the lease is counted once.
+   */
+  brokenLeases = 0;
+  /**
+   * Number of times that a contender got the lock while an earlier holder was still working, although the lease of this
+   * holder had ended.
+   */
+  overstays = 0;
+  readonly broken: BrokenLease[] = [];
+  readonly overstayed: Overlap[] = [];
+  /**
+   * Two holders for each lock: the one whose valid lease ends last, and the one that stops using the lock last. The
+   * constant `at` describes the order of the numbers.
+   */
+  readonly #inside: Float64Array;
+  /**
+   * Contains a lock if its current lease was already broken, so that the lease is counted only once. The value is null
+   * if there are enough examples for the report.
+   */
+  readonly #brokenOf = new Map<number, BrokenLease | null>();
+
+  constructor(
+    keys: number,
+    private readonly onFound: (atNs: number) => void = () => {},
+  ) {
+    this.#inside = new Float64Array(keys * keyFields).fill(-Infinity);
+  }
+
+  rows(rows: GrantRows): void {
+    const inside = this.#inside;
+    for (let row = 0; row < rows.count; row += 1) {
+      if ((rows.flags[row] & rowFlags.unknown) !== 0) continue;
+      const key = rows.key[row];
+      const enterNs = rows.enterNs[row];
+      const leaveNs = rows.leaveNs[row];
+      const validUntilNs = rows.validUntilNs[row];
+      const longest = key * keyFields;
+      const last = longest + sectionFields;
+      const longestNs = Math.min(inside[longest + at.leaveNs], inside[longest + at.validUntilNs]);
+      if (validUntilNs > enterNs && longestNs > enterNs) this.#doubleGrant(rows, row);
+      else if (inside[last + at.leaveNs] > enterNs && inside[last + at.validUntilNs] <= enterNs)
+        this.#overstay(rows, row);
+      if (Math.min(leaveNs, validUntilNs) > longestNs && (rows.flags[row] & rowFlags.leftLate) === 0) {
+        this.#put(longest, rows, row);
+        if (this.#brokenOf.size > 0) this.#brokenOf.delete(key);
+      }
+      if (leaveNs > inside[last + at.leaveNs]) this.#put(last, rows, row);
+    }
+  }
+
+  #doubleGrant(rows: GrantRows, row: number): void {
+    const key = rows.key[row];
+    const known = this.#brokenOf.get(key);
+    if (known !== undefined) {
+      if (known !== null) known.entered += 1;
+      return;
+    }
+    this.brokenLeases += 1;
+    this.onFound(rows.enterNs[row]);
+    const lease = { inside: this.#get(key, key * keyFields), entering: sectionOf(rows, row), entered: 1 };
+    const kept = this.broken.length < keptLimit;
+    if (kept) this.broken.push(lease);
+    this.#brokenOf.set(key, kept ? lease : null);
+  }
+
+  #overstay(rows: GrantRows, row: number): void {
+    this.overstays += 1;
+    this.onFound(rows.enterNs[row]);
+    if (this.overstayed.length === keptLimit) return;
+    const key = rows.key[row];
+    this.overstayed.push({ inside: this.#get(key, key * keyFields + sectionFields), entering: sectionOf(rows, row) });
+  }
+
+  #put(section: number, rows: GrantRows, row: number): void {
+    const inside = this.#inside;
+    inside[section + at.enterNs] = rows.enterNs[row];
+    inside[section + at.leaveNs] = rows.leaveNs[row];
+    inside[section + at.validUntilNs] = rows.validUntilNs[row];
+    inside[section + at.contenderAndFlags] = rows.contender[row] * flagValues + rows.flags[row];
+  }
+
+  #get(key: number, section: number): HoldingPeriod {
+    const inside = this.#inside;
+    const contenderAndFlags = inside[section + at.contenderAndFlags];
+    return {
+      key,
+      contender: Math.floor(contenderAndFlags / flagValues),
+      enterNs: inside[section + at.enterNs],
+      leaveNs: inside[section + at.leaveNs],
+      validUntilNs: inside[section + at.validUntilNs],
+      flags: contenderAndFlags % flagValues,
+    };
+  }
+}
+
+/**
+ * Order of the numbers that describe one holder. Two holders with four numbers each fit into one cache line of the
+ * processor.
+ */
+const at = { enterNs: 0, leaveNs: 1, validUntilNs: 2, contenderAndFlags: 3 } as const;
+const sectionFields = 4;
+const keyFields = 2 * sectionFields;
+const flagValues = 2 ** 16;
+
+/**
+ * Returns when the holder received the answer to its release. If this time is unknown, returns when the holder sent the
+ * release.
+ */
+export function releasedNs({ leaveNs, releaseNs = 0 }: HoldingPeriod): number {
+  return leaveNs + releaseNs;
+}
+
+export function sectionOf(rows: GrantRows, row: number): HoldingPeriod {
+  return {
+    key: rows.key[row],
+    contender: rows.contender[row],
+    enterNs: rows.enterNs[row],
+    leaveNs: rows.leaveNs[row],
+    releaseNs: rows.releaseUs[row] * 1000,
+    validUntilNs: rows.validUntilNs[row],
+    flags: rows.flags[row],
+  };
+}

@@ -1,0 +1,235 @@
+import { isMistakeName, mistakeRules } from '../../../contract/finding-names.js';
+import { standstillEvidence } from '../assumptions.js';
+import type {
+  Check,
+  CheckContext,
+  Evidence,
+  FaultRecord,
+  Harm,
+  History,
+  CheckResult,
+  Plan,
+  ReasonEvidence,
+  RunResult,
+  StrategyPlan,
+  Verdict,
+} from '../../../contract/index.js';
+import { countHarm } from './resource-operations.js';
+import { because, undecided } from './verdict.js';
+
+export function contextOf(
+  plan: Plan,
+  strategy: StrategyPlan,
+  harm: Harm | null,
+  nodeNames: readonly string[],
+): CheckContext {
+  const { retry, handOverMs = 0 } = strategy;
+  return {
+    claims: strategy.claims,
+    holder: plan.holder,
+    fencing: strategy.fencing,
+    holdMs: plan.holdMs,
+    ttlMs: plan.ttlMs,
+    waitMs: plan.waitMs,
+    retryMaxMs: (retry.kind === 'fixed' ? retry.minMs : retry.maxMs) + handOverMs,
+    isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
+    harm,
+    nodeNames,
+    contenderNames: (contender) => `w${Math.floor(contender / plan.contenders)}.${contender % plan.contenders}`,
+    workerOf: (contender) => Math.floor(contender / plan.contenders),
+  };
+}
+
+/**
+ * Runs all checks on the recorded history of a run. Reads the history only once, because it can be very large. `onRows`
+ * receives the number of rows that have been read so far.
+ */
+export function judgeHistory(
+  checks: readonly Check[],
+  history: History,
+  context: CheckContext,
+  onRows: (rows: number) => void = () => {},
+): Verdict[] {
+  const judgings = checks.flatMap((check) => check.open(history, context) ?? []);
+  const readers = judgings.filter(({ rows }) => rows !== undefined);
+  let judged = 0;
+  for (const block of history.rows.blocks()) {
+    for (const reader of readers) reader.rows!(block);
+    onRows((judged += block.count));
+  }
+  const results = judgings.flatMap((judging) => judging.close() ?? []);
+  return requireEffectiveFaults(excuseViolations(markHarmless(results, history, context), history), history);
+}
+
+/**
+ * If a unique key let no work be done twice, it does not matter in which order clients used the storage. Without a lock,
+ * clients that worked at the same time also broke no promise.
+ */
+function markHarmless(
+  results: readonly CheckResult[],
+  { resource }: History,
+  { claims, fencing }: CheckContext,
+): readonly CheckResult[] {
+  if (fencing !== 'unique' || countHarm(resource) > 0) return results;
+  const isHarmless = (one: CheckResult): boolean =>
+    one.check === 'contiguity' || (!claims.exclusion && (isExclusion(one) || one.check === 'overstay'));
+  return results.map((one) => (one.verdict === 'fail' && isHarmless(one) ? { ...one, isHarmless: true } : one));
+}
+
+/**
+ * If something other than the lock may have caused an error, such as a suspended machine or another user of the
+ * servers, the failed checks become undecided. The run then counts as invalid.
+ */
+function excuseViolations(results: readonly CheckResult[], { disturbances, doubts, standstillMs }: History): Verdict[] {
+  const [incident] = [...disturbances, ...[standstillEvidence(standstillMs) ?? []].flat(), ...doubts];
+  const common = typeof incident === 'string' ? ({ kind: 'text', text: incident } as const) : incident;
+  const isBroken = results.some((one) => isExclusion(one) && one.verdict === 'fail');
+  const reasons: Evidence[] = [];
+  const verdicts = results.map(({ excuse, ...verdict }): Verdict => {
+    const reason = common ?? (isBroken ? null : (excuse ?? null));
+    if (reason === null || !isViolation(verdict)) return verdict;
+    reasons.push(reason);
+    return undecided(verdict.check, verdict.claimed, reason, verdict.evidence.slice(0, 1));
+  });
+  const [reason] = reasons;
+  if (reason === undefined) return verdicts;
+  return verdicts.map((verdict) =>
+    verdict.check === 'assumptions' && verdict.verdict === 'pass'
+      ? { ...verdict, verdict: 'fail', violations: 1, evidence: [reason] }
+      : verdict,
+  );
+}
+
+/**
+ * If an injected fault had no effect, the run did not test the lock. Checks that passed then become undecided, because
+ * they prove nothing.
+ */
+function requireEffectiveFaults(verdicts: Verdict[], { faults }: History): Verdict[] {
+  const ineffective = faults.find(({ effective }) => !effective);
+  if (ineffective === undefined) return verdicts;
+  return verdicts.map((verdict) =>
+    verdict.verdict === 'pass' && safety.has(verdict.check)
+      ? undecided(verdict.check, verdict.claimed, withoutEffect(ineffective))
+      : verdict,
+  );
+}
+
+/**
+ * Combines the verdicts of all rounds into one verdict for each check: 'fail' if any round failed, or else 'undecided'
+ * if any round was undecided. Adds up the violations.
+ */
+export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdict[] {
+  const byCheck = new Map<string, Verdict[]>();
+  for (const verdict of rounds.flat()) byCheck.set(verdict.check, [...(byCheck.get(verdict.check) ?? []), verdict]);
+  return [...byCheck.values()].map((verdicts) => {
+    const worst = (['fail', 'undecided'] as const).flatMap((kind) =>
+      verdicts.filter(({ verdict }) => verdict === kind),
+    );
+    const sum = (of: 'violations' | 'samples'): number => verdicts.reduce((total, one) => total + one[of], 0);
+    // Passed checks can have evidence, too, such as a write that the storage refused.
+    const shown =
+      worst.find(isViolation) ?? worst[0] ?? verdicts.find(({ evidence }) => evidence.length > 0) ?? verdicts[0];
+    return { ...shown, violations: sum('violations'), samples: sum('samples') };
+  });
+}
+
+/** If one of these checks does not pass, the results of the run cannot be trusted. */
+const validity = new Set(['assumptions', 'accounting']);
+/**
+ * A failure of these checks always counts as an error. A failure of other checks counts only if the lock design
+ * promises the checked property.
+ */
+const alwaysJudged = new Set([
+  'mutual-exclusion',
+  'mutual-exclusion-recheck',
+  'overstay',
+  'granted-in-time',
+  'lost-updates',
+  'contiguity',
+  'deadlock-freedom',
+]);
+/** If an injected fault had no effect, these checks cannot pass. Their result is then 'undecided'. */
+const safety = new Set([...alwaysJudged, 'fencing-order', 'validity-honoured']);
+
+/**
+ * Returns whether the check tests mutual exclusion. Two checks do this. Do not add up their violations, because both
+ * checks count the same events.
+ */
+export function isExclusion({ check }: Pick<Verdict, 'check'>): boolean {
+  return check === 'mutual-exclusion' || check === 'mutual-exclusion-recheck';
+}
+
+/** Returns whether two clients worked at the same time in the test of a user's own lock. */
+function letsJobsOverlap({ evidence }: Verdict): boolean {
+  return evidence.some((one) => {
+    if (one.kind !== 'lock-finding') return false;
+    const { name, story } = one.finding;
+    const rule = isMistakeName(name) ? mistakeRules[name] : story?.mistake;
+    return rule === 'overlap' || rule === 'renewal-stops' || rule === 'renewal-too-rare';
+  });
+}
+
+export function withoutEffect({ name, whyNoEffect }: FaultRecord): ReasonEvidence {
+  return { ...because('fault-without-effect', [name]), text: whyNoEffect ?? '' };
+}
+
+export function isViolation(verdict: Verdict): boolean {
+  return (
+    verdict.verdict === 'fail' &&
+    verdict.isHarmless !== true &&
+    !validity.has(verdict.check) &&
+    (verdict.claimed || alwaysJudged.has(verdict.check))
+  );
+}
+
+/** Returns whether clients worked at the same time, but a unique key prevented all damage. */
+export function hasHarmlessOverlaps({ verdicts }: Pick<RunResult, 'verdicts'>): boolean {
+  return verdicts.some((one) => isExclusion(one) && one.isHarmless === true) && !verdicts.some(isViolation);
+}
+
+export function isInvalid(verdict: Verdict): boolean {
+  return validity.has(verdict.check) && verdict.verdict !== 'pass';
+}
+
+/**
+ * Returns the highest number of violations that a single check found. Does not add up the numbers, because several
+ * checks can count the same event.
+ */
+export function violationsOf({ verdicts }: Pick<RunResult, 'verdicts'>): number {
+  return Math.max(0, ...verdicts.filter(isViolation).map((verdict) => verdict.violations));
+}
+
+/**
+ * Returns the number of violations. If there are none, but a check was undecided or a fault had no effect, returns
+ * 'undecided'. Returns null if mutual exclusion was not checked.
+ */
+export function violationsOrUndecided(run: Pick<RunResult, 'verdicts' | 'faults'>): number | 'undecided' | null {
+  const exclusion = run.verdicts.filter(isExclusion);
+  // Two clients at the same time count even if they did no harm.
+  const violations = Math.max(violationsOf(run), ...exclusion.map((verdict) => verdict.violations));
+  if (violations > 0) return violations;
+  if (exclusion.length === 0) return null;
+  const isUndecided =
+    exclusion.some(({ verdict }) => verdict === 'undecided') || run.faults.some((one) => !one.effective);
+  return isUndecided ? 'undecided' : 0;
+}
+
+/**
+ * Returns whether two contenders had the lock at the same time, as a text for the report. Returns null if this was not
+ * checked.
+ */
+export function heldTwice({
+  verdicts,
+  faults,
+  detectionPower,
+}: Pick<RunResult, 'verdicts' | 'faults' | 'detectionPower'>): 'never' | 'BROKEN' | 'not decided' | null {
+  const exclusion = verdicts.filter(isExclusion);
+  if (exclusion.length === 0) return null;
+  if (exclusion.some(({ verdict }) => verdict === 'fail') || verdicts.some(letsJobsOverlap)) return 'BROKEN';
+  const isOpen =
+    exclusion.some(({ verdict }) => verdict === 'undecided') ||
+    faults.some((one) => !one.effective) ||
+    // Even without a lock, no two clients worked at the same time.
+    detectionPower?.violationsPer1000 === 0;
+  return isOpen ? 'not decided' : 'never';
+}

@@ -1,0 +1,99 @@
+import {
+  type CheckContext,
+  type Evidence,
+  type GrantRows,
+  type History,
+  type LeaseEvidence,
+  type ReasonEvidence,
+  type ReasonName,
+  type Verdict,
+  rowFlags,
+} from '../../../contract/index.js';
+import type { HoldingPeriod } from './overlaps.js';
+
+export function judged(
+  check: string,
+  claimed: boolean,
+  violations: number,
+  samples: number,
+  evidence: readonly Evidence[],
+): Verdict {
+  return { check, verdict: violations > 0 ? 'fail' : 'pass', claimed, violations, samples, evidence };
+}
+
+/**
+ * Returns the verdict 'fail' if there are violations, or else 'pass'. If records are missing, returns 'undecided'
+ * instead of 'pass'.
+ */
+export function judgedIfComplete(
+  history: Pick<History, 'lost'>,
+  ...[check, claimed, violations, samples, evidence]: Parameters<typeof judged>
+): Verdict {
+  const missing = violations === 0 ? recordsMissing(history) : null;
+  return missing === null ? judged(check, claimed, violations, samples, evidence) : undecided(check, claimed, missing);
+}
+
+/**
+ * Returns the verdict 'undecided'. `reason`: why the check could not decide. `seen`: other observations for the report.
+ */
+export function undecided(check: string, claimed: boolean, reason: Evidence, seen: readonly Evidence[] = []): Verdict {
+  return { check, verdict: 'undecided', claimed, violations: 0, samples: 0, evidence: [reason, ...seen] };
+}
+
+export function because(what: ReasonName, names: readonly string[] = []): ReasonEvidence {
+  return { kind: 'reason', what, names };
+}
+
+/** Returns a reason for the report if the records of a worker are missing. Otherwise returns null. */
+export function recordsMissing({ lost }: Pick<History, 'lost'>): ReasonEvidence | null {
+  return lost.length === 0 ? null : because('records-missing', lost);
+}
+
+/** Converts a time in ns to ms since the start of the measurement. */
+export function sinceOpeningMs({ windowNs }: Pick<History, 'windowNs'>, atNs: number): number {
+  return (atNs - windowNs[0]) / 1e6;
+}
+
+/** Returns the duration in ms. Returns null if `toNs` is infinite, because JSON cannot store infinity. */
+export function spanMs(fromNs: number, toNs: number): number | null {
+  return toNs === Infinity ? null : (toNs - fromNs) / 1e6;
+}
+
+export function leaseEvidence(
+  what: LeaseEvidence['what'],
+  history: Pick<History, 'windowNs'>,
+  { contenderNames }: Pick<CheckContext, 'contenderNames'>,
+  { key, contender, enterNs, validUntilNs }: GrantRows,
+  row: number,
+): LeaseEvidence {
+  return {
+    kind: 'lease',
+    what,
+    key: key[row],
+    contender: contenderNames(contender[row]),
+    atMs: sinceOpeningMs(history, enterNs[row]),
+    leaseLeftMs: spanMs(enterNs[row], validUntilNs[row]),
+  };
+}
+
+/**
+ * If a holder plans to use more than this share of its lease, even a small delay makes it exceed the lease. This is
+ * then the fault of the holder.
+ */
+const riskyShare = 0.8;
+
+/**
+ * If a holder worked for longer than its lease, returns a reason why the holder is not to blame, such as a slow
+ * machine. Returns null if the holder is to blame, or if the run has faults.
+ */
+export function excuseForLateness(
+  { faults }: Pick<History, 'faults'>,
+  { holder, holdMs, ttlMs }: CheckContext,
+  section: Pick<HoldingPeriod, 'enterNs' | 'validUntilNs' | 'flags'> | undefined,
+): ReasonEvidence | null {
+  if (faults.length > 0 || holdMs === null) return null;
+  const wasExtended = section !== undefined && (section.flags & rowFlags.extended) !== 0;
+  const leaseMs = section === undefined ? ttlMs : (section.validUntilNs - section.enterNs) / 1e6;
+  const wasDelayed = holder === 'guarded' || wasExtended || holdMs < riskyShare * leaseMs;
+  return wasDelayed ? because('late-holder') : null;
+}

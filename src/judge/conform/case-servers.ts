@@ -1,0 +1,144 @@
+/**
+ * Starts temporary servers, such as Redis, to test one lock on them. Deletes all data on these servers after each test
+ * case.
+ */
+import { nowMs } from '../../base/clock.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import type { Reply, RestartData, StrategyPlan } from '../../contract/index.js';
+import { ServerHosts, type ServerSettings, type ServerControl } from '../../backends/open-servers.js';
+import { rolesOf, type Role } from '../../servers/roles.js';
+import type { ControlledServer } from './types.js';
+
+/**
+ * All lock names in the conformance tests begin with this prefix. The tests search for it to find locks that were not
+ * released.
+ */
+export const keyPrefix = 'conform:';
+
+export interface CaseServer extends ControlledServer {
+  readonly kind: Role['kind'];
+  readonly endpoint: NodeEndpoint;
+  revive(): Promise<void>;
+}
+
+export interface CaseServers {
+  readonly control: boolean;
+  readonly servers: readonly CaseServer[];
+  readonly isRedis: boolean;
+  keysLeft(): Promise<readonly string[]>;
+  removeKeys(): Promise<void>;
+  reset(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export type ServerChoice = 'auto' | 'process' | 'container';
+
+export function hostsSettings(kind: ServerChoice, image: string): ServerSettings {
+  return { kind, image, persistence: 'none', keyPrefix };
+}
+
+export async function startCaseServers(
+  { backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>,
+  kind: ServerChoice,
+  image: string,
+): Promise<CaseServers> {
+  const hosts = new ServerHosts(hostsSettings(kind, image));
+  try {
+    const host = await hosts.hostFor(backend);
+    const { controls, endpoints, sentinels, keysLeft, removeKeys } = await host.provision(topology);
+    // Turns off automatic failover. Otherwise, a test case that kills the primary could cause a failover during the
+    // next test case.
+    for (const sentinel of sentinels) await disableFailover(sentinel, endpoints[0].sentinel!.masterName);
+    const roles = rolesOf(topology);
+    const isRedis = backend === 'redis';
+    const servers = controls.map((control, i) => new Server(control, roles[i], endpoints[i], isRedis));
+    return {
+      control: host.kind === 'process',
+      servers,
+      isRedis,
+      keysLeft,
+      removeKeys,
+      async reset() {
+        await Promise.all(servers.map((server) => server.revive()));
+        if (!isRedis) await removeKeys();
+        else await Promise.all(servers.filter((one) => one.kind === 'master').map((one) => one.call('FLUSHALL')));
+        if (isRedis) await waitForReplicas(servers);
+      },
+      close: () => hosts.close(),
+    };
+  } catch (error) {
+    await hosts.close();
+    throw error;
+  }
+}
+
+/** Maximum time in ms to wait until all replicas are connected to the primary again. */
+const replicaTimeoutMs = 5000;
+const waitStepMs = 100;
+
+async function waitForReplicas(servers: readonly Server[]): Promise<void> {
+  const replicas = servers.filter(({ kind }) => kind === 'replica').length;
+  const untilMs = nowMs() + replicaTimeoutMs;
+  while (replicas > 0 && nowMs() < untilMs)
+    if (Number(await servers[0].call('WAIT', replicas, waitStepMs)) >= replicas) return;
+}
+
+/**
+ * Redis Sentinel starts a failover if the primary does not answer for this time. One day is longer than any test run,
+ * so there is no failover.
+ */
+const neverMs = 86_400_000;
+
+async function disableFailover(sentinel: ServerControl, masterName: string): Promise<void> {
+  await sentinel.call('SENTINEL', 'SET', masterName, 'down-after-milliseconds', neverMs);
+}
+
+class Server implements CaseServer {
+  readonly name: string;
+  readonly kind: Role['kind'];
+  #isRunning = true;
+  #restartData: RestartData = 'empty';
+
+  constructor(
+    private readonly control: ServerControl,
+    role: Role,
+    readonly endpoint: NodeEndpoint,
+    private readonly isRedis: boolean,
+  ) {
+    this.name = control.name;
+    this.kind = role.kind;
+  }
+
+  call(name: string, ...args: readonly (string | number)[]): Promise<Reply> {
+    return this.control.call(name, ...args);
+  }
+
+  freeze(): Promise<void> {
+    return this.control.freeze();
+  }
+
+  thaw(): void {
+    void this.control.thaw();
+  }
+
+  /**
+   * Kills the server. By default, a Redis server loses its data. Other servers keep their data, because an etcd or
+   * ZooKeeper cluster cannot recover if most of its servers are empty.
+   */
+  async crash(data: 'kept' | 'lost' = this.isRedis ? 'lost' : 'kept'): Promise<void> {
+    if (data === 'kept' && this.isRedis) await this.call('SAVE');
+    this.#restartData = data === 'kept' ? 'kept' : 'empty';
+    this.#isRunning = false;
+    await this.control.kill();
+  }
+
+  async restart(): Promise<void> {
+    await this.control.start(this.#restartData);
+    this.#isRunning = true;
+  }
+
+  async revive(): Promise<void> {
+    this.thaw();
+    if (!this.#isRunning) await this.restart();
+  }
+}

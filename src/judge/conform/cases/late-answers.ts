@@ -1,0 +1,192 @@
+import { delay, nowMs } from '../../../base/clock.js';
+import type { AcquireOutcome } from '../../../contract/index.js';
+import { ensureNothingLeft, eventually, isGranted, release } from '../steps.js';
+import type { CaseGroup, Client, CaseContext } from '../types.js';
+import { ensure } from '../verify.js';
+
+function ensureNotLate(outcome: AcquireOutcome): void {
+  if (!isGranted(outcome)) return;
+  const lateMs = nowMs() - outcome.grant.validUntilMs;
+  ensure(lateMs < 0, `the client got the lock ${lateMs.toFixed(0)} ms after the lease had ended`);
+}
+
+/**
+ * Time in ms that a client waits for the answer of a server. Longer than `shortTtlMs`, so that an answer can arrive
+ * after the lease has ended.
+ */
+const longTimeoutMs = 1_000;
+const shortTtlMs = 100;
+const longTtlMs = 30_000;
+
+async function releaseAll(client: Client, outcomes: readonly AcquireOutcome[]): Promise<void> {
+  for (const outcome of outcomes) if (isGranted(outcome)) await client.release(outcome.grant);
+}
+
+async function openWithRelays(world: CaseContext, answerWaitMs: number) {
+  const relays = await world.relays();
+  return { relays, client: await world.open({ through: relays, answerWaitMs }) };
+}
+
+export default {
+  name: 'late-answers',
+  help: 'servers that answer late, and answers that get lost',
+  cases: [
+    {
+      name: 'does-not-grant-after-long-hang',
+      behaviour: 'If the servers hang for longer than the TTL before they answer, the client does not get the lock.',
+      source: 'based on tests of the library DistributedLock (AcquireFailsIfItTakesTooLong)',
+      claims: ['exclusion', 'expires'],
+      needs: { masters: 1, control: true, ttl: true },
+      async run(world) {
+        const one = await world.open({ answerWaitMs: longTimeoutMs });
+        for (const server of world.masters) await server.freeze();
+        const trying = one.acquire(world.freshKey(), { ttlMs: shortTtlMs });
+        await delay(2 * shortTtlMs);
+        for (const server of world.masters) server.thaw();
+        ensure((await trying).kind !== 'granted', 'the client got the lock, but the lease had already ended');
+      },
+    },
+    {
+      name: 'does-not-grant-after-late-answers',
+      behaviour: 'If the answers of the servers arrive after the TTL has ended, the client does not get the lock.',
+      source: 'based on the Redis documentation about distributed locks, section "The Redlock Algorithm", step 3',
+      claims: ['exclusion', 'expires'],
+      needs: { masters: 1, ttl: true },
+      async run(world) {
+        const { relays, client } = await openWithRelays(world, longTimeoutMs);
+        for (const relay of relays) relay.set({ replyDelayMs: 150 });
+        const outcome = await client.acquire(world.freshKey(), { ttlMs: shortTtlMs });
+        ensure(!isGranted(outcome), 'the client got the lock, but the lease had already ended');
+      },
+    },
+    {
+      name: 'late-answer-leaves-no-key',
+      behaviour:
+        'If the servers answer after a client has given up, the key of the lock is still deleted on every server.',
+      source: 'based on tests of the library DistributedLock (FailedAcquireReleases)',
+      claims: ['ownerRelease'],
+      needs: { masters: 1, control: true },
+      async run(world) {
+        const clients = [await world.open({ answerWaitMs: longTimeoutMs }), await world.open({ answerWaitMs: 60 })];
+        for (const server of world.masters) await server.freeze();
+        const tries = clients.map((client) => client.acquire(world.freshKey(), { ttlMs: longTtlMs }));
+        const first = delay(120).then(() => world.masters.forEach((server) => server.thaw()));
+        const outcomes = await Promise.all(tries);
+        await first;
+        await releaseAll(clients[0], outcomes.slice(0, 1));
+        await releaseAll(clients[1], outcomes.slice(1));
+        await ensureNothingLeft(world, clients, 'the servers answered only after the client had given up');
+      },
+    },
+    {
+      name: 'lost-answer-leaves-no-key',
+      behaviour:
+        'If a server stores the key of a lock but its answer gets lost, the client still deletes this key later.',
+      source: 'based on the Redis documentation about distributed locks, section "The Redlock Algorithm", step 5',
+      claims: ['ownerRelease'],
+      needs: { masters: 1 },
+      async run(world) {
+        const { relays, client } = await openWithRelays(world, 60);
+        const lossy = relays[0];
+        lossy.set({ replies: 'drop' });
+        const outcome = await client.acquire(world.freshKey(), { ttlMs: longTtlMs });
+        // Waits until the proxy has dropped the reply of one server. `acquire` does not wait for this reply if enough
+        // other servers have answered.
+        await eventually(() => lossy.touched() > 0);
+        lossy.set({ replies: 'pass' });
+        lossy.cut();
+        await releaseAll(client, [outcome]);
+        await client.connected();
+        await ensureNothingLeft(world, [client], 'a server stored the key of the lock, but its answer got lost');
+      },
+    },
+    {
+      name: 'deletes-keys-stored-after-failed-acquire',
+      behaviour:
+        'If a server stores the key of a lock after acquire() has already failed, the client deletes this key later.',
+      source: 'based on tests of the library DistributedLock (FailedAcquireReleases)',
+      claims: ['ownerRelease'],
+      needs: { masters: 3, control: true },
+      async run(world) {
+        const one = await world.open();
+        const key = world.freshKey();
+        const occupied = world.masters.slice(0, world.claims.toleratesDown + 1);
+        for (const server of occupied) await world.occupy(server, key);
+        const late = world.masters[world.masters.length - 1];
+        await late.freeze();
+        const outcome = await one.acquire(key, { ttlMs: longTtlMs });
+        ensure(outcome.kind !== 'granted', 'the client got the lock without a quorum of the servers');
+        await delay(100);
+        late.thaw();
+        for (const server of occupied) await server.call('FLUSHALL');
+        await ensureNothingLeft(
+          world,
+          [one],
+          'acquire() failed, and one server stored the key of the lock only after that',
+        );
+      },
+    },
+    {
+      name: 'answer-at-timeout-leaves-no-key',
+      behaviour:
+        'If the servers answer exactly at the timeout, the client either gets a valid lock, or no lock and leaves no key on the servers.',
+      source: 'written for lockbench',
+      claims: ['ownerRelease'],
+      needs: { masters: 1 },
+      async run(world) {
+        const answerWaitMs = 30;
+        const { relays, client } = await openWithRelays(world, answerWaitMs);
+        for (const replyDelayMs of [26, 28, 29, 30, 31, 34]) {
+          for (const relay of relays) relay.set({ replyDelayMs });
+          const outcome = await client.acquire(world.freshKey(), { ttlMs: longTtlMs });
+          ensureNotLate(outcome);
+          await releaseAll(client, [outcome]);
+        }
+        for (const relay of relays) relay.set({ replyDelayMs: 0 });
+        await ensureNothingLeft(world, [client], 'the answers of the servers arrived exactly at the timeout');
+      },
+    },
+    {
+      name: 'broken-connection-leaves-no-key',
+      behaviour:
+        'If a connection breaks while a client gets or releases a lock, the lock is free again after the client has reconnected.',
+      source: 'based on tests of the library Curator (NodeDeletedCleanlyWithFaults, NoOrphanedNodes)',
+      claims: ['ownerRelease'],
+      needs: { masters: 1 },
+      async run(world) {
+        const { relays, client } = await openWithRelays(world, 100);
+        for (const relay of relays) relay.set({ requestDelayMs: 2, replyDelayMs: 2 });
+        for (let i = 0; i < 6; i += 1) {
+          await client.connected();
+          const trying = client.acquire(world.freshKey(), { ttlMs: longTtlMs });
+          await delay(i);
+          relays[i % relays.length].cut();
+          const outcome = await trying;
+          ensureNotLate(outcome);
+          if (isGranted(outcome)) {
+            const releasing = client.release(outcome.grant);
+            await delay(i);
+            relays[(i + 1) % relays.length].cut();
+            await releasing;
+          }
+        }
+        for (const relay of relays) relay.set({ requestDelayMs: 0, replyDelayMs: 0 });
+        await client.connected();
+        await ensureNothingLeft(world, [client], 'connections broke while the client got and released locks');
+      },
+    },
+    {
+      name: 'grants-even-if-answers-are-slow',
+      behaviour:
+        'If the servers answer slowly, but before the lease ends, the client gets the lock and can release it.',
+      source: 'written for lockbench',
+      claims: [],
+      needs: { masters: 1 },
+      async run(world) {
+        const { relays, client } = await openWithRelays(world, longTimeoutMs);
+        for (const relay of relays) relay.set({ replyDelayMs: 60 });
+        await release(client, await client.hold(world.freshKey()));
+      },
+    },
+  ],
+} satisfies CaseGroup;

@@ -1,0 +1,229 @@
+/**
+ * Runs the conformance tests. Each lock is tested in a child process, because a faulty lock can end its process or
+ * block the event loop. In that case, a new process runs the remaining tests.
+ */
+import { exitCodes } from '../../contract/index.js';
+import { RequestChild } from '../../base/child-process.js';
+import { nowMs } from '../../base/clock.js';
+import { claimsWithEarlierNames } from '../../base/earlier-names.js';
+import { ServerHosts } from '../../backends/open-servers.js';
+import { firstCase, missingClaims, type Contestant, type ConformCase } from './types.js';
+import { hostsSettings, type ServerChoice } from './case-servers.js';
+import { limits } from './limits.js';
+import {
+  conformSchemaVersion,
+  needsCompleteStrategy,
+  type CaseResult,
+  type ConformDocument,
+  type ContestantResult,
+} from './results.js';
+import { lockFileCases, caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file.js';
+import { notTested } from './run-case.js';
+
+export interface ConformPlan {
+  readonly contestants: readonly Contestant[];
+  /** Returns the test cases for a complete strategy. */
+  cases(contestant: Contestant): readonly ConformCase[];
+  /** Tests for the small lock files that users write. */
+  readonly lockFiles: Pick<LockFileSetup, 'isWanted' | 'sentencesOf' | 'onPhase'>;
+  readonly servers: ServerChoice;
+  readonly image: string;
+  readonly signal: AbortSignal;
+  /** Called before the first test, with the number of test cases and the expected duration in seconds. */
+  onStart(count: number, seconds: number): void;
+  onResult(contestant: Contestant, result: CaseResult): void;
+}
+
+/**
+ * Number of locks that are tested at the same time. On a machine with two CPU cores, more tests at the same time would
+ * slow each other down.
+ */
+const parallelContestants = 3;
+
+/** Tests all locks of the plan. Rejects with NO_REDIS, NO_SERVER or SERVER_FAILED if the servers cannot be started. */
+export async function conform(plan: ConformPlan): Promise<ConformDocument> {
+  // Check first that the server programs are available. If one is missing, the user then gets one error message instead
+  // of one from each child process.
+  const hosts = new ServerHosts(hostsSettings(plan.servers, plan.image));
+  try {
+    await hosts.all(plan.contestants);
+  } finally {
+    await hosts.close();
+  }
+  announce(plan);
+  const found = new Map<Contestant, CaseResult[]>(plan.contestants.map((contestant) => [contestant, []]));
+  const failed = new AbortController();
+  const signal = AbortSignal.any([plan.signal, failed.signal]);
+  const queue = [...plan.contestants];
+  const work = async (): Promise<void> => {
+    for (let next = queue.shift(); next !== undefined && !signal.aborted; next = queue.shift()) {
+      const contestant = next;
+      const { servers, image } = plan;
+      const setup = { contestant, servers, image };
+      const onResult = (result: CaseResult): void => {
+        found.get(contestant)?.push(result);
+        plan.onResult(contestant, result);
+      };
+      if (!isLockFile(contestant)) {
+        await runSuite(setup, plan.cases(contestant), signal, onResult);
+        if (plan.cases(contestant).length === 0)
+          for (const one of wantedForFiles(plan)) onResult(onlyForLockFiles(one));
+      } else {
+        await runLockFile({ ...setup, ...plan.lockFiles, signal }, onResult);
+        for (const one of casesForOthers(plan, contestant)) onResult(notForLockFiles(one));
+      }
+    }
+  };
+  const stop = (error: unknown): void => {
+    // After Ctrl-C, keep the results so far. Errors of processes that were ended have no meaning.
+    if (plan.signal.aborted) return;
+    failed.abort();
+    throw error;
+  };
+  await Promise.all(Array.from({ length: parallelContestants }, () => work().catch(stop)));
+  const results = plan.contestants.map((contestant) => resultOf(contestant, found.get(contestant) ?? []));
+  const partial = plan.signal.aborted;
+  return { schemaVersion: conformSchemaVersion, partial, exitCode: exitCodeOf(results), results };
+}
+
+/** Expected time in seconds for all tests of a lock file, and for each test case of a complete strategy. */
+const lockFileSeconds = 6;
+const caseSeconds = 0.5;
+
+/** Locks that are tested at the same time share the CPU cores. */
+const parallelCores = 2;
+
+function announce(plan: ConformPlan): void {
+  const counts = plan.contestants.map((one) => {
+    if (!isLockFile(one)) return { count: plan.cases(one).length, seconds: plan.cases(one).length * caseSeconds };
+    return { count: wantedForFiles(plan).length + casesForOthers(plan, one).length, seconds: lockFileSeconds };
+  });
+  const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
+  const seconds = counts.map((one) => one.seconds);
+  plan.onStart(total(counts.map(({ count }) => count)), Math.max(...seconds, total(seconds) / parallelCores));
+}
+
+/** Returns the tests for lock files. The test with real jobs always runs, because the others need its results. */
+function wantedForFiles({ lockFiles }: ConformPlan): readonly Described[] {
+  return [realJobs, ...lockFileCases.filter(({ name }) => lockFiles.isWanted(name))];
+}
+
+/** Returns the test cases that need a complete strategy. */
+function casesForOthers(plan: ConformPlan, contestant: Contestant): readonly ConformCase[] {
+  return plan.cases(contestant).filter(({ name }) => !lockFileCases.some((one) => one.name === name));
+}
+
+function onlyForLockFiles(one: Described): CaseResult {
+  const evidence = 'this test is only for lock files';
+  return caseResult(one, { verdict: 'not-applicable', fails: false, evidence }, 0);
+}
+
+function notForLockFiles(one: Described): CaseResult {
+  return caseResult(one, { verdict: 'not-applicable', fails: false, evidence: needsCompleteStrategy }, 0);
+}
+
+/** Returns whether the lock comes from a small lock file, and not from a file with a complete strategy. */
+function isLockFile({ env }: Contestant): boolean {
+  return env !== undefined;
+}
+
+function resultOf(contestant: Contestant, cases: readonly CaseResult[]): ContestantResult {
+  const { label, options, backend, library, client, topology, claims } = contestant;
+  const engine = library === null ? backend : 'library';
+  return { strategy: label, options, backend, engine, client, topology, claims: claimsWithEarlierNames(claims), cases };
+}
+
+/**
+ * If a test case has failed and the test suite itself also had an error, the exit code reports the failed test case.
+ */
+function exitCodeOf(results: readonly ContestantResult[]): number {
+  const verdicts = results.flatMap(({ cases }) => cases.map(({ verdict }) => verdict));
+  if (verdicts.includes('fail')) return exitCodes.violation;
+  return verdicts.includes('error') ? exitCodes.harness : exitCodes.ok;
+}
+
+export interface SuiteSetup {
+  readonly contestant: Contestant;
+  readonly servers: ServerChoice;
+  readonly image: string;
+}
+
+export type SuiteRequest =
+  | { readonly kind: 'open'; readonly setup: SuiteSetup }
+  | { readonly kind: 'run'; readonly case: string }
+  | { readonly kind: 'close' };
+
+export type SuiteAnswer =
+  { readonly kind: 'opened' | 'closed' } | { readonly kind: 'ran'; readonly result: CaseResult };
+
+async function runSuite(
+  setup: SuiteSetup,
+  cases: readonly ConformCase[],
+  signal: AbortSignal,
+  onResult: (result: CaseResult) => void,
+): Promise<void> {
+  for (let left = cases; left.length > 0 && !signal.aborted;) left = await runInProcess(setup, left, signal, onResult);
+}
+
+/**
+ * Runs the test cases in a new child process. If the process ends too early, returns the test cases that did not run.
+ * Otherwise returns an empty array.
+ */
+async function runInProcess(
+  setup: SuiteSetup,
+  cases: readonly ConformCase[],
+  signal: AbortSignal,
+  onResult: (result: CaseResult) => void,
+): Promise<readonly ConformCase[]> {
+  const main = new URL('./suite-main.js', import.meta.url);
+  const child = new RequestChild<SuiteRequest, SuiteAnswer>('the tested lock', main, { env: process.env, quiet: true });
+  const abort = (): void => void child.kill();
+  signal.addEventListener('abort', abort);
+  try {
+    await child.ask({ kind: 'open', setup }, limits.startMs, 'opened');
+    for (const [i, one] of cases.entries()) {
+      const startMs = nowMs();
+      const isLast = i === cases.length - 1;
+      const run = async (): Promise<CaseResult> => {
+        const answer = await child.ask({ kind: 'run', case: one.name }, limits.silenceMs, 'ran');
+        // After the last test case, tell the child process to stop its servers. If the process crashes during this
+        // time, the last test case counts as failed.
+        if (isLast) await child.ask({ kind: 'close' }, limits.startMs, 'closed');
+        return answer.result;
+      };
+      const result = await run().catch((error: Error) => {
+        if (!child.isLost) throw error;
+        return lostResult(one, setup.contestant, error.message, nowMs() - startMs);
+      });
+      if (signal.aborted) return [];
+      onResult(result);
+      const others = cases.slice(i + 1);
+      if (one.name === firstCase && result.verdict === 'fail') {
+        for (const other of others) onResult(notTested(other));
+        return [];
+      }
+      if (child.isLost) return others;
+    }
+    return [];
+  } catch (error) {
+    if (signal.aborted) return [];
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', abort);
+    await child.kill();
+  }
+}
+
+function lostResult(one: ConformCase, { claims }: Contestant, evidence: string, tookMs: number): CaseResult {
+  const missing = missingClaims(one, claims);
+  return {
+    case: one.name,
+    behaviour: one.behaviour,
+    source: one.source,
+    verdict: missing.length > 0 ? 'not-claimed' : 'fail',
+    fails: true,
+    evidence,
+    missingClaims: missing,
+    durationMs: Math.round(tookMs),
+  };
+}

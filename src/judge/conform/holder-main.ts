@@ -1,0 +1,34 @@
+import { answerRequests } from '../../base/child-process.js';
+import { loadStrategy } from '../../base/plugins.js';
+import { openClient } from './client.js';
+import type { HolderAnswer, HolderRequest } from './holder.js';
+import { contend, enqueue } from './steps.js';
+import type { Client, Interval } from './types.js';
+
+let client: Client | null = null;
+let enqueued: Promise<readonly Interval[]> | null = null;
+
+async function answer(request: HolderRequest): Promise<HolderAnswer> {
+  switch (request.kind) {
+    case 'open': {
+      const { contestant, endpoints, number } = request.spec;
+      const strategy = await loadStrategy(contestant);
+      const { options } = contestant;
+      client = await openClient({ strategy, contestant, endpoints, options, name: `process ${number}` });
+      return { kind: 'opened' };
+    }
+    case 'hold': {
+      const { validUntilMs } = await client!.hold(request.key, { ttlMs: request.ttlMs });
+      return { kind: 'held', validUntilMs };
+    }
+    case 'contend':
+      return { kind: 'contended', intervals: await contend(client!, request.contention) };
+    case 'enqueue':
+      ({ pending: enqueued } = await enqueue(client!, contend(client!, request.contention)));
+      return { kind: 'enqueued' };
+    case 'collect':
+      return { kind: 'contended', intervals: await enqueued! };
+  }
+}
+
+answerRequests(answer);

@@ -1,0 +1,146 @@
+/**
+ * Tests a lock from a user's file. This is the same search for mistakes as in all other commands. Each test case names a
+ * part of it. A case that also exists for complete strategies has the same name there.
+ */
+import { nowMs } from '../../base/clock.js';
+import type { LockTest, StrategyPlan } from '../../contract/index.js';
+import { testLock } from '../own-lock/lock-test.js';
+import { createTables } from '../own-lock/tables.js';
+import { keyPrefix, startCaseServers, type ServerChoice } from './case-servers.js';
+import { realJobsName, type CaseResult } from './results.js';
+import type { AttemptResult } from './run-case.js';
+import type { Contestant } from './types.js';
+
+export interface LockFileSetup {
+  readonly contestant: Contestant;
+  readonly servers: ServerChoice;
+  readonly image: string;
+  readonly signal: AbortSignal;
+  /** Returns whether a test case should be reported. */
+  isWanted(name: string): boolean;
+  /** Puts the results of the search into words, one sentence for each finding. */
+  sentencesOf(test: LockTest): readonly string[];
+  onPhase?(text: string): void;
+}
+
+export interface Described {
+  readonly name: string;
+  readonly behaviour: string;
+  readonly source: string;
+}
+
+interface LockFileCase extends Described {
+  /** The plots and faults of which the search must have played one. */
+  readonly needs: readonly string[];
+  readonly needsQuorum?: true;
+}
+
+const source = 'written for lockbench';
+
+export const realJobs: Described = {
+  name: realJobsName,
+  behaviour: 'The lock holds during long jobs, failing jobs and jobs after a wait, with each fault at each step.',
+  source,
+};
+
+export const lockFileCases: readonly LockFileCase[] = (
+  [
+    {
+      name: 'never-has-two-holders',
+      behaviour: 'Clients can ask for a lock at the same moment, but two of them never work at the same time.',
+      needs: ['same-moment'],
+    },
+    {
+      name: 'accepts-unusual-lock-names',
+      behaviour: 'A lock name can be long and can contain any character.',
+      needs: ['unusual-name'],
+    },
+    {
+      name: 'works-after-script-flush',
+      behaviour:
+        'Clients can still get and release a lock after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
+      needs: ['lost-scripts', 'restart'],
+    },
+    {
+      name: 'keeps-waiting-while-a-server-restarts',
+      behaviour: 'A waiting client gets the lock after a server has crashed and restarted.',
+      needs: ['restart'],
+    },
+    {
+      name: 'does-not-grant-without-enough-answers',
+      behaviour: 'If the servers stop answering, a client that asks for a lock does not get it.',
+      needs: ['silent-connection'],
+    },
+    {
+      name: 'expires-if-client-dies-while-acquiring',
+      behaviour: 'If a client dies while it is getting a lock, the lock expires.',
+      needs: ['die'],
+    },
+    {
+      name: 'does-not-depend-on-client-clocks',
+      behaviour: 'A client whose clock is wrong does not get a lock that another client holds.',
+      needs: ['fast-clock'],
+    },
+    {
+      name: 'works-with-some-servers-down',
+      behaviour: 'A client can get a lock while some servers are down, as long as a majority is up.',
+      needs: ['minority-down-for-good'],
+      needsQuorum: true,
+    },
+    {
+      name: 'grants-only-with-a-quorum',
+      behaviour: 'A client does not get a lock that another client holds on a majority of the servers.',
+      needs: ['partition'],
+      needsQuorum: true,
+    },
+  ] as const
+).map((one) => ({ ...one, source }));
+
+export async function runLockFile(setup: LockFileSetup, onResult: (result: CaseResult) => void): Promise<void> {
+  const { contestant, servers, image, signal } = setup;
+  const startMs = nowMs();
+  const lab = await startCaseServers(contestant, servers, image);
+  const endpoints = lab.servers.map(({ endpoint }) => endpoint);
+  const strategy = contestant as StrategyPlan;
+  const onPhase = (text: string): void => setup.onPhase?.(`${contestant.label}: ${text}`);
+  const test = await createTables(strategy, endpoints)
+    .then(() => testLock({ strategy, endpoints, keyPrefix, signal, onPhase }))
+    .finally(() => lab.close());
+  const fails = test.findings.some(({ isMistake }) => isMistake);
+  const verdict = fails ? 'fail' : test.untested.length > 0 ? 'undecided' : 'pass';
+  onResult(caseResult(realJobs, { verdict, fails, evidence: setup.sentencesOf(test).join('\n') }, nowMs() - startMs));
+  for (const one of lockFileCases.filter(({ name }) => setup.isWanted(name))) {
+    const [otherVerdict, evidence] = verdictOf(one, test, contestant);
+    onResult(caseResult(one, { verdict: otherVerdict, fails: false, evidence }, 0));
+  }
+}
+
+function verdictOf(
+  { needs, needsQuorum }: LockFileCase,
+  { findings, coverage, untested }: LockTest,
+  { topology, file, backend }: Contestant,
+): readonly [AttemptResult['verdict'], string] {
+  if (findings.some(({ isMistake }) => isMistake))
+    return [
+      'not-applicable',
+      `this test has no result of its own, because the first test (${realJobsName}) found a mistake`,
+    ];
+  if (needsQuorum === true && (topology.kind !== 'quorum' || topology.nodes < 3))
+    return ['not-applicable', 'this test needs a lock on at least 3 independent servers (--nodes 3)'];
+  if (needs.includes('lost-scripts') && backend !== 'redis') return ['not-applicable', 'this test is only for Redis'];
+  if (needs.includes('fast-clock') && file!.startsWith('exec:'))
+    return ['not-applicable', 'lockbench cannot change the clock of a program'];
+  const isPlayed = needs.some((name) => coverage?.played[name] !== undefined) && !untested.includes('faults');
+  return isPlayed ? ['pass', ''] : ['undecided', 'the search did not play this'];
+}
+
+export function caseResult(one: Described, found: AttemptResult, tookMs: number): CaseResult {
+  return {
+    case: one.name,
+    behaviour: one.behaviour,
+    source: one.source,
+    ...found,
+    missingClaims: [],
+    durationMs: Math.round(tookMs),
+  };
+}

@@ -1,0 +1,60 @@
+/**
+ * Types of the conformance test results. `bench conform --format json` prints the results in this format, so changes
+ * can break the scripts of users.
+ */
+import type { Claims, ClientName, BackendName, Options, Topology } from '../../contract/index.js';
+
+export const conformSchemaVersion = 1;
+
+/**
+ * `not-claimed`: the lock does not promise the tested behaviour. `not-applicable`: the test case cannot be used for
+ * this lock or its servers. `undecided`: the test had no clear result. `error`: the test suite itself failed.
+ */
+export type CaseVerdict = 'pass' | 'fail' | 'not-claimed' | 'not-applicable' | 'undecided' | 'error';
+
+/** Name of the first test of a lock file, which `bench --strategy FILE` runs, too. */
+export const realJobsName = 'real-jobs';
+
+/** The reason why most test cases are not applicable to lock files. */
+export const needsCompleteStrategy =
+  'this test needs the exact results of a complete strategy, but a lock file is tested with real jobs';
+
+export interface CaseResult {
+  readonly case: string;
+  readonly behaviour: string;
+  readonly source: string;
+  readonly verdict: CaseVerdict;
+  /** True if the lock failed the test, even if it does not promise the tested behaviour. */
+  readonly fails: boolean;
+  /**
+   * Explains why the test case did not pass, or describes limits of a lock that passed it, one in each line. Empty if
+   * there is nothing to explain.
+   */
+  readonly evidence: string;
+  /** Promises that the test case checks, but that the lock does not make. */
+  readonly missingClaims: readonly (keyof Claims)[];
+  readonly durationMs: number;
+}
+
+export interface ContestantResult {
+  /** Name of the lock and all options that differ from their defaults. Example: `redlock@fanout=sequential` */
+  readonly strategy: string;
+  readonly options: Options;
+  readonly backend: BackendName;
+  /** Like `backend`, or `library` if the lock comes from a published library. For programs that know only this name. */
+  readonly engine: BackendName | 'library';
+  /** Name of the Redis client library. Null if the lock does not use Redis. */
+  readonly client: ClientName | null;
+  readonly topology: Topology;
+  readonly claims: Claims;
+  readonly cases: readonly CaseResult[];
+}
+
+export interface ConformDocument {
+  readonly schemaVersion: typeof conformSchemaVersion;
+  readonly partial: boolean;
+  readonly exitCode: number;
+  readonly command?: string;
+  readonly versions?: Readonly<Record<string, string>>;
+  readonly results: readonly ContestantResult[];
+}

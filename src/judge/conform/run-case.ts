@@ -1,0 +1,125 @@
+import { hideSecrets } from '../../base/passwords.js';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { delay, nowMs } from '../../base/clock.js';
+import { checkOpenFiles } from '../../base/system-errors.js';
+import type { Claims } from '../../contract/index.js';
+import { missingClaims, firstCase, type ConformCase, type Needs } from './types.js';
+import { limits, within } from './limits.js';
+import type { CaseResult, CaseVerdict } from './results.js';
+import { NotApplicable, Undecided, Violation } from './verify.js';
+import type { CaseWorld } from './world.js';
+
+/**
+ * A failed test case runs again if the event loop was blocked for at least this many ms, because the failure may be
+ * caused by a slow machine.
+ */
+const stallMs = 30;
+const repeats = 2;
+
+/** Time in ms to wait after each test case. During this time, the lock may still throw errors in its timers. */
+const strayMs = 2;
+
+export type AttemptResult = Pick<CaseResult, 'fails' | 'evidence'> & {
+  readonly verdict: Exclude<CaseVerdict, 'not-claimed'>;
+};
+
+export interface Surroundings {
+  prepare(): Promise<void>;
+  readonly claims: Claims;
+  readonly masters: number;
+  readonly replicas: number;
+  readonly control: boolean;
+  reset(): Promise<void>;
+  world(): CaseWorld;
+  /**
+   * Returns the errors that the lock has thrown in the background, for example in a timer, since the last call of
+   * `strayErrors`.
+   */
+  strayErrors(): readonly string[];
+}
+
+export async function runCase(one: ConformCase, environment: Surroundings): Promise<CaseResult> {
+  const startMs = nowMs();
+  const missing = missingClaims(one, environment.claims);
+  const unmetNeed = whyNotApplicable(one.needs ?? {}, environment);
+  let found: AttemptResult = { verdict: 'not-applicable', fails: false, evidence: unmetNeed ?? '' };
+  for (let run = 0; unmetNeed === null && run <= repeats; run += 1) {
+    const attempt = await attemptCase(one, environment);
+    found = attempt.found;
+    await environment.reset();
+    if (!found.fails || attempt.stalledMs < stallMs) break;
+  }
+  const unclaimed = missing.length > 0 && (found.verdict === 'pass' || found.verdict === 'fail');
+  return {
+    case: one.name,
+    behaviour: one.behaviour,
+    source: one.source,
+    ...found,
+    verdict: unclaimed ? 'not-claimed' : found.verdict,
+    missingClaims: missing,
+    durationMs: Math.round(nowMs() - startMs),
+  };
+}
+
+function whyNotApplicable({ masters = 0, control, replicas, ttl }: Needs, environment: Surroundings): string | null {
+  if (masters > environment.masters)
+    return environment.masters === 0
+      ? 'this test needs a server, but this strategy uses none'
+      : `this test needs at least ${masters} independent servers, but this strategy uses ${environment.masters}`;
+  if (control === true && !environment.control)
+    return 'this test must stop servers, and that works only with --servers process';
+  if (ttl === true && environment.claims.lease === 'session')
+    return 'this test needs a lease that ends after its TTL, but this strategy keeps a lock until its holder disconnects';
+  if (ttl === true && environment.claims.lease === 'renewed')
+    return 'this test needs a lease that expires, but this strategy extends its leases automatically';
+  if (replicas === true && environment.replicas === 0)
+    return 'this test needs replicas, but the servers of this lock have none';
+  return null;
+}
+
+async function attemptCase(
+  one: ConformCase,
+  environment: Surroundings,
+): Promise<{ found: AttemptResult; stalledMs: number }> {
+  const stalls = monitorEventLoopDelay({ resolution: 5 });
+  const world = environment.world();
+  environment.strayErrors();
+  stalls.enable();
+  let found: AttemptResult = { verdict: 'pass', fails: false, evidence: '' };
+  try {
+    const late = (): Error => new Error(`the test did not finish within ${limits.caseMs / 1000} s`);
+    await within(one.run(world), limits.caseMs, late);
+  } catch (error) {
+    found = resultOf(error);
+  } finally {
+    stalls.disable();
+    await world.close();
+  }
+  await delay(strayMs);
+  const strayErrors = environment.strayErrors();
+  if (strayErrors.length > 0 && !found.fails) {
+    found = {
+      verdict: 'fail',
+      fails: true,
+      evidence: `the lock threw an error in the background, for example in a timer: ${hideSecrets(strayErrors[0]!)}`,
+    };
+  }
+  return { found, stalledMs: stalls.max / 1e6 };
+}
+
+/** Returns the result of a test case that was not run, because the first test case has already failed. */
+export function notTested({ name, behaviour, source }: ConformCase): CaseResult {
+  const evidence = `this test did not run, because the first test (${firstCase}) failed`;
+  const empty = { fails: false, missingClaims: [], durationMs: 0 };
+  return { case: name, behaviour, source, verdict: 'not-applicable', evidence, ...empty };
+}
+
+/** Throws if the process has no files left, because the lock is not to blame for that. */
+export function resultOf(error: unknown): AttemptResult {
+  checkOpenFiles();
+  if (error instanceof Violation) return { verdict: 'fail', fails: true, evidence: hideSecrets(error.message) };
+  if (error instanceof NotApplicable) return { verdict: 'not-applicable', fails: false, evidence: error.message };
+  if (error instanceof Undecided) return { verdict: 'undecided', fails: false, evidence: error.message };
+  const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  return { verdict: 'error', fails: false, evidence: hideSecrets(text) };
+}

@@ -1,0 +1,143 @@
+import { after, delay, nowMs } from '../../base/clock.js';
+import type { AcquireOutcome, Grant } from '../../contract/index.js';
+import { limits } from './limits.js';
+import type { Client, Contention, Interval, CaseContext } from './types.js';
+import { ensure, shown } from './verify.js';
+
+const pollMs = 2;
+
+/** Waits until `condition` returns true, and then returns true. Returns false after a timeout. */
+export async function eventually(condition: () => boolean | Promise<boolean>): Promise<boolean> {
+  const limitMs = nowMs() + limits.eventuallyMs;
+  while (!(await condition())) {
+    if (nowMs() > limitMs) return false;
+    await delay(pollMs);
+  }
+  return true;
+}
+
+/** Waits until the time `atMs`, and never ends earlier. A plain `setTimeout` can end up to 1 ms too early. */
+export function delayUntil(atMs: number): Promise<void> {
+  const leftMs = atMs - nowMs();
+  ensure(
+    leftMs <= limits.eventuallyMs,
+    `the client asked for a short lease, but the lease is still valid for ${leftMs.toFixed(0)} ms`,
+  );
+  return new Promise((resolve) => void after(Math.max(0, leftMs), resolve));
+}
+
+export function isGranted(outcome: AcquireOutcome): outcome is Extract<AcquireOutcome, { kind: 'granted' }> {
+  return outcome.kind === 'granted';
+}
+
+/**
+ * Fails if the client can acquire the lock. Tries again if the result is not clear, for example after a timeout.
+ * `situation` is a sentence without a final period. It is added to the error message.
+ */
+export async function ensureBusy(client: Client, key: string, situation = ''): Promise<void> {
+  const tries = 3;
+  const more = situation === '' ? '' : `. ${situation}`;
+  for (let i = 1; ; i += 1) {
+    const outcome = await client.acquire(key);
+    ensure(outcome.kind !== 'granted', `acquire() granted the lock, although it was still held${more}`);
+    if (outcome.kind === 'refused' && outcome.why === 'busy') return;
+    ensure(
+      i < tries,
+      `the lock was held, but acquire() returned ${shown(outcome)} instead of "refused" (reason: busy)${more}`,
+    );
+    await client.quiesce();
+  }
+}
+
+/**
+ * Fails if released locks have left keys on the servers. Ignores keys that a lock keeps on purpose, such as a counter
+ * for fencing tokens. `event` is the first part of the error message, for example "the lock was released twice".
+ */
+export async function ensureNothingLeft(world: CaseContext, clients: readonly Client[], event: string): Promise<void> {
+  for (const client of clients) await client.quiesce();
+  let left: readonly string[] = [];
+  await eventually(async () => {
+    // First check whether releases are unfinished, and then read the keys. In the other order, a release could finish
+    // between the two steps, and its deleted key would still be reported.
+    const isPending = clients.some((client) => client.backlog().pending > 0);
+    left = await world.keysLeft();
+    return left.length === 0 || !isPending;
+  });
+  const count = left.length === 1 ? '1 key of the lock was' : `${left.length} keys of the lock were`;
+  ensure(left.length === 0, `${event}. After that, ${count} still on the servers`);
+}
+
+export async function release(client: Client, grant: Grant): Promise<void> {
+  const outcome = await client.release(grant);
+  ensure(
+    outcome.kind === 'released',
+    `the holder released its lock, but release() returned ${shown(outcome)} instead of "released"`,
+  );
+}
+
+const contendWaitMs = 10_000;
+const insideMs = 1;
+
+/**
+ * Acquires and releases the lock `cycles` times. Returns the start and the end of each period in which the client held
+ * the lock.
+ */
+export async function contend(
+  client: Client,
+  { key, cycles, startMs, ttlMs = limits.leaseMs }: Contention,
+): Promise<readonly Interval[]> {
+  const intervals: Interval[] = [];
+  await delayUntil(startMs);
+  for (let i = 0; i < cycles; i += 1) {
+    const grant = await client.hold(key, { ttlMs, waitMs: contendWaitMs });
+    const enterMs = nowMs();
+    await delay(insideMs);
+    intervals.push({ enterMs, leaveMs: nowMs(), validUntilMs: grant.validUntilMs });
+    await client.release(grant);
+  }
+  return intervals;
+}
+
+export function ensureApart(intervals: readonly Interval[]): void {
+  const ordered = [...intervals].sort((a, b) => a.enterMs - b.enterMs);
+  for (let i = 1; i < ordered.length; i += 1) {
+    const before = ordered[i - 1];
+    const untilMs = Math.min(before.leaveMs, before.validUntilMs);
+    const overlapMs = untilMs - ordered[i].enterMs;
+    ensure(overlapMs <= 0, `two clients held the lock at the same time, for ${overlapMs.toFixed(3)} ms`);
+  }
+}
+
+/** `situation` completes the sentence "acquire() took too long while ...". */
+export async function ensureWithin<T>(
+  client: Client,
+  call: string,
+  situation: string,
+  work: () => Promise<T>,
+): Promise<T> {
+  const startMs = nowMs();
+  const result = await work();
+  const tookMs = nowMs() - startMs;
+  ensure(
+    tookMs <= client.boundMs,
+    `${call} took too long while ${situation}: ${tookMs.toFixed(0)} ms (limit: ${client.boundMs.toFixed(0)} ms)`,
+  );
+  return result;
+}
+
+/** Time in ms that a lock gets to send its request, for example after it has subscribed to a channel. */
+export const apartMs = 25;
+
+/**
+ * Waits until a lock request has reached the servers. The next client can then send its request, and the order of the
+ * requests is known. A delay alone is not enough, because a busy machine can hold up a client or a server for longer.
+ */
+export async function enqueue<T>(client: Client, pending: Promise<T>): Promise<{ readonly pending: Promise<T> }> {
+  // The caller awaits `pending` later. Without this line, Node.js would report an unhandled rejection if `pending`
+  // fails before that.
+  pending.catch(() => {});
+  await client.answered();
+  await delay(apartMs);
+  await client.answered();
+  return { pending };
+}

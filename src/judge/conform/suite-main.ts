@@ -1,0 +1,96 @@
+import type { LockStrategy, Topology } from '../../contract/index.js';
+import { answerRequests, sendToParent } from '../../base/child-process.js';
+import { every } from '../../base/clock.js';
+import { loadStrategy } from '../../base/plugins.js';
+import type { SuiteAnswer, SuiteRequest, SuiteSetup } from './conform.js';
+import { listCases, firstCase, type Contestant } from './types.js';
+import { startCaseServers, type CaseServers } from './case-servers.js';
+import { findLayout, unknownLayout, type Layout } from './layout.js';
+import { limits } from './limits.js';
+import type { CaseResult } from './results.js';
+import { runCase, type Surroundings } from './run-case.js';
+import { createWorld, mastersOf } from './world.js';
+
+/**
+ * Some test cases need 5 servers. A lock that needs a majority of servers therefore always gets at least 5, even if
+ * --nodes is lower.
+ */
+const maxNodes = 5;
+
+const strayErrors: string[] = [];
+let opened: { readonly contestant: Contestant; readonly lab: CaseServers } | null = null;
+let environment: Surroundings | null = null;
+
+async function answer(request: SuiteRequest): Promise<SuiteAnswer> {
+  switch (request.kind) {
+    case 'open':
+      opened = await open(request.setup);
+      return { kind: 'opened' };
+    case 'run':
+      return { kind: 'ran', result: await run(request.case) };
+    case 'close':
+      await opened?.lab.close();
+      return { kind: 'closed' };
+  }
+}
+
+async function open({ contestant, servers, image }: SuiteSetup): Promise<typeof opened> {
+  void sendToParent({ kind: 'alive' });
+  every(limits.heartbeatMs, () => void sendToParent({ kind: 'alive' }));
+  const { backend, topology } = contestant;
+  return { contestant, lab: await startCaseServers({ backend, topology: labTopology(topology) }, servers, image) };
+}
+
+async function run(name: string): Promise<CaseResult> {
+  const { contestant, lab } = opened!;
+  // Load the file of the lock as part of the first test case. If the file crashes the process, the first test case then
+  // fails.
+  environment ??= surroundings(contestant, await loadStrategy(contestant), lab);
+  if (name !== firstCase) await environment.prepare();
+  const known = await listCases();
+  return runCase(
+    known.find((one) => one.name === name)!,
+    environment,
+  );
+}
+
+function surroundings(contestant: Contestant, strategy: LockStrategy, lab: CaseServers): Surroundings {
+  const masters = lab.servers.filter(({ kind }) => kind === 'master');
+  let found: Promise<Layout> | null = null;
+  const findKeys = async (): Promise<Layout> => {
+    if (!lab.isRedis) return unknownLayout;
+    const world = createWorld(contestant, strategy, lab, layout);
+    try {
+      return await findLayout(await world.open(), masters);
+    } finally {
+      await world.close();
+    }
+  };
+  const layout = (): Promise<Layout> => (found ??= findKeys());
+  const { topology, claims } = contestant;
+  return {
+    prepare: () =>
+      layout().then(
+        () => {},
+        () => {},
+      ),
+    claims,
+    masters: mastersOf(topology),
+    replicas: topology.replicas,
+    control: lab.control,
+    world: () => createWorld(contestant, strategy, lab, layout),
+    reset: () => lab.reset(),
+    strayErrors: () => strayErrors.splice(0),
+  };
+}
+
+function labTopology(topology: Topology): Topology {
+  return topology.kind === 'quorum' ? { ...topology, nodes: Math.max(topology.nodes, maxNodes) } : topology;
+}
+
+// Records all errors and promise rejections that nothing else handles. Without this function, they would end the
+// process.
+process.setUncaughtExceptionCaptureCallback((error: unknown) => {
+  strayErrors.push(error instanceof Error ? error.message : String(error));
+});
+answerRequests(answer);

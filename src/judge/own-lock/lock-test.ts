@@ -1,0 +1,183 @@
+/** Searches for the mistakes of a lock from a user's file: in virtual time if that is possible, and else in real time. */
+import { ServerHosts } from '../../backends/open-servers.js';
+import { addressOf } from '../../base/user-code/connections.js';
+import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
+import { envAdvice, otherServersText } from '../../base/user-code/server-use.js';
+import { productNames } from '../../base/user-code/server-variables.js';
+import {
+  LockbenchError,
+  troubles as allTroubles,
+  type LockFinding,
+  type LockTest,
+  type Plan,
+  type StrategyPlan,
+} from '../../contract/index.js';
+import { lockWords } from '../virtual-time/refusal.js';
+import { simulate, type SimulationRequest } from '../virtual-time/simulate.js';
+import { lockTestOf } from '../stories/lock-test.js';
+import { Search, type SearchResult } from '../stories/search.js';
+import { lookAtLock } from './first-look.js';
+import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
+import type { StoredLocks } from '../real-time/stored-locks.js';
+import { createTables } from './tables.js';
+
+const usualMs = { virtual: 5_000, real: 50_000 } as const;
+
+/** Returns how long the search usually takes for a lock, in ms. */
+export function lockTestMs(strategy: StrategyPlan): number {
+  return strategy.env === undefined ? 0 : usualMs[whyRealTime(strategy) === null ? 'virtual' : 'real'];
+}
+
+/** Returns null if the lock may be able to run in virtual time. */
+function whyRealTime({ file, backend }: StrategyPlan): string | null {
+  if (backend !== 'redis') return `${productNames[backend]} cannot run in virtual time`;
+  return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
+}
+
+/** Limit for a search in real time, so that it takes about a minute. */
+const mostRealStories = 130;
+
+export interface LockTestRequest extends RealSetup {
+  /** Set to count what the lock costs, too. Default: false */
+  readonly hasCosts?: boolean;
+  onPhase?(text: string): void;
+}
+
+export async function testLock(request: LockTestRequest): Promise<LockTest> {
+  const { strategy, signal, hasCosts = false, onPhase } = request;
+  const stories = storiesPerTest();
+  const [other] = (await lookAtLock(strategy)).servers;
+  let reason = whyRealTime(strategy);
+  // In virtual time, a lock could mistake a server of the story for its own one.
+  if (other !== undefined) reason ??= `a lock that connects to ${other.address} cannot run in virtual time`;
+  if (reason === null)
+    try {
+      onPhase?.('looking for mistakes in virtual time');
+      const { test } = await simulate({ strategy, signal, hasCosts, ...(stories === null ? {} : { stories }) });
+      signal.throwIfAborted();
+      return withServerNotes(test!, request, []);
+    } catch (error) {
+      if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isEndlessLoop(error) || signal.aborted)
+        throw error;
+      reason = error.message;
+    }
+  onPhase?.(realTimePhase);
+  const { test } = await testInRealTime(request, stories === null ? {} : { stories });
+  signal.throwIfAborted();
+  return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
+}
+
+function storiesPerTest(): number | null {
+  const text = process.env['BENCH_STORIES']?.trim() ?? '';
+  if (text === '') return null;
+  const count = Number(text.replace(/[,_ ](?=\d{3}(\D|$))/g, ''));
+  if (Number.isSafeInteger(count) && count >= allTroubles.length) return count;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `BENCH_STORIES: got ${JSON.stringify(text)}, expected a whole number of at least ${allTroubles.length}`,
+    'Remove this environment variable to try each fault at each step.',
+  );
+}
+
+async function openStoredLocks({ strategy, endpoints }: RealSetup): Promise<StoredLocks> {
+  if (strategy.backend === 'redis')
+    return (await import('../real-time/lock-keys.js')).LockKeys.open(strategy, endpoints);
+  return strategy.backend === 'postgres' ? (await import('../real-time/lock-rows.js')).lockRows(endpoints[0]!) : {};
+}
+
+type RealOptions = Partial<Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'asked' | 'onProgress'>>;
+
+export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
+
+export async function testInRealTime(
+  request: RealSetup,
+  { stories, story, troubles, asked = null, onProgress }: RealOptions,
+): Promise<{ readonly test: LockTest; readonly result: SearchResult }> {
+  const { strategy } = request;
+  const { servers } = await lookAtLock(strategy);
+  const others = servers.map(({ address }) => address);
+  const stored = await openStoredLocks(request);
+  const runner = new RealRunner(request, stored, servers);
+  try {
+    await runner.prepare().catch((error: unknown) => {
+      throw withAdvice(error, strategy, others);
+    });
+    const search = new Search(runner, {
+      stories: stories ?? mostRealStories,
+      isBrief: stories === undefined,
+      ...(troubles === undefined ? {} : { troubles }),
+      isOnlyFaults: asked !== null,
+      isOver: () => false,
+      onProgress: (played) => onProgress?.(played, Infinity),
+    });
+    await (story === undefined ? search.run() : search.playOne(story)).catch((error: unknown) => {
+      // An interrupted search keeps what it has found.
+      if (!request.signal.aborted) throw error;
+    });
+    const { learned, usedServers } = runner;
+    const result = search.result();
+    const words = [...lockWords(strategy), ...(strategy.backend === 'redis' ? ['--real-time'] : [])];
+    const test = lockTestOf({ strategy, result, learned, usedServers, lockWords: words, asked });
+    return { test: withServerNotes(test, request, others, runner.facts.serverName), result };
+  } finally {
+    await runner.close();
+    await stored.close?.();
+  }
+}
+
+/** Adds the likely cause to the error of a lock that does not work at all. */
+function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly string[]): unknown {
+  if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
+  const changed = (message: string, hint: string): LockbenchError =>
+    new LockbenchError(error.code, message, hint, { cause: error });
+  if (others.length > 0) return changed(`${error.message}. Note that ${otherServersText(others)}`, `${envAdvice}.`);
+  return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
+    ? changed(
+        error.message,
+        'Create the tables of your app with --sql FILE, or export a function setup from your lock file.',
+      )
+    : error;
+}
+
+/** Starts servers with the tables of a lock, and stops them after `use`. */
+export async function withOwnServers<T>(
+  strategy: StrategyPlan,
+  { servers, image }: Pick<Plan, 'servers' | 'image'>,
+  use: (setup: Omit<RealSetup, 'signal'>, version: string) => Promise<T>,
+): Promise<T> {
+  const keyPrefix = 'lockbench:';
+  const hosts = new ServerHosts({
+    kind: servers === 'external' ? 'auto' : servers,
+    image,
+    persistence: 'none',
+    keyPrefix,
+  });
+  try {
+    const running = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
+    const { endpoints } = running;
+    await createTables(strategy, endpoints);
+    return await use({ strategy, endpoints, keyPrefix }, running.servers[0]!.version);
+  } finally {
+    await hosts.close();
+  }
+}
+
+/** `others`: the addresses of the lock's own servers. */
+function withServerNotes(
+  test: LockTest,
+  { strategy, endpoints }: RealSetup,
+  others: readonly string[],
+  server?: string,
+): LockTest {
+  const { usedServers: used } = test;
+  const unused = endpoints.filter((_, at) => used?.includes(at) === false).map(addressOf);
+  // A client of a cluster or of a primary with replicas can connect to the other servers later.
+  const isPlain = ['single', 'quorum'].includes(strategy.topology.kind);
+  const note: LockFinding | null =
+    used?.length === 0
+      ? { name: 'other-servers', isMistake: false, servers: others, ...(server === undefined ? {} : { server }) }
+      : isPlain && unused.length > 0
+        ? { name: 'unused-servers', isMistake: false, servers: unused }
+        : null;
+  return note === null ? test : { ...test, findings: [...test.findings, note] };
+}

@@ -1,0 +1,33 @@
+/** Calls the function `setup` of a user's file, if it has one. Runs in a child process, which ends its connections. */
+import { alreadyExists } from '../../backends/postgres/postgres-tables.js';
+import { answerRequests } from '../../base/child-process.js';
+import { importFile } from '../../base/user-code/import-file.js';
+import { importPlugin } from '../../base/user-code/lock-file.js';
+import { errorOf } from '../../base/user-code/user-code.js';
+import { LockbenchError, type LockServers } from '../../contract/index.js';
+import { nameServers } from './named-servers.js';
+import type { SetupRequest } from './tables.js';
+
+interface WithSetup {
+  setup?(servers: LockServers): unknown;
+}
+
+async function setUp(file: string, urls: readonly string[]): Promise<void> {
+  const owners = [await importPlugin('strategy', file), await importFile(file, false)] as readonly WithSetup[];
+  try {
+    await owners.find((owner) => typeof owner.setup === 'function')?.setup!({ urls });
+  } catch (cause) {
+    if (alreadyExists(cause)) return;
+    const { text, place } = errorOf(cause);
+    const message = `${place === null ? file : `${place.file}:${place.line}`}: the function setup failed: ${text}`;
+    throw new LockbenchError('BAD_PLUGIN', message, 'This function must create the tables of the lock.');
+  }
+}
+
+answerRequests(
+  ({ strategy, urls }: SetupRequest) =>
+    new Promise<{ kind: 'ready' }>((resolve, refuse) => {
+      nameServers(strategy, urls, { announce() {}, refuse });
+      setUp(strategy.file!, urls).then(() => resolve({ kind: 'ready' }), refuse);
+    }),
+);

@@ -1,0 +1,88 @@
+/** Runs the clients of a user's lock in real time. This is a child process, so that a story can pause and kill it. */
+import { exitWithParent, sendToParentNow } from '../../base/child-process.js';
+import { stepWallClock } from '../../base/client-clock.js';
+import { delay, nowMs, watchStalls } from '../../base/clock.js';
+import { watchUnseenCode } from '../../base/user-code/connections.js';
+import { loadLockModule, whyNoLock } from '../../base/user-code/lock-file.js';
+import { errorOf, replaceExit } from '../../base/user-code/user-code.js';
+import { errorData } from '../../contract/errors.js';
+import type { ModuleLock } from '../../contract/index.js';
+import { runCall } from '../stories/call.js';
+import { nameServers } from '../own-lock/named-servers.js';
+import type { FromClient, OpenRequest, ToClient } from './protocol.js';
+
+/** Time in ms for the first call. */
+const warmUpMs = 5_000;
+
+/** The methods of an `exec:` lock, which runs in programs. */
+interface Programs {
+  signal(signal: NodeJS.Signals): void;
+  start(count: number, name: string): Promise<void>;
+}
+
+let lock: ModuleLock | null = null;
+let programs: Programs | null = null;
+let hasUnseenCode = false;
+
+function report(message: FromClient): void {
+  sendToParentNow(message);
+}
+
+async function open({ strategy, urls, warmUpName, clients }: OpenRequest): Promise<void> {
+  const connected = nameServers(strategy, urls, {
+    announce: (text) => report({ kind: 'announced', text }),
+    refuse: (error) => report({ kind: 'refused', error: errorData(error) }),
+  });
+  const opened = await (await loadLockModule(strategy.file!))!({ urls });
+  const wrong = whyNoLock(opened);
+  if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });
+  lock = opened;
+  if (strategy.file!.startsWith('exec:')) programs = opened as unknown as Programs;
+  await programs?.start(clients, warmUpName);
+  const order = { name: warmUpName, ttlMs: 1000, waitMs: 0, jobMs: 1, fails: false, extendAfterMs: null };
+  await Promise.race([runCall(lock, order, () => {}), delay(warmUpMs)]);
+  watchStalls((fromMs) => report({ kind: 'stalled', fromMs, untilMs: nowMs() }));
+  const runsJobs = 'withLock' in lock;
+  report({
+    kind: 'opened',
+    runsJobs,
+    canExtend: !runsJobs && 'extend' in lock,
+    connected: [...connected],
+    hasUnseenCode,
+  });
+}
+
+function pause(ms: number): void {
+  programs?.signal('SIGSTOP');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  programs?.signal('SIGCONT');
+}
+
+function die(): void {
+  programs?.signal('SIGKILL');
+  process.kill(process.pid, 'SIGKILL');
+}
+
+function crash(error: unknown): boolean {
+  report({ kind: 'crashed', error: errorOf(error) });
+  die();
+  return true;
+}
+
+exitWithParent(undefined, crash);
+replaceExit(crash);
+watchUnseenCode(() => void (hasUnseenCode = true));
+process.on('message', (request: ToClient) => {
+  switch (request.kind) {
+    case 'open':
+      return void open(request).catch(crash);
+    case 'call':
+      return void runCall(lock!, request.order, (event) => report({ kind: 'event', id: request.id, event }));
+    case 'pause':
+      return pause(request.ms);
+    case 'set-clock':
+      return void stepWallClock(request.aheadMs);
+    case 'die':
+      return die();
+  }
+});

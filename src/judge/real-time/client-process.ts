@@ -1,0 +1,148 @@
+/** A real process with a user's lock. It reaches each server through a relay of its own. */
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { Child } from '../../base/child-process.js';
+import { after } from '../../base/clock.js';
+import { documentPath } from '../../base/documents.js';
+import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { serverUrl } from '../../base/user-code/server-variables.js';
+import { printable } from '../../base/terminal-text.js';
+import type { LockError } from '../../base/user-code/user-code.js';
+import { fromErrorData } from '../../contract/errors.js';
+import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
+import type { CallEvent, CallOrder } from '../stories/call.js';
+import type { StageListener } from '../stories/stage.js';
+import type { FromClient, Opened, ToClient } from './protocol.js';
+import { StoryRelay, type Role } from './story-relay.js';
+
+export interface ClientSetup {
+  readonly strategy: StrategyPlan;
+  readonly endpoints: readonly NodeEndpoint[];
+  /** The prefix of the lock names of all stories. */
+  readonly namePrefix: string;
+  /** False if the clients must connect to the servers directly. */
+  readonly hasRelays: boolean;
+  /** Receives the error of a lock that has connected to a server that it may not use. */
+  onRefusal(error: LockbenchError): void;
+}
+
+/** The part of a process in one story. A process without faults can have parts in several stories. */
+export interface Part extends Role {
+  readonly listener: StageListener;
+}
+
+/** Time in ms for the first call, beside the time for loading. */
+const warmUpLimitMs = 15_000;
+/** A paused process must first let its programs go on. */
+const dieLimitMs = 5_000;
+const announced = new Set<string>();
+
+export class ClientProcess {
+  readonly parts = new Set<Part>();
+  /** Resolves when the lock is ready. Rejects if the file is unusable. */
+  readonly opened: Promise<Opened>;
+  hasEnded = false;
+  relays: readonly StoryRelay[] = [];
+  readonly #child: Child<ToClient, FromClient>;
+  readonly #calls: ((event: CallEvent) => void)[] = [];
+  #onOpened: (result: Opened | LockError) => void = () => {};
+
+  /** `clients`: the number of stories that can use this process at the same time. */
+  constructor(
+    private readonly setup: ClientSetup,
+    warmUpName: string,
+    private readonly clients: number,
+  ) {
+    const main = new URL('./client-main.js', import.meta.url);
+    this.#child = new Child<ToClient, FromClient>(main, (message) => this.#receive(message), {
+      env: process.env,
+      quiet: true,
+    });
+    void this.#child.ended.then((text) => this.#crashed({ text, place: null }));
+    this.opened = this.#open(warmUpName);
+    this.opened.catch(() => {});
+  }
+
+  /** True if several stories use this process. It then has no faults. */
+  get isShared(): boolean {
+    return this.clients > 1;
+  }
+
+  async #open(warmUpName: string): Promise<Opened> {
+    const { strategy, endpoints, hasRelays, namePrefix } = this.setup;
+    // Timers of an earlier story can still send requests.
+    const roleIn = (words: string | null): Role | undefined =>
+      [...this.parts].find(({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(namePrefix)));
+    const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
+    if (hasRelays)
+      this.relays = await Promise.all(
+        endpoints.map((endpoint, server) => StoryRelay.open(strategy.backend, endpoint, server, roleIn)),
+      );
+    const urls = (hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints).map((one) =>
+      serverUrl(one, strategy.backend),
+    );
+    this.#child.send({ kind: 'open', strategy, urls, warmUpName, clients: this.clients });
+    const openLimitMs = loadLimitMs() + warmUpLimitMs;
+    const stop = after(openLimitMs, () =>
+      this.#onOpened({
+        text: `the lock was not ready after ${openLimitMs / 1000} s. If it needs more time, set --load-timeout`,
+        place: null,
+      }),
+    );
+    const opened = await result.finally(stop);
+    if ('kind' in opened) return opened;
+    const where = opened.place === null ? strategy.file : `${opened.place.file}:${opened.place.line}`;
+    throw new LockbenchError(
+      'BAD_PLUGIN',
+      `${where}: ${opened.text}`,
+      `The file ${documentPath('own-lock.md')} describes what a lock file must export.`,
+    );
+  }
+
+  call(order: CallOrder, report: (event: CallEvent) => void): void {
+    this.#child.send({ kind: 'call', id: this.#calls.push(report) - 1, order });
+  }
+
+  pause(ms: number): void {
+    this.#child.send({ kind: 'pause', ms });
+    // An answer must not overtake this message.
+    for (const relay of this.relays) relay.holdAnswers(ms);
+  }
+
+  setClock(aheadMs: number): void {
+    this.#child.send({ kind: 'set-clock', aheadMs });
+  }
+
+  async kill(): Promise<void> {
+    this.hasEnded = true;
+    this.#child.send({ kind: 'die' });
+    const stop = after(this.#calls.length === 0 ? 200 : dieLimitMs, () => void this.#child.kill());
+    await this.#child.ended.finally(stop);
+    await this.opened.catch(() => {});
+    for (const relay of this.relays) relay.close();
+  }
+
+  #crashed(error: LockError): void {
+    this.#onOpened(error);
+    if (!this.hasEnded) for (const { listener, process } of this.parts) listener.crashed(process, error);
+    this.hasEnded = true;
+  }
+
+  #receive(message: FromClient): void {
+    switch (message.kind) {
+      case 'opened':
+        return this.#onOpened(message);
+      case 'crashed':
+        return this.#crashed(message.error);
+      case 'refused':
+        return this.setup.onRefusal(fromErrorData(message.error));
+      case 'event':
+        return this.#calls[message.id]!(message.event);
+      case 'stalled':
+        for (const { listener, process } of this.parts) listener.stalled(process, message.fromMs, message.untilMs);
+        return;
+      case 'announced':
+        if (!announced.has(message.text)) process.stderr.write(`${printable(message.text)}\n`);
+        announced.add(message.text);
+    }
+  }
+}

@@ -1,0 +1,124 @@
+/** The requests and answers of one connection to PostgreSQL. A command is a statement, followed by its parameters. */
+import {
+  integerAt,
+  messagesIn,
+  serverErrorOf,
+  wireMessage,
+  type WireMessage,
+} from '../../backends/postgres/postgres-wire.js';
+import type { Answer, Conversation, Sent } from './conversation.js';
+
+const failing = 'SELECT "an error that lockbench causes on purpose"';
+/** The numbers with which a client asks for encryption begin with these two bytes. */
+const encryptionCode = 1234;
+/** A server that refuses other statements still lets a client end its transaction. */
+const endsTransaction = /^\s*(COMMIT|ROLLBACK|END|ABORT)\b/i;
+
+const passed = (bytes: string, replies = 0): Sent => ({ bytes, commands: [], replies, refused: null });
+
+export class PostgresConversation implements Conversation {
+  #state: 'new' | 'asks-for-encryption' | 'encrypted' | 'open' = 'new';
+  #unread = '';
+  #unanswered = '';
+  /** The texts of the prepared statements, by their names. */
+  readonly #statements = new Map<string, string>();
+  /** The messages of the server since its last answer was complete. */
+  #reply: WireMessage[] = [];
+
+  sent(chunk: string): readonly Sent[] {
+    if (this.#state === 'encrypted') return [passed(chunk)];
+    this.#unread += chunk;
+    if (this.#state !== 'open') return this.#opening();
+    const requests: Sent[] = [];
+    let batch: WireMessage[] = [];
+    for (const message of messagesIn(this.#unread)) {
+      batch.push(message);
+      // More must follow after Parse, Bind, Describe, Execute and Close.
+      if ('PBDEC'.includes(message.type)) continue;
+      requests.push(this.#requestOf(batch));
+      this.#unread = this.#unread.slice(requests.at(-1)!.bytes.length);
+      batch = [];
+    }
+    return requests;
+  }
+
+  answered(chunk: string): readonly Answer[] {
+    if (this.#state === 'asks-for-encryption') this.#state = chunk.startsWith('N') ? 'new' : 'encrypted';
+    if (this.#state !== 'open') return [];
+    this.#unanswered += chunk;
+    return messagesIn(this.#unanswered).flatMap((message) => {
+      this.#unanswered = this.#unanswered.slice(message.bytes.length);
+      this.#reply.push(message);
+      // Z (ready for the next query) ends each answer. Its body is I if no transaction is open.
+      return message.type === 'Z'
+        ? { text: answerOf(this.#reply.splice(0)), isInTransaction: message.body === 'T' }
+        : [];
+    });
+  }
+
+  /** The first messages of a client have no type. */
+  #opening(): readonly Sent[] {
+    const bytes = this.#unread;
+    const length = integerAt(bytes, 0, 4);
+    // A client can also begin with TLS.
+    if (!bytes.startsWith('\0')) this.#state = 'encrypted';
+    else if (bytes.length < Math.max(8, length)) return [];
+    else this.#state = integerAt(bytes, 4, 2) === encryptionCode ? 'asks-for-encryption' : 'open';
+    this.#unread = '';
+    if (this.#state !== 'open') return [passed(bytes)];
+    return [passed(bytes.slice(0, length), 1), ...this.sent(bytes.slice(length))];
+  }
+
+  #requestOf(batch: readonly WireMessage[]): Sent {
+    const bytes = batch.map((message) => message.bytes).join('');
+    const commands = batch.flatMap(({ type, body }) => {
+      const [first = '', second = ''] = body.split('\0', 2);
+      if (type === 'P') this.#statements.set(first, second);
+      if (type === 'Q') return [[first]];
+      return type === 'B'
+        ? [[this.#statements.get(second) ?? second, ...parametersOf(body, first.length + second.length + 2)]]
+        : [];
+    });
+    const last = batch.at(-1)!;
+    // The server completes an answer only after a simple query (Q) or after Sync (S).
+    if (!'QS'.includes(last.type)) return passed(bytes);
+    const refused =
+      last.type === 'Q' ? wireMessage('Q', `${failing}\0`) : wireMessage('P', `\0${failing}\0\0\0`) + last.bytes;
+    return {
+      bytes,
+      commands,
+      replies: 1,
+      refused: commands.some(([sql]) => endsTransaction.test(sql!)) ? null : refused,
+    };
+  }
+}
+
+/** Reads the parameters of a Bind message. `start`: the end of the names in its body. */
+function parametersOf(body: string, start: number): readonly string[] {
+  let at = start + 2 + 2 * integerAt(body, start, 2);
+  const count = integerAt(body, at, 2);
+  at += 2;
+  return Array.from({ length: count }, () => {
+    const length = integerAt(body, at, 4);
+    at += 4 + Math.max(0, length);
+    return length < 0 ? 'NULL' : valueText(body.slice(at - length, at));
+  });
+}
+
+/** Some clients send and get values in a binary form. */
+function valueText(value: string): string {
+  if (value === '\0' || value === '\u0001') return value === '\0' ? 'f' : 't';
+  return Array.from(value).some((one) => one < '\t') ? `0x${Buffer.from(value, 'latin1').toString('hex')}` : value;
+}
+
+/** Returns an error, the number of changed rows, or the first value. */
+function answerOf(reply: readonly WireMessage[]): string {
+  const bodyOf = (type: string): string | undefined => reply.findLast((message) => message.type === type)?.body;
+  const [error, row, done = ''] = ['E', 'D', 'C'].map(bodyOf);
+  if (error !== undefined) return `-${serverErrorOf(error).message}\r\n`;
+  const [, changed] = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) (\d+)/.exec(done) ?? [];
+  if (changed !== undefined) return `:${changed}\r\n`;
+  if (row === undefined) return done.startsWith('SELECT') ? '+no row\r\n' : '+OK\r\n';
+  const length = integerAt(row, 2, 4);
+  return `+${length < 0 ? 'NULL' : valueText(row.slice(6, 6 + length)) || 'OK'}\r\n`;
+}

@@ -1,0 +1,294 @@
+/** Plays stories in real time, for locks that cannot run in virtual time. Many stories run at the same time. */
+import { delay, nowMs, watchStalls } from '../../base/clock.js';
+import { addressOf } from '../../base/user-code/connections.js';
+import type { OtherServer } from '../../base/user-code/other-servers.js';
+import { productNames } from '../../base/user-code/server-variables.js';
+import type { LockbenchError } from '../../contract/index.js';
+import { Director, processesOf } from '../stories/director.js';
+import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
+import { faultKinds } from '../stories/faults.js';
+import type { History, LockFacts } from '../stories/history.js';
+import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
+import type { Runner } from '../stories/search.js';
+import { lockNames, type StoryPlan } from '../stories/story.js';
+import { ClientProcess, type ClientSetup } from './client-process.js';
+import type { Opened } from './protocol.js';
+import { RealStage } from './real-stage.js';
+import type { StoredLocks } from './stored-locks.js';
+import { conversations } from './story-relay.js';
+
+export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
+  /** Begins the names of all locks. */
+  readonly keyPrefix: string;
+  readonly signal: AbortSignal;
+}
+
+const startAttempts = 3;
+const storiesAtOnce = 14;
+/** A client without faults uses the lock only for a part of its story. */
+const sharedClients = storiesAtOnce / 2;
+/** Faults last at most this time in ms. Some need longer to show that a client waits in vain. */
+const longestFaultMs: Readonly<Record<string, number>> = {
+  usual: 3_500,
+  'silent-connection': 10_500,
+  'minority-down': 8_000,
+};
+/** Faults that need no relay. */
+const ofProcess = /^(die|pause|.*-clock)$/;
+
+export class RealRunner implements Runner {
+  readonly time = 'real';
+  readonly groupSize = Infinity;
+  learned!: Learned;
+  /** The first process, which shows where the lock connects. */
+  first!: Opened;
+  readonly #all = new Set<ClientProcess>();
+  readonly #spare: ClientProcess[] = [];
+  /** The processes that all stories use for clients without faults, by their number. */
+  readonly #shared = new Map<number, ClientProcess>();
+  readonly #running = new Set<Director>();
+  readonly #histories = new WeakMap<StoryPlan, History>();
+  readonly #hasRelays: boolean;
+  #refusal: LockbenchError | null = null;
+  #names = 0;
+  readonly #stop = (): void => {
+    for (const director of this.#running) director.end(true);
+    for (const client of this.#all) void client.kill();
+  };
+  // The relays stand still together with this process.
+  readonly #stopWatching = watchStalls((fromMs) => {
+    for (const { parts } of this.#all)
+      for (const { listener, process } of parts) listener.stalled(process, fromMs, nowMs());
+  });
+
+  constructor(
+    private readonly setup: RealSetup,
+    private readonly stored: StoredLocks,
+    private readonly others: readonly OtherServer[],
+  ) {
+    const { strategy, endpoints, signal } = setup;
+    // Clients of sentinels and clusters learn the real addresses, and a relay cannot read TLS.
+    this.#hasRelays =
+      strategy.backend in conversations &&
+      ['single', 'quorum'].includes(strategy.topology.kind) &&
+      endpoints.every(({ tls }) => !tls);
+    signal.addEventListener('abort', this.#stop);
+  }
+
+  /** Finds out how the lock works. Throws if it does not work at all. Call this method before all others. */
+  async prepare(): Promise<void> {
+    const { topology, claims } = this.setup.strategy;
+    this.#spare.push(this.#start(), this.#start());
+    this.first = await this.#checked(this.#spare[0]!.opened);
+    const { runsJobs, canExtend } = this.first;
+    const servers = topology.kind === 'quorum' ? topology.nodes : 1;
+    const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
+    const prober = { isVirtual: false, probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts) };
+    const isProgram = this.setup.strategy.file!.startsWith('exec:');
+    const protocol = this.usedServers?.length === 0 ? this.others[0]?.protocol : this.setup.strategy.backend;
+    const learned = await learn(prober, {
+      servers,
+      mayBeDown,
+      runsJobs,
+      canExtend: canExtend && !isProgram,
+      isProgram,
+      isBehindPooler: this.setup.endpoints[0]?.sharesSessions === true,
+      ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : productNames[protocol] }),
+    });
+    this.learned = learned;
+    if (isProgram && (await knowsExtend(prober, learned)))
+      this.learned = {
+        ...learned,
+        facts: { ...learned.facts, canExtend: true },
+        notes: learned.notes.filter(({ name }) => name !== 'no-renewal'),
+      };
+  }
+
+  get facts(): LockFacts {
+    return this.learned.facts;
+  }
+
+  /** Numbers of the servers that the lock uses. Null if unknown. */
+  get usedServers(): readonly number[] | null {
+    const { connected, hasUnseenCode } = this.first;
+    const isUsed = (at: number): boolean =>
+      this.#hasRelays
+        ? [...this.#all].some(({ relays }) => relays[at]?.isUsed)
+        : connected.includes(addressOf(this.setup.endpoints[at]!));
+    const used = [...this.setup.endpoints.keys()].filter(isUsed);
+    return hasUnseenCode && !this.#hasRelays && used.length < this.setup.strategy.topology.nodes ? null : used;
+  }
+
+  canPlay({ clients, faults }: StoryPlan): boolean {
+    const { leaseMs, isProgram = false } = this.facts;
+    const reachesServers = this.#hasRelays && this.usedServers?.length !== 0;
+    const isPossible = ({ kind }: StoryPlan['faults'][number]): boolean =>
+      (reachesServers || ofProcess.test(kind)) &&
+      !(isProgram && kind.endsWith('-clock')) &&
+      (leaseMs <= longestRealLeaseMs || !/^(pause|late-|outage$)/.test(kind));
+    const longestMs = leaseMs > longestRealLeaseMs ? longestRealLeaseMs : 60_000;
+    return faults.every(isPossible) && clients.every(({ atMs, jobMs }) => atMs + jobMs < longestMs);
+  }
+
+  async play(stories: readonly StoryPlan[]): Promise<readonly Outcome[]> {
+    const outcomes: Outcome[] = [];
+    const longestFirst = [...stories.entries()].toSorted(
+      ([, a], [, b]) => (this.#fitted(b).faults[0]?.forMs ?? 0) - (this.#fitted(a).faults[0]?.forMs ?? 0),
+    );
+    const work = async (): Promise<void> => {
+      for (let next = longestFirst.shift(); next !== undefined; next = longestFirst.shift()) {
+        const [at, story] = next;
+        const history = await this.#play(this.#fitted(story), this.facts, 'shared');
+        this.#histories.set(story, history);
+        outcomes[at] = outcomeOf(story, history, {}, 0);
+      }
+    };
+    await Promise.all(Array.from({ length: storiesAtOnce }, work));
+    return outcomes;
+  }
+
+  async tell(story: StoryPlan, isProof: boolean): Promise<Telling> {
+    const history =
+      (isProof ? undefined : this.#histories.get(story)) ??
+      (await this.#play(this.#fitted(story), this.facts, isProof ? 'new' : 'own'));
+    return tellingOf(story, history, {}, null);
+  }
+
+  async close(): Promise<void> {
+    this.setup.signal.removeEventListener('abort', this.#stop);
+    this.#stopWatching();
+    this.#stop();
+    await Promise.all([...this.#all].map((client) => client.kill()));
+  }
+
+  /** Shortens long jobs and faults to a few seconds. */
+  #fitted(story: StoryPlan): StoryPlan {
+    const limitOf = (kind: string): number =>
+      kind.endsWith('-clock') ? Infinity : (longestFaultMs[kind] ?? longestFaultMs['usual']!);
+    return {
+      ...story,
+      clients: story.clients.map((client) => ({ ...client, jobMs: Math.min(client.jobMs, 3 * this.facts.leaseMs) })),
+      faults: story.faults.map((fault) => ({ ...fault, forMs: Math.min(fault.forMs, limitOf(fault.kind)) })),
+    };
+  }
+
+  async #probe(story: StoryPlan, facts: LockFacts): Promise<Probe> {
+    const lists: Record<string, Promise<Probe['held']>> = {};
+    const history = await this.#play(story, facts, 'own', (director, prefix) => {
+      director.onFirstJob = (moment) => {
+        const dueMs = nowMs() + listedAfterMs[moment];
+        // The lists must look as if they were made in time, and with the usual lock name.
+        lists[moment] = delay(listedAfterMs[moment]).then(async () =>
+          ((await this.stored.find?.(prefix + lockNames[0])) ?? []).map((keys) =>
+            keys.map(({ name, endMs }) => ({
+              name: name.replace(prefix, ''),
+              expiresInMs: endMs === Infinity ? null : endMs - dueMs,
+            })),
+          ),
+        );
+      };
+    });
+    return { history, name: lockNames[0], held: (await lists['held']) ?? [], left: (await lists['left']) ?? [] };
+  }
+
+  /** `kind`: whether the story shares processes with other ones, has its own ones, or has processes that nobody has used. */
+  async #play(
+    story: StoryPlan,
+    facts: LockFacts,
+    kind: 'shared' | 'own' | 'new',
+    onProbe?: (director: Director, prefix: string) => void,
+  ): Promise<History> {
+    const hitsAll = story.faults.some(
+      (fault) => faultKinds[fault.kind]!.needs === 'all-processes' || fault.kind === 'restart',
+    );
+    const hit = [
+      1,
+      ...story.faults.map(({ process }) => process),
+      ...story.clients.flatMap(({ process, end }) => (end === 'dies' ? process : [])),
+    ];
+    const numbers = onProbe === undefined ? processesOf(story) : story.clients.map(({ process }) => process);
+    const choose = (number: number): ClientProcess => {
+      if (kind === 'new') return this.#start();
+      return kind === 'own' || hitsAll || hit.includes(number) ? this.#take() : this.#sharedOne(number);
+    };
+    const processes = new Map(
+      await Promise.all(numbers.map(async (number) => [number, await this.#ready(() => choose(number))] as const)),
+    );
+    const prefix = this.#newPrefix();
+    const stage = new RealStage(processes, prefix);
+    const director = new Director(story, facts, stage, onProbe !== undefined);
+    onProbe?.(director, prefix);
+    this.#running.add(director);
+    await this.#checked(stage.play(director, facts, this.stored).finally(() => this.#running.delete(director)));
+    for (const [number, client] of processes) {
+      if (client.isShared) continue;
+      for (const relay of client.relays) relay.scripts = null;
+      if (!client.hasEnded && this.#spare.length < storiesAtOnce && hasRecovered(director.history, number))
+        this.#spare.push(client);
+      else void client.kill();
+    }
+    return director.history;
+  }
+
+  /** Replaces a process that cannot open the lock. On a busy machine, a short timeout of the lock can cause this. */
+  async #ready(choose: () => ClientProcess): Promise<ClientProcess> {
+    for (let attempt = 1; ; attempt += 1) {
+      const client = choose();
+      try {
+        await this.#checked(client.opened);
+        return client;
+      } catch (error) {
+        if (attempt === startAttempts) throw error;
+        await client.kill();
+      }
+    }
+  }
+
+  /** Lets a refusal or an interruption come before all other errors and results. */
+  async #checked<T>(work: Promise<T>): Promise<T> {
+    await work.catch(() => {});
+    if (this.#refusal !== null) throw this.#refusal;
+    this.setup.signal.throwIfAborted();
+    return work;
+  }
+
+  #take(): ClientProcess {
+    return this.#spare.shift() ?? this.#start();
+  }
+
+  #sharedOne(number: number): ClientProcess {
+    if (this.#shared.get(number)?.hasEnded !== false) this.#shared.set(number, this.#start(sharedClients));
+    return this.#shared.get(number)!;
+  }
+
+  #newPrefix(): string {
+    return `${this.setup.keyPrefix}test${(this.#names += 1)}-`;
+  }
+
+  #start(clients = 1): ClientProcess {
+    if (this.#refusal !== null) throw this.#refusal;
+    this.setup.signal.throwIfAborted();
+    const onRefusal = (error: LockbenchError): void => {
+      this.#refusal ??= error;
+      this.#stop();
+    };
+    const client = new ClientProcess(
+      { ...this.setup, hasRelays: this.#hasRelays, namePrefix: `${this.setup.keyPrefix}test`, onRefusal },
+      `${this.#newPrefix()}start`,
+      clients,
+    );
+    this.#all.add(client);
+    return client;
+  }
+}
+
+/** Returns whether a process can play another story. Starting a new one takes more CPU time than a whole story. */
+function hasRecovered({ calls, faults, impairments, waiters, facts }: History, process: number): boolean {
+  const own = calls.filter((call) => call.process === process);
+  // After errors, a connection to PostgreSQL can be left in a failed transaction.
+  const lasting = facts.serverName === undefined ? /-clock$/ : /-clock$|^error/;
+  const isChanged = faults.some((fault) => fault.process === process && lasting.test(fault.kind));
+  const isHit = impairments.some((one) => one.process === process && one.kind !== 'pause');
+  const works = !isHit || own.length === 0 || own.at(-1)!.hasJob;
+  return works && !isChanged && waiters.length === 0 && own.every(({ returnedMs }) => returnedMs < Infinity);
+}

@@ -1,0 +1,96 @@
+/** Plays one story with real processes. Its lock names are its own, so other stories can use the same servers. */
+import { after, delay, nowMs } from '../../base/clock.js';
+import type { Director } from '../stories/director.js';
+import type { Aging, LockFacts } from '../stories/history.js';
+import type { Stage } from '../stories/stage.js';
+import { lockNames } from '../stories/story.js';
+import type { ClientProcess, Part } from './client-process.js';
+import type { StoredLocks } from './stored-locks.js';
+
+const lookEveryMs = 50;
+/** A slower answer does not show exactly enough when a key expires. */
+const slowestLookMs = 40;
+
+export class RealStage implements Stage {
+  readonly isVirtual = false;
+  readonly servers = null;
+  readonly nowMs = nowMs;
+  readonly after = after;
+  #director!: Director;
+
+  /** `prefix`: begins all lock names of this story. */
+  constructor(
+    private readonly processes: ReadonlyMap<number, ClientProcess>,
+    private readonly prefix: string,
+  ) {}
+
+  /** Resolves at the end of the story. */
+  async play(director: Director, facts: LockFacts, stored: StoredLocks): Promise<void> {
+    this.#director = director;
+    const parts = [...this.processes].map(([process, client]): [ClientProcess, Part] => [
+      client,
+      { process, listener: director, name: this.prefix },
+    ]);
+    for (const [client, part] of parts) client.parts.add(part);
+    director.begin();
+    while (!director.isOver) {
+      await Promise.all([delay(lookEveryMs), this.#look(facts, stored)]);
+      if (director.isStalled && !director.isOver) await this.#age(stored);
+    }
+    for (const [client, part] of parts) client.parts.delete(part);
+  }
+
+  async #age(stored: StoredLocks): Promise<void> {
+    if (stored.age === undefined) return;
+    const { agings, requests } = this.#director.history;
+    const aging: Aging = { atMs: nowMs(), row: null };
+    agings.push(aging);
+    aging.row = await stored.age(
+      this.prefix + lockNames[0],
+      requests.flatMap(({ commands }) => commands.map(([first]) => first)).join(' '),
+    );
+    this.#director.askAgain();
+  }
+
+  async #look({ keys: [key] }: LockFacts, stored: StoredLocks): Promise<void> {
+    if (key == null) return;
+    const askedMs = nowMs();
+    const contents = await stored.contentsOf!(key.replace(lockNames[0], () => this.prefix + lockNames[0]));
+    if (nowMs() > askedMs + slowestLookMs) return;
+    for (const [server, { value, leftMs }] of contents.entries())
+      this.#director.sawKey(0, server, value, askedMs + leftMs, null);
+  }
+
+  start(process: number): void {
+    this.#director.opened(process);
+  }
+
+  call: Stage['call'] = (process, _, lock, order, report) =>
+    this.processes.get(process)!.call({ ...order, name: this.prefix + lockNames[lock] }, report);
+
+  pause(process: number, ms: number): void {
+    this.processes.get(process)!.pause(ms);
+  }
+
+  kill(process: number): void {
+    void this.processes.get(process)!.kill();
+  }
+
+  setClock(process: number, aheadMs: number): void {
+    this.processes.get(process)!.setClock(aheadMs);
+  }
+
+  disconnect(process: number, server: number): number {
+    return this.#own(process)?.relays[server]?.disconnect() ?? 0;
+  }
+
+  forgetScripts(server: number): void {
+    for (const process of this.processes.keys()) this.#own(process)?.relays[server]?.forgetScripts();
+  }
+
+  /** Returns a process, unless other stories use it, too. */
+  #own(process: number): ClientProcess | undefined {
+    const client = this.processes.get(process);
+    return client?.isShared === false ? client : undefined;
+  }
+}

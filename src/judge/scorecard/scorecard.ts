@@ -1,0 +1,220 @@
+/** Tests locks with faults, one lock and one fault at a time, and compares the results with the predictions. */
+import { commandLine } from '../../base/command-line.js';
+import { existsSync, renameSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { LockbenchError, type Fault, type Load, type LockTest } from '../../contract/index.js';
+import { silent, type Observer } from '../../base/observer.js';
+import { readTextFile } from '../../base/small-file.js';
+import { writeWholeFile } from '../../base/whole-file.js';
+import { makeFolder } from '../../measure/record/run-folder.js';
+import { runBenchmark } from '../../measure/run/benchmark.js';
+import { claimsOf, lockTestsOf } from '../../measure/run/own-locks.js';
+import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './cell.js';
+import { choose } from './choice.js';
+import { tryLoad, tune, type LoadResult, type Tuning } from './load.js';
+import { mistakesOf, type ScorecardRow } from './row.js';
+import { situations, testsOf, type Resolve, type Test } from './tests.js';
+import { isSimulated } from './simulated-cell.js';
+import { runSteps, type Step } from '../../measure/studies/steps.js';
+
+export interface Scorecard {
+  readonly schemaVersion: 1;
+  readonly startedAt: string;
+  readonly trials: number;
+  readonly partial: boolean;
+  /** True if each lock was tested with all faults, and not only with the most important ones. */
+  readonly full: boolean;
+  readonly rows: readonly ScorecardRow[];
+  /** Missing if the user has not named a load. */
+  readonly load?: Load;
+  /** Settings for the recommended lock under this load. Missing if there are none. */
+  readonly tuning?: Tuning;
+}
+
+export interface ScorecardOptions {
+  readonly strategies: readonly string[];
+  readonly faults: readonly Fault[];
+  resolve: Resolve;
+  readonly trials: number;
+  readonly load: Load | null;
+  readonly out: string;
+  /** File that keeps the finished tests, so that the next scorecard continues after them. Null if none is kept. */
+  readonly file: string | null;
+  readonly startedAt: Date;
+  readonly observer?: Observer;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Number of tests that run at the same time in real time. They mostly wait, and they do not measure speed. Beside them, one
+ * simulation runs, which needs a processor core.
+ */
+const atOnce = 3;
+
+export async function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
+  const { strategies, faults, resolve, signal, file, trials, load } = options;
+  const observer = options.observer ?? silent;
+  const finished = new FinishedTests(file);
+  const choices = file === null ? situations.map((one) => one.faults) : faults.map(({ name }) => [name]);
+  if (strategies.length > 0) observer.phase('measuring how fast each lock is');
+  const measured = new Map<string, FreeLock>();
+  const missing = new Map<string, string>();
+  // An error of one lock, such as a missing server program, must not stop the tests of the other locks.
+  for (const strategy of strategies) {
+    if (signal.aborted) break;
+    try {
+      const key = `free lock of ${strategy}`;
+      const free = finished.find<FreeLock>(key) ?? (await measureFreeLock(strategy, options));
+      measured.set(strategy, free);
+      if (!signal.aborted) finished.keep(key, free);
+    } catch (error) {
+      // The user's own file cannot be used, so there is nothing to compare.
+      if (error instanceof LockbenchError && error.code === 'BAD_PLUGIN') throw error;
+      missing.set(strategy, reasonOf(error));
+    }
+  }
+  // Only its test shows which faults fit a user's lock.
+  const resolveTested: Resolve = (given) => {
+    const plan = resolve(given);
+    const test = measured.get(String(given['strategy']))?.lockTest;
+    return test === undefined
+      ? plan
+      : { ...plan, strategies: plan.strategies.map((one) => ({ ...one, claims: claimsOf(one, test) })) };
+  };
+  const tests = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
+  const cells = new Map<Test, ScorecardCell>();
+  for (const test of tests) {
+    const why = missing.get(test.strategy);
+    const cell =
+      why === undefined
+        ? (cellWithoutRun(test, measured.get(test.strategy)?.lockTest) ?? finished.find<ScorecardCell>(keyOf(test)))
+        : emptyCell(test, why);
+    // A newer version of lockbench can have another prediction than the version that ran the test.
+    if (cell !== undefined) cells.set(test, { ...cell, prediction: test.prediction });
+  }
+  const lockTests = lockTestsOf([...measured.values()]);
+  const underLoad = new Map<string, LoadResult>();
+  for (const [strategy, { lockTest }] of measured) {
+    if (load === null || signal.aborted || mistakesOf(lockTest).length > 0) continue;
+    observer.phase(`trying your load with ${strategy}`);
+    underLoad.set(strategy, await tryLoad(strategy, { ...options, load, lockTests }));
+  }
+  const withoutFault = (strategy: string): string | undefined =>
+    [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
+  const stepOf = (test: Test): Step<ScorecardCell> => ({
+    title: `${test.strategy}, ${test.fault}`,
+    total: tests.length,
+    expectedMs: null,
+    run: async () =>
+      withoutFault(test.strategy) === undefined
+        ? measureCell(test, { ...options, lockTests })
+        : emptyCell(test, brokenAnyway),
+    keep(cell) {
+      cells.set(test, cell);
+      // The next scorecard tries a test again if it could not run.
+      if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
+    },
+  });
+  const open = tests.filter((test) => !cells.has(test));
+  const isInVirtualTime = ({ plan, fault }: Test): boolean => isSimulated(plan.strategies[0]!, fault);
+  const simulated = open.filter(isInVirtualTime).map(stepOf);
+  const others = open.filter((test) => !isInVirtualTime(test)).map(stepOf);
+  const lanes = [simulated, ...Array<Iterable<Step<ScorecardCell>>>(atOnce).fill(others.values())];
+  await runSteps(lanes, { finished: cells.size, observer, signal });
+  const rows = strategies.map((strategy): ScorecardRow => {
+    const [{ topology, claims, backend }] = resolve({ strategy }).strategies;
+    const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
+    const [why, breaksWithoutFault, loaded] = [missing.get(strategy), withoutFault(strategy), underLoad.get(strategy)];
+    return {
+      strategy,
+      backend,
+      ...(why === undefined ? {} : { missing: why }),
+      servers: topology.nodes + topology.replicas,
+      topology: topology.kind,
+      hasTokens: claims.fences === true,
+      hasMistake:
+        !claims.expires || !claims.ownerRelease || mistakesOf(lockTest).length > 0 || breaksWithoutFault !== undefined,
+      freeLockUs,
+      ...(lockTest === undefined ? {} : { lockTest }),
+      ...(backend === 'postgres' && claims.lease === 'session' ? { endsWithSession: true } : {}),
+      ...(breaksWithoutFault === undefined ? {} : { breaksWithoutFault }),
+      ...(loaded === undefined ? {} : { underLoad: loaded }),
+      cells: tests
+        .filter((test) => test.strategy === strategy)
+        .map((test) => cells.get(test) ?? emptyCell(test, interrupted)),
+    };
+  });
+  const { simplest } = choose(rows);
+  // A user's own lock has its settings in its code.
+  const isTuned = load !== null && simplest !== undefined && simplest.lockTest === undefined && !signal.aborted;
+  if (isTuned) observer.phase(`choosing a TTL and a retry delay for ${simplest.strategy}`);
+  const tuning = isTuned ? await tune(simplest.strategy, { ...options, load, lockTests }) : null;
+  return {
+    schemaVersion: 1,
+    startedAt: options.startedAt.toISOString(),
+    trials,
+    partial: signal.aborted,
+    full: file !== null,
+    rows,
+    ...(load === null ? {} : { load }),
+    ...(tuning === null ? {} : { tuning }),
+  };
+}
+
+/** Keeps the results of finished tests in a file. */
+class FinishedTests {
+  readonly #results: Record<string, unknown>;
+
+  constructor(private readonly file: string | null) {
+    const text = file !== null && existsSync(file) ? readTextFile(file) : '{}';
+    this.#results = JSON.parse(text) as Record<string, unknown>;
+  }
+
+  find<T>(key: string): T | undefined {
+    return this.#results[key] as T | undefined;
+  }
+
+  keep(key: string, result: unknown): void {
+    if (this.file === null) return;
+    this.#results[key] = result;
+    makeFolder(dirname(this.file));
+    // Replaces the file in one step, so that it stays complete if the program is killed.
+    writeWholeFile(`${this.file}.new`, JSON.stringify(this.#results, null, 2));
+    renameSync(`${this.file}.new`, this.file);
+  }
+}
+
+interface FreeLock {
+  /** Name of the lock in the plan, by which its test is found. */
+  readonly strategy: string;
+  readonly freeLockUs: number | null;
+  readonly lockTest?: LockTest;
+}
+
+/** Measures how fast a free lock is. If the lock comes from the user's own file, this also tests the file. */
+async function measureFreeLock(strategy: string, { resolve, out, signal }: ScorecardOptions): Promise<FreeLock> {
+  const plan = resolve({ strategy, duration: '2s', warmup: '200ms' });
+  const measurements = plan.measurements.filter(({ name }) => name === 'free');
+  const { runs } = await runBenchmark({ ...plan, measurements }, { out, signal, control: false });
+  const lockTest = runs[0]?.lockTest;
+  return {
+    strategy: plan.strategies[0].label,
+    freeLockUs: runs[0]?.freeKey?.acquireUs.p50 ?? null,
+    ...(lockTest === undefined ? {} : { lockTest }),
+  };
+}
+
+/** Returns the result of tests that would say nothing about a user's own lock. Null if the test must run. */
+function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCell | null {
+  if (mistakesOf(lockTest).length > 0)
+    return emptyCell(test, 'this lock has a mistake, which breaks it without any fault. Correct it first');
+  const isElsewhere = lockTest?.findings.some(({ name }) => name === 'other-servers' || name === 'unused-servers');
+  return isElsewhere === true && test.hitsServers
+    ? { ...emptyCell(test, 'the lock does not use the servers that this fault hits'), outcome: 'not decided' }
+    : null;
+}
+
+/** Returns the name under which a finished test is kept. It does not depend on how lockbench was started. */
+function keyOf({ command }: { readonly command: string }): string {
+  return command.replace(commandLine(''), 'bench');
+}

@@ -1,0 +1,124 @@
+/** Uses a lock once, in the process of its client, and reports what the client can see. */
+import { inspect } from 'node:util';
+import { delay, nowMs, wallClock } from '../../base/clock.js';
+import { errorOf, type LockError } from '../../base/user-code/user-code.js';
+import type { HandleLock, ModuleLock } from '../../contract/index.js';
+
+export interface CallOrder {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly waitMs: number;
+  readonly jobMs: number;
+  readonly fails: boolean;
+  /** Time in ms after which the job calls `extend` again and again. Null: never */
+  readonly extendAfterMs: number | null;
+}
+
+/** `job`: 0 for the first job of a call. A lock can run the job again. */
+export type CallEvent = { readonly atMs: number } & (
+  | {
+      readonly kind: 'entered';
+      readonly job: number;
+      readonly fence: bigint | null;
+      readonly reportedMs: number;
+      readonly doubtful: string | null;
+    }
+  | { readonly kind: 'extending'; readonly job: number }
+  | { readonly kind: 'extended'; readonly job: number; readonly reportedMs: number }
+  | { readonly kind: 'left'; readonly job: number; readonly hasFailed: boolean }
+  | { readonly kind: 'returned'; readonly error: LockError | null }
+);
+
+/** Node does not support longer timers. */
+const longestTimerMs = 2 ** 31 - 1;
+
+class JobFailure extends Error {
+  override readonly message = 'this job fails on purpose, because lockbench tests what the lock does then';
+}
+
+interface Held {
+  readonly fence?: unknown;
+  readonly expiresAt?: unknown;
+  readonly signal?: unknown;
+}
+
+/** Returns the fencing token of a lock. Null if it has none. */
+export function fenceOf(held: unknown): bigint | null {
+  const text = String((held as Held | undefined)?.fence);
+  return /^\d+$/.test(text) ? BigInt(text) : null;
+}
+
+/** Returns the result of `acquire` as text if it may be meant as "busy", such as `{ acquired: false }`. Otherwise null. */
+function doubtfulIn(held: unknown): string | null {
+  const meansBusy = (value: unknown): boolean =>
+    value === false ||
+    value === null ||
+    (typeof value === 'string' && /^\w*(busy|taken|held|fail|timeout|denied)\w*$/i.test(value));
+  if (typeof held !== 'object' || held === null) return meansBusy(held) ? inspect(held) : null;
+  if (held instanceof Error) return `an ${held.name} as its result`;
+  const field = Object.entries(held).find(([, value]) => meansBusy(value));
+  return field === undefined ? null : `{ ${field[0]}: ${inspect(field[1])} }`;
+}
+
+function reportedEndMs(held: unknown): number {
+  const { expiresAt } = (held ?? {}) as Held;
+  return typeof expiresAt === 'number' ? nowMs() + expiresAt - wallClock().getTime() : Infinity;
+}
+
+/** Returns a promise that resolves when the lock tells its job that the lease is lost. */
+function lossOf(given: readonly unknown[]): Promise<'lost'> {
+  const signal = given
+    .flatMap((one) => [one, (one as Held | undefined)?.signal])
+    .find((one) => one instanceof AbortSignal);
+  return new Promise((resolve) => {
+    if (signal?.aborted === true) resolve('lost');
+    signal?.addEventListener('abort', () => resolve('lost'), { once: true });
+  });
+}
+
+export async function runCall(
+  lock: ModuleLock,
+  { name, ttlMs, waitMs, jobMs, fails, extendAfterMs }: CallOrder,
+  report: (event: CallEvent) => void,
+): Promise<void> {
+  let jobs = 0;
+  /** `given`: the arguments of the job, or the result of `acquire`. */
+  const work = async (given: readonly unknown[], extend?: HandleLock['extend']): Promise<void> => {
+    const [held] = given;
+    const job = jobs++;
+    const lost = lossOf(given);
+    let reportedMs = reportedEndMs(held);
+    report({
+      kind: 'entered',
+      atMs: nowMs(),
+      job,
+      fence: fenceOf(held),
+      reportedMs,
+      doubtful: 'withLock' in lock ? null : doubtfulIn(held),
+    });
+    for (let leftMs = jobMs; leftMs > 0;) {
+      const ms = Math.min(leftMs, extend === undefined ? longestTimerMs : extendAfterMs!);
+      leftMs = (await Promise.race([delay(ms), lost])) === 'lost' ? 0 : leftMs - ms;
+      if (leftMs === 0 || extend === undefined) continue;
+      report({ kind: 'extending', atMs: nowMs(), job });
+      if (!(await extend.call(lock, held, ttlMs))) return;
+      // Most locks report only the end of their first lease.
+      const isNew = reportedEndMs(held) > reportedMs + 2;
+      reportedMs = reportedEndMs(held);
+      report({ kind: 'extended', atMs: nowMs(), job, reportedMs: isNew ? reportedMs : Infinity });
+    }
+    report({ kind: 'left', atMs: nowMs(), job, hasFailed: fails });
+    if (fails) throw new JobFailure();
+  };
+  let error: LockError | null = null;
+  try {
+    if ('withLock' in lock) await lock.withLock(name, ttlMs, (...given: unknown[]) => work(given));
+    else {
+      const held = await lock.acquire(name, ttlMs, waitMs);
+      if (held) await work([held], extendAfterMs === null ? undefined : lock.extend).finally(() => lock.release(held));
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof JobFailure)) error = errorOf(thrown);
+  }
+  report({ kind: 'returned', atMs: nowMs(), error });
+}

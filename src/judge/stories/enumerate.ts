@@ -1,0 +1,91 @@
+/** Lists the stories of a search: each fault at each step, and pairs of faults. */
+import type { Trouble } from '../../contract/index.js';
+import { faultKinds, severeFaults, usualFaults } from './faults.js';
+import type { LockFacts } from './history.js';
+import type { OpenStep } from './outcome.js';
+import type { Plot } from './plots.js';
+import type { FaultPlan, StoryPlan } from './story.js';
+
+export interface Candidate {
+  /** Name of the plot. Null for a random story. */
+  readonly plot: string | null;
+  readonly story: StoryPlan;
+  /** True if no earlier story has its fault at this kind of step. */
+  readonly isFirstOfKind?: boolean;
+}
+
+export interface PlayedPlot extends Plot {
+  readonly steps: readonly OpenStep[];
+}
+
+/** Returns the names of the faults that fit a lock. `troubles`: null for all faults that a lock should survive. */
+export function faultsFor(facts: LockFacts, troubles: readonly Trouble[] | null): readonly string[] {
+  return Object.entries(troubles === null ? usualFaults : { ...usualFaults, ...severeFaults })
+    .filter(([, kind]) => (troubles?.includes(kind.trouble) ?? true) && (kind.fits?.(facts) ?? true))
+    .map(([name]) => name);
+}
+
+/** Returns the faults that can happen at a step. */
+export function faultsAt(step: OpenStep, kinds: readonly string[], facts: LockFacts): readonly FaultPlan[] {
+  return kinds
+    .filter((kind) => faultKinds[kind]!.at.includes(step.isJob ? 'job' : 'command'))
+    .map((kind) => ({
+      kind,
+      process: step.process,
+      step: step.number,
+      forMs: Math.round(faultKinds[kind]!.lasts?.(step, facts) ?? 0),
+    }));
+}
+
+export function withFault({ plot, story }: Candidate, fault: FaultPlan): Candidate {
+  return { plot, story: { ...story, faults: [...story.faults, fault] } };
+}
+
+/** Returns each plot with each fault at each of its steps. A kind of step that no earlier story has hit comes first. `isBrief`: set if only a few stories will be played, so that each fault is among them. */
+export function singlesOf(
+  plots: readonly PlayedPlot[],
+  kinds: readonly string[],
+  facts: LockFacts,
+  isBrief: boolean,
+): readonly Candidate[] {
+  const seen = new Map<string, number>();
+  const ranked = plots.flatMap(({ name, story, targets, steps }) => {
+    const rankOf = (kind: string): number => seen.set(kind, (seen.get(kind) ?? 0) + 1).get(kind)!;
+    const whole = { beforeMs: facts.leaseMs, afterMs: facts.leaseMs };
+    const fromStart = kinds
+      .filter((kind) => faultKinds[kind]!.at.some((at) => at === 'load' || at === 'start') && story.faults.length === 0)
+      .flatMap((kind) =>
+        targets.map((process) => ({ kind, process, step: 0, forMs: faultKinds[kind]!.lasts?.(whole, facts) ?? 0 })),
+      );
+    return [
+      ...steps
+        .filter(({ process }) => targets.includes(process))
+        .map((step) => ({
+          rank: rankOf(`${step.kind} ${story.faults[0]?.kind}`),
+          faults: faultsAt(step, kinds, facts),
+        })),
+      { rank: fromStart.length === 0 ? 0 : rankOf('start') / 2 - (isBrief ? 0 : 1), faults: fromStart },
+    ].flatMap(({ rank, faults }) =>
+      faults.map((fault) => ({
+        order: rank + kinds.indexOf(fault.kind) / (isBrief ? 100 : 10),
+        candidate: { ...withFault({ plot: name, story }, fault), isFirstOfKind: rank <= 1 },
+      })),
+    );
+  });
+  return ranked.toSorted((a, b) => a.order - b.order).map(({ candidate }) => candidate);
+}
+
+/** Returns the stories that have one client, one rival or one fault less, or simpler jobs. */
+export function shorterStories(story: StoryPlan): readonly StoryPlan[] {
+  const { clients, rivals, faults } = story;
+  const without = <T>(items: readonly T[]): (readonly T[])[] =>
+    items.map((_, at) => items.toSpliced(at, 1)).toReversed();
+  return [
+    ...without(faults).map((fewer) => ({ ...story, faults: fewer })),
+    ...(clients.length > 1 ? without(clients) : []).map((fewer) => ({ ...story, clients: fewer })),
+    ...without(rivals).map((fewer) => ({ ...story, rivals: fewer })),
+    ...clients.flatMap(({ end, ...client }, at) =>
+      end === undefined ? [] : { ...story, clients: clients.with(at, client) },
+    ),
+  ];
+}

@@ -1,0 +1,311 @@
+/** Learns how a lock behaves when nothing goes wrong, so that the times of all stories can follow its own lease. */
+import { LockbenchError, type LockFinding, type LockTest } from '../../contract/index.js';
+import { longMs } from './faults.js';
+import { latest, majorityOf, requestsOf, type History, type Job, type LockFacts, type Request } from './history.js';
+import { leaseFromOutside } from './outside-lease.js';
+import { longTtlMs } from './plots.js';
+import { codeOf } from './recorder.js';
+import type { StoredKey } from './stage.js';
+import type { ClientPlan, StoryPlan } from './story.js';
+
+/** The result of a story that only learns how the lock works. */
+export interface Probe {
+  readonly history: History;
+  /** The name that the first client has given to its lock. */
+  readonly name: string;
+  /** The keys on each server shortly after the start of the first job, and shortly after its end. */
+  readonly held: readonly (readonly StoredKey[])[];
+  readonly left: readonly (readonly StoredKey[])[];
+}
+
+export interface Prober {
+  readonly isVirtual: boolean;
+  probe(story: StoryPlan, facts: LockFacts): Promise<Probe>;
+}
+
+export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingSuffixes' | 'handOverMs'>> {
+  readonly facts: LockFacts;
+  readonly notes: readonly LockFinding[];
+}
+
+/** Times in ms from the start and from the end of the first job until a probe lists the keys. */
+export const listedAfterMs = { held: 0, left: 150 } as const;
+const probeJobMs = 100;
+const usualTtlMs = 1_000;
+/** A fixed interval of renewals below this is right for usual TTLs. */
+const rareMs = 60_000;
+/** In real time, no story waits for a longer lease. */
+export const longestRealLeaseMs = 3_000;
+
+export type LockShape = Pick<
+  LockFacts,
+  'servers' | 'mayBeDown' | 'canExtend' | 'runsJobs' | 'serverName' | 'isBehindPooler' | 'isProgram'
+>;
+
+export function firstGuess(shape: LockShape): LockFacts {
+  const unknown = {
+    followsTtl: false,
+    keys: [],
+    showsLease: false,
+    renewal: null,
+    usesScripts: false,
+    keptMs: 0,
+    longestKeyMs: 0,
+  };
+  return { ...shape, ...unknown, ttlMs: usualTtlMs, leaseMs: usualTtlMs };
+}
+
+export function probeStory(ttlMs: number, ...clients: readonly Partial<ClientPlan>[]): StoryPlan {
+  const plans = clients.map((client, at) => ({ process: at + 1, atMs: 0, jobMs: probeJobMs, ...client }));
+  return { ttlMs, seed: 0, clients: plans, rivals: [], faults: [] };
+}
+
+/** Throws if the lock cannot be used at all. */
+export async function learn(prober: Prober, shape: LockShape): Promise<Learned> {
+  const guess = firstGuess(shape);
+  const first = await prober.probe(probeStory(usualTtlMs, {}), guess);
+  refuseUnusable(first.history);
+  let lease = await leaseOf(prober, guess, usualTtlMs, first);
+  const notes: LockFinding[] = [];
+  const note = (name: LockFinding['name'], ms?: number): void =>
+    void notes.push({ name, isMistake: false, ...(ms === undefined ? {} : { ms: Math.round(ms) }) });
+  const firstMs = lease.ms;
+  if (firstMs > 1.1 * usualTtlMs) {
+    const other = await leaseOf(prober, guess, Math.round(firstMs / 1000) * 1000);
+    // The judge reports a TTL that is used as seconds.
+    if (other.ms / other.ttlMs > 990) lease = { ...lease, ms: usualTtlMs };
+    else if (other.ms / other.ttlMs < 0.8 * (firstMs / usualTtlMs)) lease = other;
+  }
+  const followsTtl = prober.isVirtual
+    ? !(await isFreeAt(prober, guess, longTtlMs, 0.9 * longTtlMs))
+    : lease.ttlMs === usualTtlMs;
+  // Some locks notice at once that their holder has died.
+  const endsAtOnce =
+    !followsTtl && prober.isVirtual && (await isFreeAt(prober, guess, longTtlMs, probeJobMs, probeJobMs));
+  const play = async (story: StoryPlan, facts: LockFacts): Promise<History> =>
+    (await prober.probe(story, facts)).history;
+  const outside = !prober.isVirtual && lease.key === null ? await leaseFromOutside(play, first.history) : null;
+  if (outside !== null) {
+    notes.push(...outside.notes);
+    lease = { ...lease, ms: outside.ms };
+  } else if (!followsTtl && !endsAtOnce && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
+  else if (!endsAtOnce) note('kept-after-death', lease.ms);
+  const { key } = lease;
+  const [before, ...rest] = key?.split(first.name) ?? [];
+  const keyParts = rest.length === 0 ? null : ([before!, rest.join(first.name)] as const);
+  const otherKey = keyParts?.join('other-lock') ?? null;
+  const kept = first.left.flat().find(({ name }) => name === key);
+  const factsFor = ({ ttlMs, ms }: Lease): LockFacts => ({
+    ...guess,
+    ttlMs,
+    leaseMs: Math.round(Math.max(ttlMs, ms)),
+    followsTtl,
+    ...(outside?.endsWithConnection === true ? { endsWithConnection: true } : {}),
+    keys: [key, otherKey],
+    showsLease: lease.showsLease,
+    usesScripts: first.history.requests.some(({ signature }) => /[\da-f]{40}|FCALL/.test(signature)),
+    keptMs: kept === undefined || !lease.showsLease ? 0 : (kept.expiresInMs ?? Infinity) + listedAfterMs.left,
+    longestKeyMs: latest(
+      first.left.flat().map(({ expiresInMs }) => expiresInMs ?? 0),
+      0,
+    ),
+  });
+  let facts = factsFor(lease);
+  if (facts.keptMs > 0 && facts.keptMs < Infinity) {
+    const isUntouched = Math.abs(facts.keptMs + probeJobMs - firstMs) < 30 && !(await renewsKeptLock(prober, facts));
+    note(isUntouched ? 'release-without-effect' : 'kept-after-job', facts.keptMs);
+  }
+  if (facts.keptMs === 0 && facts.showsLease && facts.runsJobs) {
+    const { left } = await prober.probe(probeStory(facts.ttlMs, { end: 'fails' }), facts);
+    if (left.flat().some(({ name }) => name === key)) note('kept-after-failure', facts.leaseMs);
+  }
+  const isSkipped = !prober.isVirtual && (facts.leaseMs > longestRealLeaseMs || outside?.hasEnd === false);
+  let renewal = isSkipped ? null : await renewalOf(prober, facts);
+  if (
+    renewal !== null &&
+    followsTtl &&
+    prober.isVirtual &&
+    renewal.everyMs > 0.6 * facts.leaseMs &&
+    renewal.everyMs < rareMs
+  ) {
+    const longer = factsFor(await leaseOf(prober, guess, 3 * Math.ceil(renewal.everyMs / 1000 - 0.05) * 1000));
+    const again = await renewalOf(prober, longer);
+    if (again !== null && Math.abs(again.everyMs - renewal.everyMs) < 0.1 * renewal.everyMs) {
+      note('fixed-renewal', renewal.everyMs);
+      [facts, renewal] = [longer, again];
+    }
+  }
+  if (renewal === null && !shape.canExtend && !isSkipped) note('no-renewal');
+  const ownKeys = first.left.flat().filter(({ name }) => name.includes(first.name));
+  const standingSuffixes = [
+    ...new Set(ownKeys.map(({ name }) => name.slice(name.indexOf(first.name) + first.name.length))),
+  ];
+  const [holder, waiter] = (await prober.probe(probeStory(facts.ttlMs, {}, { atMs: probeJobMs / 2 }), facts)).history
+    .jobs;
+  const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
+  return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs };
+}
+
+/** Returns whether a program answers the request `extend` by using its servers. Many programs ignore the request. */
+export async function knowsExtend(prober: Prober, { facts }: Learned): Promise<boolean> {
+  const story = probeStory(facts.ttlMs, { jobMs: Math.round(0.6 * facts.ttlMs), extends: 'early' });
+  const { history } = await prober.probe(story, { ...facts, canExtend: true });
+  const isSent = ({ calledMs, returnedMs }: Job['extensions'][number]): boolean =>
+    requestsOf(history, 1, calledMs, returnedMs).length > 0 || history.keys.some(({ change }) => change === 'extended');
+  return history.jobs[0]?.extensions.some(isSent) ?? false;
+}
+
+function refuseUnusable({ calls, jobs, deaths, facts }: History): void {
+  const refuse = (what: string, hint: string): never => {
+    const error = deaths[0]?.error ?? calls.findLast((call) => call.error !== null)?.error;
+    const place = error?.place == null ? '' : `${error.place.file}:${error.place.line}: `;
+    throw new LockbenchError(
+      'BAD_PLUGIN',
+      error == null
+        ? what
+        : `${place}${calls.length === 0 || error.text.startsWith('the lock ') ? '' : 'the lock threw an error: '}${error.text}`,
+      error?.text.startsWith('the lock ') === true ? 'A lock must not end the process without a fault.' : hint,
+    );
+  };
+  const [acquire, release] = facts.runsJobs ? ['withLock', 'withLock'] : ['acquire', 'release'];
+  const servers = 'If the lock needs more servers, add --nodes or --topology.';
+  if (jobs.length > 0) {
+    if (jobs[0]!.call.returnedMs < Infinity || deaths.length > 0) return;
+    refuse(`${release} did not return after the end of the job`, 'Check that the release always returns.');
+  }
+  if (calls.length === 0 || calls[0]!.returnedMs === Infinity)
+    refuse(
+      `${calls.length === 0 ? 'the function of the file' : acquire} did not return, although the lock was free`,
+      `Check that the lock connects to the servers that lockbench names. ${servers}`,
+    );
+  if (facts.runsJobs)
+    refuse(
+      'withLock returned without calling its third argument, although the lock was free',
+      `withLock must run the job that it gets. ${servers}`,
+    );
+  refuse(
+    'acquire returned nothing, although the lock was free',
+    `If the client gets the lock, acquire must return it. ${servers}`,
+  );
+}
+
+interface Lease {
+  readonly ttlMs: number;
+  readonly ms: number;
+  /** The key in which the lock is stored. Null if there is none. */
+  readonly key: string | null;
+  /** False if the lock can be free although this key exists, or taken although it does not. */
+  readonly showsLease: boolean;
+}
+
+/** Returns the time until the lock of a dead client is free. */
+async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: Probe): Promise<Lease> {
+  const { held, left, history } = known ?? (await prober.probe(probeStory(ttlMs, {}), guess));
+  // A key with a token in its name is another one for the next client.
+  const other = prober.isVirtual
+    ? (await prober.probe({ ...probeStory(ttlMs, { process: 2 }), seed: 1 }, guess)).held
+    : held;
+  const lifeOf = ({ expiresInMs }: StoredKey): number => expiresInMs ?? Infinity;
+  const isOnMost = ({ name }: StoredKey): boolean =>
+    held.filter((keys) => keys.some((one) => one.name === name)).length >= majorityOf(held.length);
+  const stays = ({ name }: StoredKey): number => Number(left.flat().some((one) => one.name === name));
+  const distanceMs = (key: StoredKey): number => Math.min(Math.abs(lifeOf(key) - ttlMs), Number.MAX_SAFE_INTEGER);
+  // Other keys, such as counters, usually stay after the job, and their expiry is further from the TTL.
+  const candidates = [...new Map(held.flat().map((key) => [key.name, key])).values()]
+    .filter((key) => isOnMost(key) && other.flat().some(({ name }) => name === key.name))
+    .toSorted((a, b) => stays(a) - stays(b) || distanceMs(a) - distanceMs(b) || (a.name < b.name ? -1 : 1));
+  const [best] = candidates;
+  const found = (key: StoredKey | undefined, ms: number, showsLease: boolean): Lease => {
+    const isAboutTtl = ms > 0.95 * ttlMs && ms < 1.02 * ttlMs;
+    return {
+      ttlMs,
+      ms: isAboutTtl || ms === Infinity ? ttlMs : ms,
+      key: key?.name ?? null,
+      showsLease: showsLease && key !== undefined,
+    };
+  };
+  if (!prober.isVirtual) return found(best, best === undefined ? ttlMs : lifeOf(best), true);
+  const [job] = history.jobs;
+  const slackMs = 200 + 3 * (job === undefined ? 0 : job.enteredMs - job.call.calledMs);
+  const isFree = (atMs: number): Promise<boolean> => isFreeAt(prober, guess, ttlMs, atMs, slackMs);
+  for (const key of candidates.filter((one) => lifeOf(one) < Infinity).slice(0, 3))
+    if (
+      !(await isFreeAt(prober, guess, ttlMs, 0.9 * lifeOf(key), 0.05 * lifeOf(key))) &&
+      (await isFree(lifeOf(key) + 30))
+    )
+      return found(key, lifeOf(key), true);
+  let [takenMs, freeMs] = [0, 2 * longTtlMs + 2 * ttlMs];
+  // The judge reports a lock that is never free, or always.
+  if (!(await isFree(freeMs)) || (await isFreeAt(prober, guess, ttlMs, probeJobMs, probeJobMs)))
+    return found(best, ttlMs, true);
+  while (freeMs - takenMs > 0.02 * freeMs) {
+    const ms = takenMs === 0 ? Math.min(freeMs / 2, ttlMs / 2) : Math.sqrt(takenMs * freeMs);
+    if (ms < probeJobMs) break;
+    if (await isFreeAt(prober, guess, ttlMs, ms, Math.min(slackMs, 30 + 0.02 * ms))) freeMs = ms;
+    else takenMs = ms;
+  }
+  return found(best, freeMs, false);
+}
+
+/** Returns whether a client that asks for the first time at `atMs` gets the lock of a dead client within `slackMs`. */
+async function isFreeAt(
+  prober: Prober,
+  guess: LockFacts,
+  ttlMs: number,
+  atMs: number,
+  slackMs = usualTtlMs,
+): Promise<boolean> {
+  const second = { atMs: Math.round(atMs), once: true };
+  const { history } = await prober.probe(probeStory(ttlMs, { jobMs: 1, end: 'dies' }, second), guess);
+  const job = history.jobs.find(({ call }) => call.process === 2);
+  return job !== undefined && job.enteredMs - job.call.calledMs < slackMs;
+}
+
+/** Returns whether a lock that stays after its job is extended or deleted later. */
+async function renewsKeptLock(prober: Prober, facts: LockFacts): Promise<boolean> {
+  const { history } = await prober.probe(probeStory(facts.ttlMs, {}), facts);
+  return history.keys.some(({ change }) => change !== 'taken');
+}
+
+/** Lets one job run for a long time. Commands that only watch the key are no renewal. */
+async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['renewal']> {
+  const { leaseMs } = facts;
+  const key = facts.showsLease ? facts.keys[0] : null;
+  const rival = { atMs: Math.round(1.6 * leaseMs), once: true };
+  const jobMs = prober.isVirtual && key != null ? longMs(facts) : Math.round(2.2 * leaseMs);
+  const { history, name } = await prober.probe(
+    probeStory(facts.ttlMs, { jobMs }, ...(prober.isVirtual && key != null ? [] : [rival])),
+    facts,
+  );
+  const [job, second] = history.jobs;
+  if (job === undefined) return null;
+  // The last commands of an attempt can arrive after the start of its job.
+  const fromMs = job.enteredMs + probeJobMs / 2;
+  const extensions = history.keys.filter(
+    ({ change, atMs }) =>
+      change === 'extended' && atMs > fromMs && atMs < job.leftMs && atMs < (second?.enteredMs ?? Infinity),
+  );
+  if (!prober.isVirtual || key == null) {
+    const isKept = job.leftMs > job.enteredMs + 2 * leaseMs && (second === undefined || second.enteredMs >= job.leftMs);
+    const expires = key == null || history.keys.every(({ endMs }) => endMs < Infinity);
+    return extensions.length > 0 || (isKept && expires) ? { everyMs: leaseMs, requests: [] } : null;
+  }
+  const isAttempt = (request: Request): boolean => {
+    const words = request.commands.flat();
+    const hasNoEffect = /^(:0|\$-1|_|-)/.test(request.answers.at(-1) ?? '');
+    const isAboutLock = words.includes(key) || (hasNoEffect && words.some((word) => word.includes(name)));
+    return isAboutLock && /expire|\b(p?set(ex)?|getex)\b/i.test(codeOf(request));
+  };
+  const attempts =
+    extensions.length > 0
+      ? extensions.flatMap(({ request }) => request ?? [])
+      : requestsOf(history, 1, fromMs, job.leftMs).filter(isAttempt);
+  // A release that comes too early is no renewal, also if its script could extend the lock.
+  if (
+    attempts.length === 0 ||
+    history.keys.some(({ request, change }) => request === attempts[0] && change !== 'extended')
+  )
+    return null;
+  const everyMs = latest(attempts.map(({ atMs }, at) => atMs - (attempts[at - 1]?.atMs ?? job.enteredMs)));
+  return { everyMs, requests: [...new Set(attempts.map(({ signature }) => signature))] };
+}

@@ -1,0 +1,375 @@
+/** The faults of stories. Each is one small definition, and can be combined with any other. */
+import type { Trouble } from '../../contract/index.js';
+import { majorityOf, type Fate, type Impairment, type LockFacts } from './history.js';
+import type { Stage } from './stage.js';
+
+/** The place and the length of a fault. */
+export interface Target {
+  readonly process: number;
+  readonly server: number;
+  readonly forMs: number;
+  readonly facts: LockFacts;
+}
+
+/** The means of a fault. They record who is impaired, and end with the fault. */
+export interface Hit extends Target {
+  readonly stage: Stage;
+  readonly everyProcess: readonly number[];
+  readonly everyServer: readonly number[];
+  /** Records that processes are impaired until the end of the fault. */
+  impair(kind: Impairment['kind'], processes?: readonly number[]): void;
+  /** Records that the connection of the request breaks at the end of the fault. */
+  breaks(kind?: 'silence'): void;
+  /** Breaks all connections from the processes to the servers, and refuses new ones. */
+  cut(processes: readonly number[], servers: readonly number[], kind?: 'minority'): void;
+  /** Lets all servers answer the process with errors. */
+  refuseAll(): void;
+  die(): void;
+  atEnd(run: () => void): void;
+}
+
+/** The time until the key of the lock expires, before and after a step. One lease if there is no key. */
+export interface KeyLife {
+  readonly beforeMs: number;
+  readonly afterMs: number;
+}
+
+export interface FaultKind {
+  readonly trouble: Trouble;
+  /** The steps at which the fault can happen. load: before the lock is loaded. start: before the first call */
+  readonly at: readonly ('command' | 'job' | 'load' | 'start')[];
+  /** Default: all locks */
+  fits?(facts: LockFacts): boolean;
+  /** Length in ms. Default: 0 */
+  lasts?(key: KeyLife, facts: LockFacts): number;
+  /** Set if the fault ends early when its process has given up. */
+  readonly isForGood?: true;
+  /** Set if the fault tests what happens when a lease ends. It says nothing about a lock without one. */
+  readonly needsLease?: true;
+  /** When a rival asks at the start of the fault. Default: if the lock is free */
+  readonly rival?: 'always' | 'never';
+  /** Set if the fault needs other processes than its own one, or the servers themselves. */
+  readonly needs?: 'all-processes' | 'servers' | 'replicas';
+  /** Returns what happens to the request, if the step is one. */
+  begin(hit: Hit): Fate | void;
+  /** `who`: the clients of the process. */
+  text(who: string, server: string, time: string, target: Target): string;
+}
+
+/** Time for which a late step comes after the end of the lease. A rival has the lock then. */
+export const lateMs = 250;
+/** A step this long before the end of the lease can be late without running into a timeout. */
+export const lastMomentMs = 100;
+const brieflyMs = 150;
+const restartMs = 300;
+/** Longer than all usual timeouts. */
+const silenceMs = 65_000;
+
+/** Returns the length of jobs, idle times and outages that no constant of a lock outlasts. */
+export function longMs({ leaseMs }: LockFacts): number {
+  return Math.max(10 * leaseMs, 300_000);
+}
+
+const both = ['command', 'job'] as const;
+const pastLease = ({ afterMs }: KeyLife): number => afterMs + lateMs;
+const onSeveral = ({ servers }: LockFacts): boolean => servers > 2;
+const clockErrorMs = (_: KeyLife, { leaseMs }: LockFacts): number => Math.max(10 * leaseMs, 60_000);
+
+function pause(hit: Hit): void {
+  hit.impair('pause');
+  hit.stage.pause(hit.process, hit.forMs);
+}
+
+function restart(hit: Hit, servers: readonly number[], lostMs = 0): void {
+  hit.cut(hit.everyProcess, servers);
+  for (const server of servers) {
+    hit.stage.forgetScripts(server);
+    hit.stage.restarts?.(server, hit.forMs);
+    if (lostMs > 0) hit.stage.servers!.loseData(server, lostMs);
+  }
+}
+
+function promote(hit: Hit, lostMs: number): void {
+  hit.stage.servers!.promote(lostMs);
+  hit.cut(hit.everyProcess, [0]);
+}
+
+/** The process of the fault reaches only the first `own` servers, and all other processes only the last `others`. */
+function split(hit: Hit, own: number, others: number): void {
+  const { process, everyProcess, everyServer } = hit;
+  hit.cut([process], everyServer.slice(own));
+  hit.cut(
+    everyProcess.filter((one) => one !== process),
+    everyServer.slice(0, -others),
+  );
+}
+
+/** Returns words such as "servers 4 and 5". `numbers` start at 1. */
+export function serversText(numbers: readonly number[]): string {
+  const [last, ...others] = numbers.toReversed();
+  return others.length === 0 ? `server ${last}` : `servers ${others.toReversed().join(', ')} and ${last}`;
+}
+
+function range(first: number, last: number): string {
+  return serversText(Array.from({ length: last - first + 1 }, (_, at) => first + at));
+}
+
+const minorityOf = ({ servers }: LockFacts): number => servers - majorityOf(servers);
+
+/** Faults that every lock should survive, the most promising ones first. */
+export const usualFaults: Readonly<Record<string, FaultKind>> = {
+  die: {
+    trouble: 'dead-process',
+    at: both,
+    begin: (hit) => (hit.die(), 'die'),
+    text: (who) => `the process of ${who} dies`,
+  },
+  error: {
+    trouble: 'server-errors',
+    at: ['command'],
+    begin: (hit) => (hit.impair('server'), 'refuse'),
+    text: (who, server) => `${server} answers one command of ${who} with an error`,
+  },
+  'short-pause': {
+    trouble: 'none',
+    at: ['command'],
+    lasts: () => brieflyMs,
+    rival: 'always',
+    begin: pause,
+    text: (who, _, time) => `the process of ${who} stands still for ${time}`,
+  },
+  pause: {
+    trouble: 'paused',
+    at: both,
+    lasts: pastLease,
+    begin: pause,
+    text: (who, _, time) => `the process of ${who} stands still for ${time}`,
+  },
+  'late-command': {
+    trouble: 'slow-answers',
+    at: ['command'],
+    lasts: ({ beforeMs }) => beforeMs + lateMs,
+    begin: (hit) => (hit.impair('slow'), 'hold-command'),
+    text: (who, server, time) => `a command of ${who} takes ${time} to reach ${server}`,
+  },
+  'lost-answer': {
+    trouble: 'lost-answer',
+    at: ['command'],
+    begin: (hit) => (hit.breaks(), 'lose-answer'),
+    text: (who, server) => `the connection from ${who} to ${server} breaks before the answer arrives`,
+  },
+  'lost-scripts': {
+    trouble: 'restart',
+    at: ['command'],
+    fits: ({ usesScripts }) => usesScripts,
+    begin(hit) {
+      hit.impair('server', hit.everyProcess);
+      for (const server of hit.everyServer) hit.stage.forgetScripts(server);
+    },
+    text: (_, server, __, { facts }) =>
+      `${facts.servers > 1 ? 'each server' : server} forgets its scripts, as after a restart`,
+  },
+  'silent-connection': {
+    trouble: 'silent-connection',
+    at: ['command'],
+    lasts: () => silenceMs,
+    begin: (hit) => (hit.breaks('silence'), 'go-silent'),
+    text: (who, server, time) =>
+      `the connection from ${who} to ${server} stops working for ${time}, but nobody is told`,
+  },
+  'lost-command': {
+    trouble: 'lost-command',
+    at: ['command'],
+    begin: (hit) => (hit.breaks(), 'lose-command'),
+    text: (who, server) => `the connection from ${who} to ${server} breaks before a command arrives`,
+  },
+  'late-answer': {
+    trouble: 'slow-answers',
+    at: ['command'],
+    lasts: pastLease,
+    begin: (hit) => (hit.impair('slow'), 'hold-answer'),
+    text: (who, server, time) => `an answer of ${server} takes ${time} to reach ${who}`,
+  },
+  restart: {
+    trouble: 'restart',
+    at: both,
+    lasts: () => restartMs,
+    begin: (hit) => restart(hit, [hit.server]),
+    text: (_, server) => `${server} restarts with its data`,
+  },
+  outage: {
+    trouble: 'lost-command',
+    at: both,
+    lasts: pastLease,
+    begin: (hit) => hit.cut([hit.process], hit.everyServer),
+    text: (who, _, time, { facts }) => `${who} cannot reach ${facts.serverName ?? 'Redis'} for ${time}`,
+  },
+  'outage-for-good': {
+    trouble: 'lost-command',
+    at: ['command'],
+    lasts: (_, facts) => longMs(facts),
+    isForGood: true,
+    begin: (hit) => hit.cut([hit.process], hit.everyServer),
+    text: (who, _, __, { facts }) => `from now on, ${who} cannot reach ${facts.serverName ?? 'Redis'}`,
+  },
+  'errors-for-good': {
+    trouble: 'server-errors',
+    at: ['command'],
+    lasts: (_, { leaseMs }) => Math.max(3 * leaseMs, 35_000),
+    isForGood: true,
+    begin: (hit) => hit.refuseAll(),
+    text: (who, _, __, { facts }) => `from now on, ${facts.serverName ?? 'Redis'} answers ${who} only with errors`,
+  },
+  'fast-clock': {
+    trouble: 'different-clocks',
+    at: ['load'],
+    lasts: clockErrorMs,
+    begin: ({ stage, process, forMs }) => stage.setClock(process, forMs),
+    text: (who, _, time) => `the clock of ${who} is ${time} fast`,
+  },
+  'slow-clock': {
+    trouble: 'different-clocks',
+    at: ['load'],
+    lasts: clockErrorMs,
+    begin: ({ stage, process, forMs }) => stage.setClock(process, -forMs),
+    text: (who, _, time) => `the clock of ${who} is ${time} slow`,
+  },
+  partition: {
+    trouble: 'partition',
+    at: ['start', ...both],
+    fits: onSeveral,
+    lasts: (_, { leaseMs }) => 2 * leaseMs,
+    needs: 'all-processes',
+    begin: (hit) => split(hit, minorityOf(hit.facts), majorityOf(hit.facts.servers)),
+    text: (who, _, time, { facts }) =>
+      `for ${time}, ${who} can reach only ${range(1, minorityOf(facts))}, and all others only ${range(minorityOf(facts) + 1, facts.servers)}`,
+  },
+  'minority-down': {
+    trouble: 'partition',
+    at: ['start', ...both],
+    fits: ({ mayBeDown }) => mayBeDown > 0,
+    lasts: (_, { leaseMs }) => 3 * leaseMs,
+    needs: 'all-processes',
+    begin: (hit) => hit.cut(hit.everyProcess, hit.everyServer.slice(0, hit.facts.mayBeDown), 'minority'),
+    text: (_, __, time, { facts }) => `nobody can reach ${range(1, facts.mayBeDown)} for ${time}`,
+  },
+};
+
+/** Faults that only plots and random stories use, to bring about a certain situation. */
+const plotFaults: Readonly<Record<string, FaultKind>> = {
+  'slow-answer': { ...usualFaults['late-answer']!, rival: 'never' },
+  'bare-majority': {
+    trouble: 'partition',
+    at: ['start'],
+    needs: 'all-processes',
+    begin: (hit) => split(hit, majorityOf(hit.facts.servers), hit.facts.servers - majorityOf(hit.facts.servers) + 1),
+    text: (who, _, __, { facts: { servers } }) =>
+      `${who} can reach only ${range(1, majorityOf(servers))}, and all others only ${range(majorityOf(servers), servers)}`,
+  },
+};
+
+const ofServers = { at: both, needs: 'servers' } as const;
+
+/** Faults that break most locks. Stories have them only if the user asks for them. */
+export const severeFaults: Readonly<Record<string, FaultKind>> = {
+  'pause-acquire': { ...usualFaults['pause']!, trouble: 'pause-acquire', needsLease: true, at: ['command'] },
+  'pause-before-write': { ...usualFaults['pause']!, trouble: 'pause-before-write', needsLease: true, at: ['job'] },
+  cut: {
+    ...usualFaults['outage']!,
+    trouble: 'cut-off',
+    begin: (hit) => hit.cut([hit.process], [hit.server]),
+    text: (who, server, time) => `${who} cannot reach ${server} for ${time}`,
+  },
+  'restart-empty': {
+    ...ofServers,
+    trouble: 'restart-empty',
+    lasts: () => 20,
+    begin: (hit) => restart(hit, [hit.server], Infinity),
+    text: (_, server) => `${server} restarts without its data`,
+  },
+  'delayed-restart': {
+    ...ofServers,
+    trouble: 'delayed-restart',
+    needsLease: true,
+    lasts: (_, { leaseMs }) => 1.1 * leaseMs,
+    begin: (hit) => restart(hit, [hit.server], Infinity),
+    text: (_, server, time) => `${server} fails, and restarts without its data ${time} later`,
+  },
+  'all-restart-late': {
+    ...ofServers,
+    trouble: 'all-restart-late',
+    needsLease: true,
+    lasts: (_, { leaseMs }) => 1.1 * leaseMs,
+    begin: (hit) => restart(hit, hit.everyServer, Infinity),
+    text: (_, __, time) => `all servers fail, and restart without their data ${time} later`,
+  },
+  'power-loss': {
+    ...ofServers,
+    trouble: 'power-loss',
+    begin: (hit) => restart(hit, [hit.server], 500),
+    text: (_, server) => `${server} loses its power, and restarts without the changes of the last 0.5 s`,
+  },
+  flushall: {
+    ...ofServers,
+    trouble: 'flushall',
+    begin(hit) {
+      hit.impair('server', hit.everyProcess);
+      hit.stage.servers!.loseData(hit.server, Infinity);
+    },
+    text: (_, server) => `${server} loses its data`,
+  },
+  'clock-jump': {
+    ...ofServers,
+    trouble: 'clock-jump',
+    needsLease: true,
+    begin(hit) {
+      hit.impair('server', hit.everyProcess);
+      hit.stage.servers!.setClock(hit.server, 2 * hit.facts.leaseMs, 1);
+    },
+    text: (_, server, __, { facts }) => `the clock of ${server} jumps forward by ${Math.round(facts.leaseMs / 500)} s`,
+  },
+  'clock-drift': {
+    ...ofServers,
+    trouble: 'clock-drift',
+    needsLease: true,
+    at: ['load'],
+    begin: ({ stage, everyServer }) => everyServer.forEach((server) => stage.servers!.setClock(server, 0, 1.1)),
+    text: (_, server, __, { facts }) => `the clock of ${facts.servers > 1 ? 'each server' : server} runs 10 % too fast`,
+  },
+  freeze: {
+    ...ofServers,
+    trouble: 'silent-server',
+    lasts: pastLease,
+    begin(hit) {
+      hit.impair('slow', hit.everyProcess);
+      hit.stage.servers!.freeze(hit.server, hit.forMs);
+    },
+    text: (_, server, time) => `${server} is silent for ${time}`,
+  },
+  'promote-lagging': {
+    trouble: 'promote-lagging',
+    at: ['command'],
+    needs: 'replicas',
+    lasts: () => brieflyMs,
+    rival: 'never',
+    begin(hit) {
+      hit.impair('server', hit.everyProcess);
+      hit.stage.servers!.dropReplica();
+      hit.atEnd(() => promote(hit, hit.forMs + 0.01));
+    },
+    text: (_, __, time) =>
+      `a replica loses its connection to the primary. ${time} later, the primary fails, and this replica takes over`,
+  },
+  'promote-current': {
+    trouble: 'promote-current',
+    at: both,
+    needs: 'replicas',
+    begin(hit) {
+      hit.stage.servers!.dropReplica();
+      promote(hit, 0);
+    },
+    text: () => 'the primary fails, and a replica with all its data takes over',
+  },
+};
+
+export const faultKinds: Readonly<Record<string, FaultKind>> = { ...usualFaults, ...plotFaults, ...severeFaults };

@@ -1,0 +1,160 @@
+/**
+ * The rules for a lock. The judge is a pure function of a history. It never asks which fault was planned, but only who was
+ * impaired when. The rules about progress are in `progress.ts`.
+ */
+import type { LockFindingName } from '../../contract/index.js';
+import { explainOverlap } from './explain.js';
+import type { Finding, Leases } from './finding.js';
+import { statesOn, type History, type Job } from './history.js';
+import { isValidAt, leaseOf, overlapOf } from './lease.js';
+import { blockedForEver, notesOf } from './progress.js';
+import { lostRenewal } from './renewal.js';
+
+/** Rules that apply only if the user asks for them, because most locks or all locks break them. */
+export interface StrictRules {
+  /** No client may get a lock whose lease has already ended. */
+  readonly lateGrants?: boolean;
+  /** No job may end after the next holder has begun, unless a fencing token lets the storage refuse its write. */
+  readonly lateWrites?: boolean;
+}
+
+export interface Verdict {
+  /** The first mistake, because later ones can be its consequences. If there is none, all notes. */
+  readonly findings: readonly Finding[];
+  /** The jobs whose late writes a storage refuses, each with the newer job. */
+  readonly refusals: readonly (readonly [late: Job, newer: Job])[];
+}
+
+export function judge(history: History, strict: StrictRules = {}): Verdict {
+  const leases: Leases = new Map(history.jobs.map((job) => [job, leaseOf(history, job)]));
+  const late = strict.lateWrites === true ? lateJobs(history) : [];
+  // After lockbench has changed the data of the lock, two holders can be its own fault.
+  const agedMs = history.agings[0]?.atMs ?? Infinity;
+  const untouched =
+    agedMs === Infinity ? history : { ...history, jobs: history.jobs.filter((job) => job.enteredMs < agedMs) };
+  const mistakes: readonly Finding[] = [
+    ...overlaps(untouched, leases),
+    ...untouched.jobs.flatMap((job) => lostRenewal(untouched, job, leases) ?? []),
+    ...fallingTokens(untouched, leases),
+    ...unboundedLeases(history),
+    ...rowsInSeconds(history),
+    ...blockedForEver(history),
+    ...(strict.lateGrants === true ? lateGrants(history, leases) : []),
+    ...late.flatMap(([job]) => (job.fence === null ? about('late-write', job.leftMs, job) : [])),
+  ];
+  const [first] = mistakes.toSorted((a, b) => a.atMs - b.atMs);
+  return {
+    findings: first === undefined ? notesOf(history, leases) : [first],
+    refusals: late.filter(([{ fence }]) => fence !== null),
+  };
+}
+
+function about(name: LockFindingName, atMs: number, ...jobs: readonly Job[]): Finding {
+  return { name, atMs, clients: jobs.map(({ call }) => call.client) };
+}
+
+function earlierJobs({ jobs }: History, job: Job): readonly Job[] {
+  return jobs.slice(0, jobs.indexOf(job)).filter(({ call }) => call.lock === job.call.lock);
+}
+
+/** One holder during a lease. A lease that is shorter than promised breaks this rule, too. */
+function overlaps(history: History, leases: Leases): readonly Finding[] {
+  return history.jobs.flatMap((job) =>
+    earlierJobs(history, job).flatMap((earlier) => {
+      const atMs = overlapOf(leases.get(earlier)!, leases.get(job)!);
+      return atMs === null
+        ? []
+        : { ...about('overlap', atMs, job, earlier), ...explainOverlap(history, leases, earlier, job, atMs) };
+    }),
+  );
+}
+
+/** Each holder has a larger fencing token than all holders before it. */
+function fallingTokens(history: History, leases: Leases): readonly Finding[] {
+  const isHolder = (job: Job): boolean => job.fence !== null && isValidAt(leases.get(job)!, job.enteredMs);
+  return history.jobs.filter(isHolder).flatMap((job) => {
+    const earlier = earlierJobs(history, job).filter(isHolder);
+    const higher = earlier.findLast(({ fence }) => fence! >= job.fence!);
+    if (higher === undefined) return [];
+    const idleMs = job.enteredMs - earlier.at(-1)!.enteredMs;
+    const isAfterIdle =
+      idleMs > 10 * history.facts.leaseMs && history.impairments.length === 0 && job.fence === earlier[0]!.fence;
+    return { ...about(isAfterIdle ? 'fence-expires' : 'fence-not-growing', job.enteredMs, job, higher), ms: idleMs };
+  });
+}
+
+/** A lease may be longer than the TTL, but it must have a bound and the right unit. */
+function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Finding[] {
+  const found = (name: LockFindingName, { atMs, endMs, request }: History['keys'][number]): Finding => {
+    const client = calls.findLast(
+      ({ process, calledMs }) => process === (request?.process ?? process) && calledMs <= atMs,
+    )?.client;
+    return {
+      name,
+      atMs: atMs + 10,
+      clients: client === undefined ? [] : [client],
+      ms: endMs - atMs,
+      request: request ?? undefined,
+    };
+  };
+  const inSeconds = keys.find(({ atMs, endMs }) => Math.abs((endMs - atMs) / (1000 * ttlMs) - 1) < 0.002);
+  if (inSeconds !== undefined) return [found('wrong-unit', inSeconds)];
+  const lifeOf = (state: History['keys'][number]): number => state.endMs - state.atMs;
+  const extensions = keys.filter(
+    ({ change, server, lock, endMs }) => change === 'extended' && server === 0 && lock === 0 && endMs < Infinity,
+  );
+  const [half, last] = [extensions[extensions.length >> 1], extensions.at(-1)];
+  // A lease that grows up to a limit is the same at half time.
+  const grows =
+    last !== undefined && lifeOf(last) > 10 * Math.max(ttlMs, facts.leaseMs) && lifeOf(last) > 1.5 * lifeOf(half!);
+  return grows && last.atMs - extensions[0]!.atMs > 250_000 ? [found('lease-grows', last)] : [];
+}
+
+/** Finds a row that has ended only with its stored time, which is the TTL as seconds. */
+function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Finding[] {
+  return agings.flatMap(({ atMs, row }) => {
+    const holder = jobs.findLast(({ enteredMs }) => enteredMs < atMs);
+    if (row === null || holder === undefined || holder === jobs.at(-1)) return [];
+    const ms = row.latestMs - holder.enteredMs;
+    return Math.abs(ms / (1000 * ttlMs) - 1) < 0.01 ? { ...about('wrong-unit', atMs, holder), ms } : [];
+  });
+}
+
+function lateGrants(history: History, leases: Leases): readonly Finding[] {
+  return history.jobs.flatMap((job) => {
+    const takes = leases.get(job)!.takes.filter((take) => take !== null);
+    const isLate = takes.length > 0 && takes.every(({ endMs }) => endMs < job.enteredMs);
+    return isLate && !isHandedOver(history, job) ? about('granted-late', job.enteredMs, job) : [];
+  });
+}
+
+/**
+ * Returns whether a job may have got its key from a command of another process, as locks with a queue do. The key is then valid,
+ * and each job that has used it has ended before its last change.
+ */
+function isHandedOver(history: History, job: Job): boolean {
+  const { call, enteredMs } = job;
+  const others = history.jobs.filter((one) => one !== job && one.call.lock === call.lock && one.enteredMs <= enteredMs);
+  return statesOn(history, call.lock).some((all) => {
+    const states = all.filter(({ atMs }) => atMs <= enteredMs);
+    const [take, last] = [
+      states.findLast(({ change }) => change === 'taken' || change === 'overwritten'),
+      states.at(-1),
+    ];
+    if (take === undefined || last === undefined || last.endMs <= enteredMs) return false;
+    return others.every((one) => one.enteredMs < take.atMs || one.leftMs <= last.atMs);
+  });
+}
+
+function lateJobs(history: History): Verdict['refusals'] {
+  return history.jobs.flatMap((newer) =>
+    earlierJobs(history, newer)
+      .filter(
+        ({ leftMs, call }) =>
+          leftMs > newer.enteredMs &&
+          leftMs < Infinity &&
+          !history.deaths.some(({ process }) => process === call.process),
+      )
+      .map((late) => [late, newer] as const),
+  );
+}

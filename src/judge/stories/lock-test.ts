@@ -1,0 +1,110 @@
+/** Makes the result that all commands report from a search, in virtual or in real time. */
+import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
+import {
+  troubles,
+  type LockFinding,
+  type LockTest,
+  type LockTestPart,
+  type StrategyPlan,
+  type Trouble,
+} from '../../contract/index.js';
+import type { Learned } from './facts.js';
+import type { SearchResult } from './search.js';
+
+export interface Searched {
+  readonly strategy: Pick<StrategyPlan, 'accepted' | 'env' | 'topology'>;
+  readonly result: SearchResult;
+  readonly learned: Learned;
+  readonly usedServers: readonly number[] | null;
+  /** The arguments that name the lock for the command `simulate`. */
+  readonly lockWords: readonly string[];
+  /** The troubles that the user has chosen. Null for all usual ones. */
+  readonly asked: readonly Trouble[] | null;
+}
+
+/** Troubles that have no story number of their own, each with the trouble whose number they share. */
+const numberedAs: Partial<Readonly<Record<Trouble, Trouble>>> = {
+  'server-errors': 'long-jobs',
+  partition: 'lost-command',
+};
+
+/** Returns the troubles that the number of a story stands for. */
+export function troublesOfNumber(number: number, asked: readonly Trouble[] | null): readonly Trouble[] {
+  const all = asked ?? troubles;
+  const trouble = all[number % all.length]!;
+  if (asked !== null) return [trouble];
+  return [trouble, ...(Object.keys(numberedAs) as Trouble[]).filter((other) => numberedAs[other] === trouble)];
+}
+
+function numberOf(trouble: Trouble, asked: readonly Trouble[] | null): number {
+  const all: readonly Trouble[] = asked ?? troubles;
+  return Math.max(0, all.indexOf(asked === null ? (numberedAs[trouble] ?? trouble) : trouble)) || all.length;
+}
+
+/** The plots of which each part needs one. */
+const plotsOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = {
+  'long-jobs': ['late-job', 'long-job'],
+  'dead-client': ['dead-holder'],
+  waiting: ['waiter'],
+};
+
+/** Returns whether the lock file may hand the lock over in a wrong way. That can cause all other mistakes. */
+function mayBeMisunderstood({ hints = [], answer }: Pick<LockFinding, 'hints' | 'answer'>): boolean {
+  return answer !== undefined || hints.includes('one-process');
+}
+
+function rankOf(finding: LockFinding): number {
+  return finding.isMistake ? 1 + Number(mayBeMisunderstood(finding)) : 0;
+}
+
+export function lockTestOf({ strategy, result, learned, usedServers, lockWords, asked }: Searched): LockTest {
+  const { facts, notes, keyParts, standingSuffixes, handOverMs } = learned;
+  const isOnOneServer =
+    strategy.env !== undefined &&
+    strategy.topology.kind === 'single' &&
+    asked === null &&
+    facts.serverName === undefined;
+  const coverage = {
+    ...result.coverage,
+    leftOut: [...result.coverage.leftOut, ...(isOnOneServer ? ['sentinel', 'redis-cluster'] : [])],
+  };
+  const told = result.findings.map(({ story, ...finding }): LockFinding => ({
+    ...finding,
+    ...(story === undefined ? {} : { story: { ...story, number: numberOf(story.trouble, asked) } }),
+    ...(story === undefined ? {} : { lockWords }),
+  }));
+  const findings = [...told, ...notes.filter(({ name }) => !told.some((one) => one.name === name))].map(
+    (finding): LockFinding =>
+      strategy.accepted?.includes(finding.name) === true ? { ...finding, isMistake: false, isAccepted: true } : finding,
+  );
+  // A mistake without a known cause is probably the same as one whose cause is known.
+  const isExplained = ({ name, ...rest }: LockFinding): boolean =>
+    !mayBeMisunderstood(rest) &&
+    findings.some(
+      (other) =>
+        other.isMistake &&
+        other.name !== name &&
+        isMistakeName(other.name) &&
+        mistakeRules[other.name] === name &&
+        /^(overlap|fence-not-growing)$/.test(name),
+    );
+  const missing = Object.entries(plotsOfPart).filter(
+    ([, plots]) => !plots.some((plot) => coverage.played[plot] !== undefined),
+  );
+  return {
+    ttlMs: facts.ttlMs,
+    findings: findings.filter((one) => !isExplained(one)).toSorted((a, b) => rankOf(b) - rankOf(a)),
+    untested: [
+      ...missing.map(([part]) => part as LockTestPart),
+      ...(notes.some(({ name }) => name === 'long-lease') ? (['dead-client'] as const) : []),
+      ...(result.crashesEarly || !result.isConclusive ? (['faults'] as const) : []),
+    ],
+    coverage,
+    handOverMs,
+    renews: facts.renewal !== null,
+    ...(facts.endsWithConnection === true ? { endsWithConnection: true } : {}),
+    keyParts,
+    standingSuffixes,
+    usedServers,
+  };
+}

@@ -1,0 +1,50 @@
+/** Learns the lease of a lock in real time if no key shows it: a holder dies, and another client asks until it gets the lock. */
+import type { LockFinding } from '../../contract/index.js';
+import type { History, LockFacts } from './history.js';
+import { holdsInSession } from './sessions.js';
+import type { StoryPlan } from './story.js';
+
+export interface OutsideLease {
+  readonly ms: number;
+  readonly endsWithConnection: boolean;
+  /** False if the lock of a dead client was not free in time. */
+  readonly hasEnd: boolean;
+  readonly notes: readonly LockFinding[];
+}
+
+/** The server has noticed the death of a client after this time in ms. */
+const noticedMs = 400;
+const attempts = 3;
+const longestLeaseMs = 30_000;
+
+/** `first`: the history of one usual job. */
+export async function leaseFromOutside(
+  play: (story: StoryPlan, facts: LockFacts) => Promise<History>,
+  first: History,
+): Promise<OutsideLease> {
+  const { ttlMs, facts } = first;
+  const usual = { ms: ttlMs, endsWithConnection: false, hasEnd: true, notes: [] };
+  if (holdsInSession(first, first.jobs[0]!)) return { ...usual, endsWithConnection: true };
+  const clients = [
+    { process: 1, atMs: 0, jobMs: 1, end: 'dies' },
+    { process: 2, atMs: noticedMs, jobMs: 1 },
+  ] as const;
+  for (let left = attempts; left > 0; left -= 1) {
+    // With a longer lease, the second client has more patience.
+    const history = await play({ ttlMs, seed: 0, clients, rivals: [], faults: [] }, { ...facts, leaseMs: 2 * ttlMs });
+    const [holder, next] = history.jobs;
+    const hasStalled = history.impairments.some(({ fromMs, untilMs }) => untilMs - fromMs > noticedMs / 2);
+    if (holder?.call.process !== 1 || (hasStalled && next !== undefined && left > 1)) continue;
+    const aging = history.agings.find(({ row, atMs }) => row !== null && atMs < (next?.enteredMs ?? Infinity));
+    // The judge reports a row that never expires.
+    if (next === undefined && aging?.row?.isOld === true) return { ...usual, hasEnd: false };
+    const seenMs = (aging?.atMs ?? next?.enteredMs ?? history.endMs) - holder.enteredMs;
+    const storedMs = next === undefined ? -Infinity : (aging?.row?.latestMs ?? -Infinity) - holder.enteredMs;
+    const ms = Math.round(Math.max(seenMs, storedMs));
+    if (ms < 0.8 * ttlMs) return { ...usual, endsWithConnection: true };
+    const hasEnd = next !== undefined && (aging === undefined || storedMs > seenMs);
+    const notes = [{ name: hasEnd ? 'kept-after-death' : 'long-lease', isMistake: false, ms }] as const;
+    return { ...usual, ms: ms < 1.5 * ttlMs ? ttlMs : Math.min(ms, longestLeaseMs), hasEnd, notes };
+  }
+  return usual;
+}

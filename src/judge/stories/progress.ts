@@ -1,0 +1,272 @@
+/** The rules of the judge about progress: everybody gets the lock again, and nobody waits longer than necessary. */
+import type { LockFindingName } from '../../contract/index.js';
+import type { Finding, Leases } from './finding.js';
+import {
+  hasError,
+  impairmentsOf,
+  knowsWriters,
+  latest,
+  requestsOf,
+  takenSpans,
+  type Call,
+  type History,
+  type Job,
+  type Request,
+  type Waiter,
+} from './history.js';
+import { isValidAt } from './lease.js';
+import { connectionEndOf, misplacedUnlock } from './sessions.js';
+
+/** Returns how long clients wait for a lock that nobody uses. In virtual time, this is longer than usual timeouts of a lock. */
+export function patienceOf({ facts, isVirtual }: Pick<History, 'facts' | 'isVirtual'>): number {
+  return isVirtual ? Math.max(10 * facts.leaseMs, 130_000) : Math.min(5 * facts.leaseMs, 10_000);
+}
+
+/** Returns the last moment before `atMs` at which a job or a fault could keep others from getting the lock. */
+function busyUntilMs({ jobs, impairments, startMs, isVirtual }: History, atMs: number): number {
+  const lefts = jobs.filter(({ enteredMs }) => enteredMs < atMs).map(({ leftMs }) => Math.min(leftMs, atMs));
+  // In real time, the machine lets processes stand still for a moment again and again.
+  const faults = impairments.filter(
+    ({ untilMs, fromMs, kind }) => untilMs <= atMs && kind !== 'minority' && (isVirtual || untilMs - fromMs > 500),
+  );
+  return latest([...lefts, ...faults.map(({ untilMs }) => untilMs)], startMs);
+}
+
+function isImpaired(history: History, process: number, atMs: number): boolean {
+  return impairmentsOf(history, process, atMs, atMs).some(({ kind }) => kind !== 'minority');
+}
+
+function hasLostConnection({ impairments }: History, process: number): boolean {
+  return impairments.some((one) => one.process === process && ['connection', 'silence', 'minority'].includes(one.kind));
+}
+
+/** Returns whether a time is long enough to say "never". Clients that ask without a pause reach the limit of work earlier. */
+function isLong(history: History, ms: number): boolean {
+  return ms >= patienceOf(history) * (history.isCutShort ? 0.5 : 0.9);
+}
+
+/** After the last job and the last fault, nobody extends the lock any more, and everybody gets it again. */
+export function blockedForEver(history: History): readonly Finding[] {
+  const idleMs = history.endMs - busyUntilMs(history, history.endMs);
+  if (!isLong(history, idleMs)) return [];
+  const renewal = endlessRenewal(history, idleMs);
+  if (renewal !== null) return [renewal];
+  return history.waiters.flatMap((waiter) => {
+    const found = whyWaiting(history, waiter, idleMs);
+    return found === null || found.name === 'stuck' || found.name === 'never-reconnects' ? [] : found;
+  });
+}
+
+function endlessRenewal(history: History, idleMs: number): Finding | null {
+  const { keys, endMs, facts, jobs, calls } = history;
+  const last = keys.findLast(({ change }) => change === 'extended');
+  if (last === undefined || last.atMs < endMs - Math.min(2 * facts.leaseMs, idleMs / 2)) return null;
+  const span = takenSpans(history, last.lock).at(-1);
+  if (span === undefined || span.untilMs < endMs || !isLong(history, endMs - span.fromMs)) return null;
+  const { request } = last;
+  if (request !== null && isImpaired(history, request.process, endMs)) return null;
+  const job = jobs.findLast(({ call }) => call.process === (request?.process ?? call.process));
+  const asks = calls.find(
+    ({ process, hasJob, returnedMs }) => process === request?.process && !hasJob && returnedMs >= request.atMs,
+  );
+  const isAttempt =
+    asks !== undefined &&
+    facts.renewal?.requests.includes(request!.signature) !== true &&
+    asks.calledMs <= request!.atMs;
+  const name = isAttempt ? 'extended-by-others' : job?.hasFailed === true ? 'never-released' : 'renewal-goes-on';
+  const client = (isAttempt ? asks : (job?.call ?? asks))?.client;
+  return {
+    name,
+    atMs: endMs,
+    clients: client === undefined ? [] : [client],
+    ms: idleMs,
+    request: request ?? undefined,
+  };
+}
+
+/** A lock can need a few requests to remove an old row and to write its own one. */
+const leastRefusals = 6;
+
+/** Many locks take a duplicate key as the sign that somebody else has the lock. */
+function isOtherError(request: Request): boolean {
+  return hasError(request) && !/duplicate key/.test(request.answers.join());
+}
+
+/** Returns the last request that has succeeded before a time. In real time, a key does not show who has written it. */
+function lastWrite({ requests }: History, atMs: number): Request | undefined {
+  return requests.findLast(
+    ({ executedMs, answers }) => executedMs <= atMs && /^(:1|\+OK)\r/.test(answers.at(-1) ?? ''),
+  );
+}
+
+/** Returns why a client has not got the lock. Null if the history does not prove anything. */
+function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number): Finding | null {
+  const { endMs, calls, deaths, facts } = history;
+  const ms = Math.min(idleMs, endMs - sinceMs);
+  // A process whose start has failed may never work.
+  const startMs = history.starts.get(call.process)!;
+  if (!isLong(history, ms) || (history.isVirtual && impairmentsOf(history, call.process, startMs, startMs).length > 0))
+    return null;
+  const requests = requestsOf(history, call.process, endMs - ms / 2, endMs);
+  const found = (name: LockFindingName): Finding => ({
+    name,
+    atMs: endMs,
+    clients: [call.client],
+    ms,
+    request: requests.at(-1),
+    error: call.error,
+  });
+  if (isImpaired(history, call.process, endMs))
+    return found(call.returnedMs === Infinity ? 'stuck' : 'never-reconnects');
+  const unlock = facts.endsWithConnection === true ? misplacedUnlock(history) : undefined;
+  if (unlock !== undefined) return { ...found('unlock-on-other-connection'), request: unlock };
+  const aging = history.agings.findLast(({ atMs }) => atMs > endMs - idleMs);
+  if (aging?.row?.isOld === true && facts.endsWithConnection !== true && !hasLostConnection(history, call.process)) {
+    const answered = requestsOf(history, call.process, aging.atMs, endMs).filter((one) => one.executedMs < Infinity);
+    if (answered.length >= leastRefusals && !answered.some(isOtherError)) return found('row-never-expires');
+  }
+  const span = takenSpans(history, call.lock).at(-1);
+  const isRefused = requests.length >= 2;
+  if (span?.untilMs === Infinity)
+    return {
+      ...found('never-expires'),
+      request: history.keys.findLast(({ lock }) => lock === call.lock)?.request ?? lastWrite(history, span.fromMs),
+    };
+  // The lock has a long lease.
+  if (span !== undefined && span.untilMs > endMs - ms / 2 && span.fromMs < endMs - ms) return null;
+  const isWithoutSome = impairmentsOf(history, call.process, endMs, endMs).length > 0;
+  if (isRefused) {
+    const missesScript = requests.slice(-2 * facts.servers).every(({ answers }) => answers[0]?.startsWith('-NOSCRIPT'));
+    if (missesScript || isWithoutSome) return found(missesScript ? 'lost-script' : 'needs-all-servers');
+    // In real time, a story cannot wait until all other keys have expired.
+    return history.isVirtual ? found('locked-out') : null;
+  }
+  if (!history.isVirtual || ms < 5 * patienceOf(history)) return null;
+  const isPending = calls.some(({ process, returnedMs }) => process === call.process && returnedMs === Infinity);
+  if (isPending && hasLostConnection(history, call.process)) return found('stuck');
+  if (isPending && requestsOf(history, call.process, sinceMs, endMs).length > 0) return found('never-granted');
+  // The processes of a story share their packages, so a dead one can leave something there. Real processes cannot.
+  if (deaths.length > 0) return null;
+  return found(isWithoutSome ? 'needs-all-servers' : isPending ? 'never-granted' : 'locked-out');
+}
+
+/** A lock that stays for this time in ms without a reason delays others. */
+const delayMs = 300;
+
+/** Returns what only delays others or ends a process. */
+export function notesOf(history: History, leases: Leases): readonly Finding[] {
+  const { deaths, calls, endMs } = history;
+  const idleMs = endMs - busyUntilMs(history, endMs);
+  return [
+    // A process that cannot start is no mistake of its lock.
+    ...deaths.flatMap(({ process, atMs, error }): Finding[] => {
+      const call = calls.find((one) => one.process === process);
+      return error === null || call === undefined ? [] : [{ name: 'crashes', atMs, clients: [call.client], error }];
+    }),
+    ...history.waiters.flatMap((waiter) => whyWaiting(history, waiter, idleMs) ?? []),
+    ...calls.flatMap((call) => withoutTimeout(history, call) ?? []),
+    ...history.jobs.flatMap((job) => (isValidAt(leases.get(job)!, job.leftMs) ? (keptAfter(history, job) ?? []) : [])),
+    ...blockedWithoutHolder(history),
+    ...history.jobs.flatMap((job) => afterDisconnect(history, job) ?? []),
+    ...history.jobs.flatMap((job) => lateStart(history, job) ?? []),
+  ];
+}
+
+/** Finds a job that goes on beside the next holder, after its lock has ended with its connection. */
+function afterDisconnect(history: History, job: Job): Finding | null {
+  if (history.facts.endsWithConnection !== true) return null;
+  const lostMs = Math.max(job.enteredMs, connectionEndOf(history, job));
+  const next = history.jobs.find(
+    (one) =>
+      one !== job && one.call.lock === job.call.lock && one.enteredMs > lostMs && one.enteredMs < job.leftMs - 100,
+  );
+  return next === undefined
+    ? null
+    : { name: 'works-after-disconnect', atMs: next.enteredMs, clients: [next.call.client, job.call.client] };
+}
+
+/** Finds a call that has waited during a whole silence, without sending anything. */
+function withoutTimeout(history: History, call: Call): Finding | null {
+  const { process, calledMs, returnedMs, client } = call;
+  const silence = history.impairments.find((one) => one.kind === 'silence' && one.process === process);
+  if (silence === undefined) return null;
+  if (
+    history.jobs.some(
+      (job) => job.call === call && job.enteredMs < silence.untilMs && job.leftMs > silence.fromMs + 1000,
+    )
+  )
+    return null;
+  const untilMs = Math.min(silence.untilMs, history.endMs);
+  const hasWaited =
+    calledMs <= silence.fromMs && returnedMs >= untilMs && !history.deaths.some((one) => one.process === process);
+  const isQuiet = requestsOf(history, process, silence.fromMs + 1000, untilMs - 1).length === 0;
+  return hasWaited && isQuiet && untilMs - silence.fromMs > 10_000
+    ? { name: 'stuck', atMs: untilMs - 1, clients: [client], ms: untilMs - silence.fromMs }
+    : null;
+}
+
+/** Finds a lock that stays after its job, although the lock usually releases it, and nothing has kept it from that. */
+function keptAfter(history: History, { call, leftMs, hasFailed, enteredMs }: Job): Finding | null {
+  const atMs = leftMs + delayMs;
+  const span = takenSpans(history, call.lock).find(({ fromMs, untilMs }) => fromMs <= leftMs && untilMs > atMs);
+  const isUnchanged = !history.keys.some(
+    (one) => one.lock === call.lock && one.atMs > leftMs && one.atMs <= atMs && one.change !== 'extended',
+  );
+  const isDisturbed =
+    impairmentsOf(history, null, leftMs, atMs).some(({ fromMs, untilMs }) => untilMs > fromMs) ||
+    impairmentsOf(history, call.process, call.calledMs, atMs).length > 0 ||
+    history.deaths.some(({ process }) => process === call.process);
+  const isUsed = history.jobs.some((one) => one.enteredMs > enteredMs && one.enteredMs <= atMs);
+  if (span === undefined || !isUnchanged || isDisturbed || isUsed || history.facts.keptMs > 0 || atMs > history.endMs)
+    return null;
+  const name = hasFailed ? 'kept-after-failure' : history.impairments.length > 0 ? 'release-fails' : 'kept-after-job';
+  const request = requestsOf(history, call.process, leftMs, atMs).find(hasError);
+  return { name, atMs, clients: [call.client], ms: span.untilMs - leftMs, request };
+}
+
+/** Finds keys of refused attempts that block the lock. */
+function blockedWithoutHolder(history: History): readonly Finding[] {
+  const { jobs, keys, facts } = history;
+  if (history.impairments.length + history.deaths.length > 0 || facts.keptMs > 0 || !knowsWriters(history, 0))
+    return [];
+  const spans = takenSpans(history, 0);
+  return keys.flatMap(({ atMs: fromMs, change, lock, server, request }, at): Finding[] => {
+    const atMs = fromMs + 2 * delayMs;
+    if (change !== 'taken' || lock !== 0 || atMs > history.endMs) return [];
+    if (jobs.some(({ enteredMs, leftMs }) => enteredMs <= atMs && leftMs >= fromMs - 10)) return [];
+    const stays = !keys.slice(at + 1).some((one) => one.server === server && one.lock === 0 && one.atMs <= atMs);
+    const isBlocked = spans.some((span) => span.fromMs <= fromMs && span.untilMs > atMs);
+    return stays && isBlocked ? [{ name: 'blocks-itself', atMs, clients: [], request: request ?? undefined }] : [];
+  });
+}
+
+/** Finds a client that has got the lock long after it was free. */
+function lateStart(history: History, { call, enteredMs }: Job): Finding | null {
+  if (!knowsWriters(history, call.lock) || impairmentsOf(history, null, enteredMs, enteredMs).length > 0) return null;
+  const before = takenSpans(history, call.lock).findLast(({ untilMs }) => untilMs <= enteredMs);
+  const freeMs = Math.max(busyUntilMs(history, enteredMs), before?.untilMs ?? -Infinity);
+  const ms = enteredMs - freeMs;
+  const found = { atMs: enteredMs, clients: [call.client], ms };
+  const refused = requestsOf(history, call.process, freeMs + 2 * history.facts.leaseMs, enteredMs - 2 * delayMs);
+  const isWaiting = (atMs: number): boolean =>
+    history.calls.some(
+      (one) => one.client === call.client && !one.hasJob && one.returnedMs >= atMs && one.calledMs <= atMs,
+    ) || call.calledMs <= atMs;
+  if (refused.length > 1 && isWaiting(refused.at(-1)!.atMs))
+    return { ...found, name: 'slow-recovery', request: refused.at(-1) };
+  const own = requestsOf(history, call.process, call.calledMs, enteredMs);
+  const listens = own.some(({ signature }) => /SUBSCRIBE|\bB[LRZ]\w+|XREAD/.test(signature));
+  const hasSlept = !own.some(({ atMs }) => atMs > freeMs + 50 && atMs < freeMs + 2 * delayMs);
+  const isReleased =
+    before?.endedBy != null &&
+    before.untilMs > call.calledMs &&
+    !hasLostConnection(history, call.process) &&
+    history.deaths.length === 0;
+  return listens &&
+    hasSlept &&
+    isReleased &&
+    ms > 2 * delayMs &&
+    !history.requests.some((one) => one.fate !== null && !one.fate.startsWith('hold'))
+    ? { ...found, name: 'lost-wake-up' }
+    : null;
+}

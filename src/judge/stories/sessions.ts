@@ -1,0 +1,97 @@
+/** Reads from a history how a lock uses the sessions and transactions of PostgreSQL. */
+import type { LockFindingName } from '../../contract/index.js';
+import { hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
+
+const forSession = /\bpg_(try_)?advisory_lock\s*\(/i;
+const forTransaction = /\bpg_(try_)?advisory_xact_lock\s*\(|^\s*SELECT\b.*\bFOR (NO KEY )?UPDATE\b|^\s*LOCK\b/is;
+const unlock = /\bpg_advisory_unlock(_all)?\s*\(/i;
+
+const does = (what: RegExp, { commands }: Request): boolean => commands.some(([sql]) => what.test(sql!));
+const isFalse = ({ answers }: Request): boolean => /^\+(f|false|0|no row)\r/.test(answers.at(-1) ?? '');
+const succeeds = (what: RegExp, request: Request): boolean =>
+  does(what, request) && request.executedMs < Infinity && !hasFailed(request) && !isFalse(request);
+
+/** Returns the requests that the server has answered on the connection of `request` after it, until `untilMs`. */
+function laterOnConnection({ requests }: History, request: Request, untilMs: number): readonly Request[] {
+  return requests
+    .slice(requests.indexOf(request) + 1)
+    .filter(({ sender, executedMs }) => sender.connection === request.sender.connection && executedMs <= untilMs);
+}
+
+function takesOf(history: History, { call, enteredMs }: Job, what: RegExp): readonly Request[] {
+  return requestsOf(history, call.process, call.calledMs, enteredMs).filter(
+    (request) => succeeds(what, request) && request.executedMs <= enteredMs,
+  );
+}
+
+function isStillHeld(history: History, take: Request, atMs: number): boolean {
+  const later = laterOnConnection(history, take, atMs);
+  return does(forSession, take)
+    ? !later.some((request) => succeeds(unlock, request))
+    : [take, ...later].every(({ isInTransaction }) => isInTransaction === true);
+}
+
+/** Returns whether a job begins while its client has an advisory lock, or a lock in an open transaction. */
+export function holdsInSession(history: History, job: Job): boolean {
+  const takes = [forSession, forTransaction].flatMap((what) => takesOf(history, job, what));
+  return takes.some((take) => isStillHeld(history, take, job.enteredMs));
+}
+
+/** Returns the moment from which a job cannot rely on a lock that ends with its connection. Infinity if there is none. */
+export function connectionEndOf(history: History, { call, enteredMs, leftMs }: Job): number {
+  const last = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1);
+  const isAlone = !history.calls.some(
+    (one) =>
+      one !== call && one.process === call.process && one.calledMs <= enteredMs && one.returnedMs >= call.calledMs,
+  );
+  // A client knows that it has no lock if its last request has failed.
+  if (isAlone && last !== undefined && hasFailed(last)) return Infinity;
+  const troubles = impairmentsOf(history, call.process, call.calledMs, leftMs).filter(
+    ({ kind, fromMs }) => kind !== 'pause' && fromMs >= call.calledMs,
+  );
+  return Math.min(...troubles.map(({ fromMs }) => fromMs));
+}
+
+/** Explains two holders by their sessions. Null if these are not the cause. */
+export function explainBySessions(
+  history: History,
+  first: Job,
+  second: Job,
+): { readonly name: LockFindingName; readonly request: Request } | null {
+  const atMs = second.enteredMs;
+  const [firsts, seconds] = [first, second].map((job) => takesOf(history, job, forSession));
+  for (const request of seconds!) {
+    const isShared = (take: Request): boolean =>
+      take.atMs < request.atMs &&
+      take.commands.join() === request.commands.join() &&
+      (take.sender.connection === request.sender.connection || history.facts.isBehindPooler === true) &&
+      isStillHeld(history, take, atMs);
+    if (firsts!.some(isShared)) return { name: 'shared-session', request };
+  }
+  const request = takesOf(history, first, forTransaction).at(-1);
+  const hasEnded = request !== undefined && !holdsInSession(history, first);
+  return hasEnded && history.facts.endsWithConnection === true ? { name: 'no-transaction', request } : null;
+}
+
+/** Returns an unlock that had no effect, because another connection of its process has the lock. */
+export function misplacedUnlock(history: History): Request | undefined {
+  const { requests, endMs, facts, deaths } = history;
+  return requests.find(
+    (request) =>
+      does(unlock, request) &&
+      isFalse(request) &&
+      !deaths.some(({ process }) => process === request.process) &&
+      impairmentsOf(history, request.process, -Infinity, endMs).every(
+        ({ kind }) => kind === 'pause' || kind === 'slow',
+      ) &&
+      requestsOf(history, request.process, -Infinity, request.atMs).some(
+        (take) =>
+          succeeds(forSession, take) &&
+          (take.sender.connection !== request.sender.connection || facts.isBehindPooler === true) &&
+          take.commands[0]!.slice(1).join() === request.commands[0]!.slice(1).join() &&
+          !laterOnConnection(history, take, endMs).some(
+            (later) => succeeds(unlock, later) && take.commands[0]!.join().endsWith(later.commands[0]!.slice(1).join()),
+          ),
+      ),
+  );
+}

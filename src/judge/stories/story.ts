@@ -1,0 +1,118 @@
+/** A story is data: who asks for which lock when, how each job ends, and which faults happen at which step. */
+import { LockbenchError } from '../../contract/index.js';
+
+export interface ClientPlan {
+  /** Number of the client's process, starting at 1. */
+  readonly process: number;
+  /** Time in ms at which the client asks for the lock, until it gets it. */
+  readonly atMs: number;
+  readonly jobMs: number;
+  /** Index of the lock name. Default: 0 */
+  readonly lock?: number;
+  /** The job throws an error at its end, or its process dies then. Default: the job ends well */
+  readonly end?: 'fails' | 'dies';
+  /** When the job calls the method `extend`: early in each lease, or just before its end. Default: never */
+  readonly extends?: 'early' | 'late';
+  /** True if the client gives up after one call. Default: false */
+  readonly once?: boolean;
+}
+
+export interface FaultPlan {
+  /** Name in `faultKinds`. */
+  readonly kind: string;
+  readonly process: number;
+  /** The steps of a process are its commands and the starts of its jobs. The first one is 1. 0: from the start */
+  readonly step: number;
+  readonly forMs: number;
+}
+
+export interface StoryPlan {
+  readonly ttlMs: number;
+  /** Seed for the delays of the network, and for the random numbers of the lock. */
+  readonly seed: number;
+  readonly clients: readonly ClientPlan[];
+  /**
+   * The process of each rival. A rival is a client that asks at the worst moment: when the lock looks free although
+   * somebody works, or when a fault begins.
+   */
+  readonly rivals: readonly number[];
+  readonly faults: readonly FaultPlan[];
+}
+
+/** The first two are usual names. The third one has all kinds of characters. */
+export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵🔒${'x'.repeat(300)}`] as const;
+
+/** Returns a story as one word, such as `ttl=1000,p1@0+1250,p2@rival,pause@p1.2+1250`. docs/simulate.md has the format. */
+export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): string {
+  const clientText = ({ process, atMs, jobMs, lock = 0, end, extends: isExtended, once }: ClientPlan): string =>
+    [
+      `p${process}@${atMs}+${jobMs}`,
+      lock > 0 && `lock${lock + 1}`,
+      end,
+      isExtended && `extends-${isExtended}`,
+      once && 'once',
+    ]
+      .filter(Boolean)
+      .join(':');
+  return [
+    `ttl=${ttlMs}`,
+    ...(seed === 0 ? [] : [`seed=${seed}`]),
+    ...clients.map(clientText),
+    ...rivals.map((process) => `p${process}@rival`),
+    ...faults.map(({ kind, process, step, forMs }) => `${kind}@p${process}.${step}${forMs === 0 ? '' : `+${forMs}`}`),
+  ].join(',');
+}
+
+const mostClients = 20;
+
+/** Reads the result of `storyText`. `kinds`: the names of all faults. */
+export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
+  const refuse = (why: string): never => {
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--story: ${why}`,
+      'Copy the whole story from the report, such as --story ttl=1000,p1@0+1250,p2@rival,pause@p1.2+1250',
+    );
+  };
+  const story = {
+    ttlMs: 1000,
+    seed: 0,
+    clients: [] as ClientPlan[],
+    rivals: [] as number[],
+    faults: [] as FaultPlan[],
+  };
+  for (const part of text.split(/[,\s]+/).filter((one) => one !== '')) {
+    const setting = /^(ttl|seed)=(\d{1,10})$/.exec(part);
+    const client =
+      /^p([1-9])@(\d{1,11})\+(\d{1,11})((?::(?:lock[23]|fails|dies|extends-early|extends-late|once))*)$/.exec(part);
+    const rival = /^p([1-9])@rival$/.exec(part);
+    const fault = /^([a-z-]+)@p([1-9])\.(\d{1,9})(?:\+(\d{1,11}))?$/.exec(part);
+    if (setting !== null) story[setting[1] === 'ttl' ? 'ttlMs' : 'seed'] = Number(setting[2]);
+    else if (client !== null) story.clients.push(clientOf(client));
+    else if (rival !== null) story.rivals.push(Number(rival[1]));
+    else if (fault !== null && kinds.includes(fault[1]!))
+      story.faults.push({ kind: fault[1]!, process: +fault[2]!, step: +fault[3]!, forMs: +(fault[4] ?? 0) });
+    else refuse(`${JSON.stringify(part)} is not a part of a story`);
+  }
+  if (story.clients.length === 0) refuse('the story has no client');
+  if (story.clients.length + story.rivals.length > mostClients)
+    refuse(`the story has more than ${mostClients} clients`);
+  if (story.ttlMs < 1000) refuse('the TTL of a story must be at least 1000 ms');
+  return story;
+}
+
+function clientOf([, process, atMs, jobMs, rest]: RegExpExecArray): ClientPlan {
+  const flags = rest!.split(':');
+  const lock = flags.find((flag) => flag.startsWith('lock'));
+  const extension = (['early', 'late'] as const).find((when) => flags.includes(`extends-${when}`));
+  const end = flags.find((flag) => flag === 'fails' || flag === 'dies');
+  return {
+    process: Number(process),
+    atMs: Number(atMs),
+    jobMs: Number(jobMs),
+    ...(lock === undefined ? {} : { lock: Number(lock.slice(-1)) - 1 }),
+    ...(end === undefined ? {} : { end }),
+    ...(extension === undefined ? {} : { extends: extension }),
+    ...(flags.includes('once') ? { once: true } : {}),
+  };
+}

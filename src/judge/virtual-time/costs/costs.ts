@@ -1,0 +1,159 @@
+/** Counts what a lock costs: when it is free, when 8 clients want it, and when one client waits for a long time. */
+import { median } from '../../../base/statistics.js';
+import type { CostName, Costs, JobCommand, Origin } from '../../../contract/index.js';
+import { request } from '../resp.js';
+import { CostStage, roundTripMs, usualOrigin, type CostSetup, type JobTimes, type Sent } from './cost-stage.js';
+import { findLeaks } from './leaks.js';
+
+type Values = Partial<Record<CostName, number>>;
+
+/** The load of `cost.wait`. The pause of a client after its job is random, and `thinkMs` is its mean. */
+export const contention = { clients: 8, holdMs: 10, thinkMs: 120, jobsOfClient: 25 } as const;
+const seeds = 8;
+const mostEvents = 150_000;
+/** The first jobs load scripts and fill pools. */
+const warmUpJobs = 3;
+const freeJobs = 10;
+const longWaitMs = 2_000;
+const name = 'the-lock';
+
+export async function measureCosts(setup: CostSetup): Promise<Costs> {
+  const values: Partial<Record<CostName, number[]>> = {};
+  let whyMissing: string | null = null;
+  /** Plays a script with each seed, and returns its first result. */
+  const measure = async <T extends { readonly values: Values }>(
+    jitterMs: number,
+    script: (stage: CostStage) => Promise<T>,
+  ): Promise<T | null> => {
+    const results: T[] = [];
+    for (let seed = 1; seed <= seeds; seed += 1) {
+      const result = await CostStage.play(setup, { seed, jitterMs, mostEvents }, (stage) => {
+        stage.isTraced = seed === 1 && jitterMs === 0;
+        return script(stage);
+      });
+      if (typeof result === 'string') return ((whyMissing ??= result), null);
+      results.push(result);
+    }
+    for (const result of results)
+      for (const [cost, value] of Object.entries(result.values))
+        (values[cost as CostName] ??= []).push(Number(value.toFixed(3)));
+    return results[0]!;
+  };
+  const free = await measure(0, freeLock);
+  await measure(0.05, contended);
+  const waiter = await measure(0, longWait);
+  const leaks = await findLeaks(setup, true);
+  if (typeof leaks === 'string') whyMissing ??= leaks;
+  else values['cost.leaks'] = [leaks.reduce((sum, leak) => sum + leak.perThousandJobs, 0)];
+  return {
+    values,
+    whyMissing,
+    commands: free?.commands ?? [],
+    retry: waiter?.retry ?? null,
+    leaks: typeof leaks === 'string' ? [] : leaks,
+  };
+}
+
+function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
+}
+
+function between(sent: readonly Sent[], fromMs: number, untilMs: number): readonly Sent[] {
+  return sent.filter(({ atMs }) => atMs > fromMs && atMs <= untilMs);
+}
+
+/** Everything that is sent at the same moment needs only one round trip. */
+function roundTripsOf(sent: readonly Sent[]): readonly number[] {
+  return [...new Set(sent.map(({ atMs }) => atMs))];
+}
+
+async function freeLock(stage: CostStage): Promise<{ values: Values; commands: readonly JobCommand[] }> {
+  const client = await stage.start();
+  const jobs: (JobTimes & { readonly sent: readonly Sent[] })[] = [];
+  for (let at = 0; at < warmUpJobs + freeJobs; at += 1) {
+    const times = await stage.job(client, { name: stage.setup.facts.keptMs > 0 ? `${name}-${at}` : name, jobMs: 2 });
+    // A lock may release its key without waiting for the answer.
+    await stage.sleep(20 * roundTripMs);
+    if (at >= warmUpJobs) jobs.push({ ...times, sent: between(stage.sent, times.askedMs, stage.nowMs) });
+  }
+  const each = (count: (job: (typeof jobs)[number]) => number): number => mean(jobs.map(count));
+  const usual = jobs.toSorted((a, b) => a.sent.length - b.sent.length)[freeJobs / 2]!;
+  return {
+    values: {
+      'cost.roundTrips': each(({ sent, askedMs, enteredMs }) => roundTripsOf(between(sent, askedMs, enteredMs)).length),
+      'cost.releaseRoundTrips': each(
+        ({ sent, leftMs, returnedMs }) => roundTripsOf(between(sent, leftMs, returnedMs)).length,
+      ),
+      'cost.acquire': each(({ askedMs, enteredMs }) => 1000 * (enteredMs - askedMs)),
+      'cost.connections': each(({ sent }) => sent.filter(({ words }) => words === null).length),
+      'cost.commands': each(({ sent }) => sent.filter(({ words }) => words !== null).length),
+      'cost.bytes': each(({ sent }) => sent.map(({ words }) => (words ? request(...words) : '')).join('').length),
+    },
+    commands: usual.sent.flatMap(({ atMs, words, origin }) =>
+      words === null
+        ? []
+        : {
+            name: words[0]!.toUpperCase(),
+            roundTrip: roundTripsOf(usual.sent).indexOf(atMs) + 1,
+            isRelease: atMs > usual.leftMs,
+            origin,
+          },
+    ),
+  };
+}
+
+async function contended(stage: CostStage): Promise<{ values: Values }> {
+  const { clients, holdMs, thinkMs, jobsOfClient } = contention;
+  const started = await Promise.all(Array.from({ length: clients }, () => stage.start()));
+  const jobs: JobTimes[] = [];
+  await Promise.all(
+    started.map(async (client) => {
+      const pauses = Array.from({ length: jobsOfClient }, () => thinkMs * (0.5 + client.random()));
+      for (const pauseMs of pauses) {
+        await stage.sleep(pauseMs);
+        jobs.push(await stage.job(client, { name, jobMs: holdMs }));
+      }
+    }),
+  );
+  jobs.sort((a, b) => a.enteredMs - b.enteredMs);
+  const waits = jobs.map(({ askedMs, enteredMs }) => enteredMs - askedMs).toSorted((a, b) => a - b);
+  const handOvers = jobs.slice(1).flatMap(({ enteredMs }, at) => {
+    const { leftMs } = jobs[at]!;
+    return jobs.slice(at + 1).some(({ askedMs }) => askedMs < leftMs) ? Math.max(0, enteredMs - leftMs) : [];
+  });
+  // A client does not overtake another one that has asked at almost the same time.
+  const overtakes = ({ askedMs }: JobTimes, at: number): boolean =>
+    jobs.slice(at + 1).some((later) => later.askedMs < askedMs - 2 * roundTripMs);
+  return {
+    values: {
+      'cost.wait': 1000 * waits[Math.floor(0.9 * waits.length)]!,
+      'cost.handOver': 1000 * mean(handOvers),
+      'cost.overtaking': jobs.filter(overtakes).length / jobs.length,
+    },
+  };
+}
+
+async function longWait(stage: CostStage): Promise<{ values: Values; retry: Costs['retry'] }> {
+  const { facts, world } = stage.setup;
+  const [holder, waiter] = [await stage.start(), await stage.start()];
+  const jobMs = facts.followsTtl ? longWaitMs : Math.min(longWaitMs, Math.round(0.8 * facts.leaseMs));
+  const pauses: (Origin | null)[] = [];
+  world.time.onTimer = (timer) => {
+    const origin = world.time.current === waiter.process ? stage.origin() : null;
+    if (origin !== null && timer.delayMs > 0) timer.onEnd = () => void pauses.push(origin);
+  };
+  const holding = stage.job(holder, { name, jobMs });
+  await stage.sleep(0.05 * jobMs);
+  const [{ askedMs }, { leftMs }] = await Promise.all([stage.job(waiter, { name, jobMs: 2 }), holding]);
+  const sent = between(stage.sent, askedMs, leftMs).filter(({ process, words }) => process === waiter.process && words);
+  const times = roundTripsOf(sent);
+  const gaps = times.slice(1).map((atMs, at) => atMs - times[at]! - roundTripMs);
+  const long = gaps.filter((ms) => ms > 0.1);
+  // The first commands of a waiter follow each other without a pause, also if it then waits for a message.
+  const ms = long.length > 0 && gaps.length < 20 * long.length ? median(long) : gaps.length >= 20 ? 0 : null;
+  const origin = (ms === 0 ? null : usualOrigin(pauses)) ?? usualOrigin(sent.slice(-100).map((one) => one.origin));
+  return {
+    values: { 'cost.waiterCommands': (1000 * sent.length) / Math.max(1, leftMs - askedMs) },
+    retry: ms === null ? null : { ms: Number(ms.toFixed(1)), origin },
+  };
+}

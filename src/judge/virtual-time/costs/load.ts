@@ -1,0 +1,56 @@
+/** Plays the load of a user's system in virtual time. The servers take no time there, so only the lock and the network limit it. */
+import { seededRandom } from '../../../base/random.js';
+import type { LoadFigures, LoadTrial } from '../../../contract/index.js';
+import { CostStage, type Client, type CostSetup } from './cost-stage.js';
+
+/** Further clients share these processes. */
+const mostProcesses = 25;
+const mostEvents = 1_000_000;
+/** Round trip to a server on the same machine. */
+const localMs = 0.2;
+
+/** Returns the figures, or the reason why the jobs did not come to an end. */
+export function playLoad(setup: CostSetup, trial: LoadTrial): Promise<LoadFigures | string> {
+  const roundTripsMs = (trial.load.latencyMs.length === 0 ? [0] : trial.load.latencyMs).map((ms) =>
+    Math.max(ms, localMs),
+  );
+  return CostStage.play(setup, { seed: 1, jitterMs: 0.05, mostEvents, roundTripsMs }, (stage) => script(stage, trial));
+}
+
+async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> {
+  const { load, jobs, thinkMs, hasCrash = false, ttlMs, retryMs } = trial;
+  const processes = await Promise.all(
+    Array.from({ length: Math.min(load.clients, mostProcesses) }, () => stage.start()),
+  );
+  const random = seededRandom(1, 'keys');
+  const names = Array.from({ length: jobs }, () => `key-${Math.floor(random() * load.keys)}`);
+  const [startMs, sentBefore] = [stage.nowMs, stage.sent.length];
+  const waits: number[] = [];
+  const entries: number[] = [];
+  let next = 0;
+  const work = async (client: Client): Promise<void> => {
+    while (next < jobs) {
+      const at = next++;
+      const dueMs =
+        thinkMs === undefined ? startMs + (1000 * at) / load.rateHz : stage.nowMs + thinkMs * (0.5 + client.random());
+      if (dueMs > stage.nowMs) await stage.sleep(dueMs - stage.nowMs);
+      const order = { name: names[at]!, jobMs: load.holdMs, ttlMs, retryMs };
+      // For the other clients, a job that never ends is the same as a crash.
+      if (hasCrash && at === 0) return void stage.job(client, { ...order, jobMs: 1e9 });
+      const { enteredMs } = await stage.job(client, order);
+      waits.push(1000 * (enteredMs - dueMs));
+      entries.push(enteredMs);
+    }
+  };
+  const clients = load.clients + Number(hasCrash);
+  await Promise.all(Array.from({ length: clients }, (_, at) => work(processes[at % processes.length]!)));
+  const at = (values: readonly number[], share: number): number =>
+    values.toSorted((a, b) => a - b)[Math.min(values.length - 1, Math.floor(share * values.length))]!;
+  // At the start no client waits, and at the end some have nothing left to do.
+  const [from, until] = [0.2, 0.8];
+  return {
+    reachedHz: (1000 * (until - from) * entries.length) / (at(entries, until) - at(entries, from)),
+    waitUs: { p50: at(waits, 0.5), p90: at(waits, 0.9), p99: at(waits, 0.99), max: at(waits, 1) },
+    commandsPerJob: (stage.sent.length - sentBefore) / jobs,
+  };
+}

@@ -1,0 +1,56 @@
+/** Runs a lock design of lockbench, or a published library, in the simulation like a user's own lock. */
+import { noCancel } from '../../base/cancel.js';
+import { after, nowMs, sleep, wallClock } from '../../base/clock.js';
+import { loadStrategy } from '../../base/plugins.js';
+import { freshSeed, seededRandom, tokenSource } from '../../base/random.js';
+import { retryPolicy } from '../../base/retry.js';
+import { loadBackend, openBackend } from '../../backends/open-client.js';
+import type { Grant, LockFacts, LockModule, StrategyEnv, StrategyPlan } from '../../contract/index.js';
+
+const settings = { connectTimeoutMs: 1_000, readyWaitMs: 5_000, clientName: 'simulation' } as const;
+
+interface Held extends LockFacts {
+  readonly grant: Grant;
+}
+
+function heldOf(grant: Grant): Held {
+  return {
+    grant,
+    ...(grant.fence === undefined ? {} : { fence: grant.fence }),
+    get expiresAt() {
+      return wallClock().getTime() + grant.validUntilMs - nowMs();
+    },
+  };
+}
+
+export async function moduleOfDesign(plan: StrategyPlan): Promise<LockModule> {
+  const design = await loadStrategy(plan);
+  await loadBackend(plan);
+  return async ({ urls }) => {
+    const endpoints = urls.map((url) => {
+      const { hostname: host, port } = new URL(url);
+      return { host, port: Number(port), tls: false };
+    });
+    const { client } = await openBackend(plan, endpoints, { ...settings, scripts: design.scripts ?? [] });
+    const env: StrategyEnv = {
+      nowMs,
+      after,
+      sleep,
+      random: seededRandom(freshSeed()),
+      token: tokenSource(),
+      retry: retryPolicy(plan.retry),
+    };
+    const session = await design.open(client, env, plan.options);
+    // Some libraries do not report a lost lock, so their users must look at the clock first.
+    const extend = async ({ grant }: Held, ttlMs: number): Promise<boolean> =>
+      nowMs() < grant.validUntilMs && (await session.extend!(grant, ttlMs)).kind === 'extended';
+    return {
+      async acquire(key, ttlMs, waitMs) {
+        const outcome = await session.acquire(key, { ttlMs, waitMs, cancel: noCancel });
+        return outcome.kind === 'granted' ? heldOf(outcome.grant) : null;
+      },
+      release: (held) => session.release((held as Held).grant),
+      ...(session.extend === undefined ? {} : { extend }),
+    };
+  };
+}

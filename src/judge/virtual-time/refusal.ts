@@ -1,0 +1,58 @@
+import { relative } from 'node:path';
+import { envAdvice } from '../../base/user-code/server-use.js';
+import { backendOfVariables } from '../../base/user-code/server-variables.js';
+import { commandLine } from '../../base/command-line.js';
+import { shellQuoted } from '../../base/shell-text.js';
+import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
+
+/** Returns the error for a lock that needs real time. `what`: for example, "a lock that starts threads". */
+export function notSimulated(what: string): LockbenchError {
+  return new LockbenchError('BAD_PLAN', `${what} cannot run in virtual time`);
+}
+
+/** Returns the error for a lock that connects to a server which does not belong to the simulation. */
+export function otherServer(address: string): LockbenchError {
+  return new LockbenchError(
+    'OTHER_SERVER',
+    `a lock that connects to ${address} cannot run in virtual time, because lockbench has not named this server. Nothing was sent there`,
+    `${envAdvice}.`,
+  );
+}
+
+/** Returns the options with which a user's lock finds its servers and its tables. */
+export function setupWords({ env, backend, sql }: StrategyPlan): readonly string[] {
+  if (env === undefined) return [];
+  return [
+    ...(env.length === 0 ? [] : ['--env', env.join(',')]),
+    ...(backend === (backendOfVariables(env) ?? 'redis') ? [] : ['--backend', backend]),
+    ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
+  ];
+}
+
+/** Returns the words that name a lock and its servers on the command line. */
+export function lockWords(strategy: StrategyPlan): readonly string[] {
+  const { file, revision, label, topology } = strategy;
+  if (file === null) return [label];
+  const own = revision?.file ?? file;
+  const path = relative('', own);
+  return [
+    `${own.startsWith('exec:') || path.startsWith('..') ? own : `./${path}`}${revision ? `@git=${revision.name}` : ''}`,
+    ...setupWords(strategy),
+    ...(topology.kind === 'single' || topology.kind === 'cluster' ? [] : ['--topology', topology.kind]),
+    ...(topology.nodes === 1 && topology.kind !== 'cluster' ? [] : ['--nodes', String(topology.nodes)]),
+    ...(topology.replicas === 0 ? [] : ['--replicas', String(topology.replicas / topology.nodes)]),
+  ];
+}
+
+export function realTimeHint(strategy: StrategyPlan): string {
+  const words = lockWords(strategy).map(shellQuoted).join(' ');
+  return `Test it in real time: ${commandLine(strategy.env === undefined ? `--strategy ${words}` : `simulate ${words} --real-time`)}`;
+}
+
+/** Adds the command for real time to an error of `notSimulated`. Returns all other errors as they are. */
+export function withWayOut(error: unknown, strategy: StrategyPlan): unknown {
+  const isRefusal = error instanceof LockbenchError && error.code === 'BAD_PLAN';
+  return isRefusal
+    ? new LockbenchError(error.code, error.message, `${error.hint} ${realTimeHint(strategy)}`.trim())
+    : error;
+}

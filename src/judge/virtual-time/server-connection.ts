@@ -1,0 +1,107 @@
+/** A connection to a real Redis server. It waits for answers without leaving the current function, so that no other code runs. */
+import { readSync, writeSync } from 'node:fs';
+import { Socket, type SocketConnectOpts } from 'node:net';
+import { LockbenchError } from '../../contract/errors.js';
+import { endOfReply, request, type Commands } from './resp.js';
+
+interface Handle {
+  readonly fd: number;
+  setBlocking(isBlocking: boolean): void;
+}
+
+const chunk = Buffer.allocUnsafe(65_536);
+
+export class ServerConnection {
+  /** The settings that the client has sent so far, such as `HELLO 3`. Null after its first command that is no greeting. */
+  settings: string | null = '';
+  /** False if an additional command could disturb the client, or would use another database. */
+  isPlain = true;
+  /** True if the server tells the client about changes of the keys that it has read. */
+  isTracking = false;
+  /** The commands since `MULTI`, including it. Null outside of a transaction. */
+  transaction: Commands | null = null;
+  /** The number by which the server knows this connection. */
+  readonly id: number;
+  #inbox = '';
+  /** Requests that are sent together with the next one. Nobody needs their answers. */
+  #deferred: string[] = [];
+  readonly #handle: Handle;
+  readonly #fd: number;
+
+  private constructor(private readonly socket: Socket) {
+    this.#handle = (socket as unknown as { readonly _handle: Handle })._handle;
+    this.#fd = this.#handle.fd;
+    this.#handle.setBlocking(true);
+    this.write(request('CLIENT', 'ID'));
+    this.id = Number(this.read().slice(1));
+  }
+
+  static open(address: SocketConnectOpts): Promise<ServerConnection> {
+    return new Promise((resolve, reject) => {
+      // A paused socket leaves its data to `readSync`.
+      const socket = new Socket().connect(address).pause();
+      socket.once('error', reject);
+      socket.once('connect', () => resolve(new ServerConnection(socket.unref())));
+    });
+  }
+
+  /** Sends a request together with the next one, which saves a round trip. */
+  defer(bytes: string): void {
+    this.#deferred.push(bytes);
+  }
+
+  /** Prepares the connection for the next client, together with the next request. */
+  reset(): void {
+    this.settings = '';
+    this.isPlain = true;
+    this.isTracking = false;
+    this.transaction = null;
+    this.#deferred = [request('RESET')];
+  }
+
+  write(bytes: string): void {
+    let rest = this.#deferred.length === 0 ? bytes : this.#deferred.join('') + bytes;
+    while (rest.length > 0) rest = rest.slice(writeSync(this.#fd, rest, null, 'latin1'));
+    while (this.#deferred.pop() !== undefined) this.read();
+  }
+
+  /** Waits for the next reply. */
+  read(): string {
+    let end = endOfReply(this.#inbox, 0);
+    for (; end < 0; end = endOfReply(this.#inbox, 0)) this.#receive();
+    return this.#take(end);
+  }
+
+  /** Returns everything that has arrived so far. */
+  readAll(): string {
+    this.#handle.setBlocking(false);
+    try {
+      for (;;) this.#receive();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
+    }
+    this.#handle.setBlocking(true);
+    return this.#take(this.#inbox.length);
+  }
+
+  #take(length: number): string {
+    const bytes = this.#inbox.slice(0, length);
+    this.#inbox = this.#inbox.slice(length);
+    return bytes;
+  }
+
+  #receive(): void {
+    try {
+      const count = readSync(this.#fd, chunk, 0, chunk.length, null);
+      if (count === 0) throw new LockbenchError('SERVER_FAILED', 'the server closed a connection of the simulation');
+      this.#inbox += chunk.toString('latin1', 0, count);
+    } catch (error) {
+      // A signal, such as Ctrl-C, interrupts the wait.
+      if ((error as NodeJS.ErrnoException).code !== 'EINTR') throw error;
+    }
+  }
+
+  close(): void {
+    this.socket.destroy();
+  }
+}

@@ -1,0 +1,37 @@
+/** Sets the real clock of a server, through a library that the server has loaded. Only for what `FarExpiries` cannot do. */
+import { frozenClock, type ClockFile } from '../../../servers/preload/clock.js';
+import { LockbenchError } from '../../../contract/errors.js';
+import type { Ask, ServerTime } from './server-time.js';
+
+export function preloadedClock(file: ClockFile, ask: Ask): ServerTime {
+  const serverMs = (): number => {
+    const [, , seconds, , microseconds] = ask('TIME').split('\r\n').map(Number);
+    return seconds! * 1000 + microseconds! / 1000;
+  };
+  const setClock = frozenClock(file, serverMs);
+  let setMs = -1;
+  const prepare = (nowMs: number): string => {
+    if (nowMs !== setMs) setClock(nowMs);
+    setMs = nowMs;
+    return '';
+  };
+  // Some servers, such as Valkey 9, estimate the time between two readings of the clock. Leases would end too early or late.
+  for (const ms of [1_800_000_000_000, 1_800_000_003_456]) {
+    prepare(ms);
+    if (Math.floor(serverMs()) !== ms)
+      throw new LockbenchError(
+        'SERVER_FAILED',
+        'this lock needs a server whose clock lockbench can set, and this server does not use that clock',
+        'Use Redis 7 or 8: set BENCH_REDIS_SERVER=/path/to/redis-server.',
+      );
+  }
+  return {
+    prepare,
+    prepared() {},
+    rewrite: (words) => words,
+    expiryCommand: 'PTTL',
+    leftMs: (answer) => answer,
+    dueMs: () => Infinity,
+    forgetScripts() {},
+  };
+}

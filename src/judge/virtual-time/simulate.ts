@@ -1,0 +1,205 @@
+/**
+ * Searches for the mistakes of a lock in virtual time. The lock runs against real Redis servers that use the time of the
+ * story, so the same story always ends in the same way.
+ */
+import { availableParallelism } from 'node:os';
+import { clockShimAvailable } from '../../servers/preload/clock.js';
+import { nowMs } from '../../base/clock.js';
+import {
+  LockbenchError,
+  type Costs,
+  type Leak,
+  type LockFinding,
+  type LockTest,
+  type Simulation,
+  type StrategyPlan,
+  type Trouble,
+} from '../../contract/index.js';
+import { faultKinds } from '../stories/faults.js';
+import { lockTestOf } from '../stories/lock-test.js';
+import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
+import { parseStory, type StoryPlan } from '../stories/story.js';
+import { lockWords, realTimeHint, withWayOut } from './refusal.js';
+import { wantsPreloadedClock } from './server-time/server-time.js';
+import { VirtualRunner } from './virtual-runner.js';
+
+export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'stories' | 'pairs' | 'seed' | 'isUnread'> {
+  readonly strategy: StrategyPlan;
+  /** The troubles that the user has chosen with `--fault`. Only what they cause is reported. Default: null */
+  readonly asked?: readonly Trouble[] | null;
+  /** Set to count what the lock costs, too. Default: false */
+  readonly hasCosts?: boolean;
+  /** Plays only this story. */
+  readonly story?: StoryPlan;
+  /** Searches for this time in ms on all cores. The time begins with the first stories, because loading can take long. */
+  readonly forMs?: number;
+  readonly signal: AbortSignal;
+  /** Receives the number of stories that were played so far, and the time in ms that is left. */
+  onProgress?(played: number, leftMs: number): void;
+}
+
+export interface Simulated {
+  readonly simulation: Simulation;
+  /** Null if the search was interrupted before it knew the lock. */
+  readonly test: LockTest | null;
+}
+
+/** The costs and the leaks of a lock, which are counted without faults. */
+interface Extras {
+  costs: Costs | null;
+  leaks: readonly Leak[];
+}
+
+function noteOf(leak: Leak): LockFinding {
+  return { name: 'leak', isMistake: false, leak };
+}
+
+/** Limit for the effort of a search whose size nobody has chosen, in about as many commands. */
+const usualWork = 150_000;
+
+export async function simulate(request: SimulationRequest): Promise<Simulated> {
+  checkSimulation(request.strategy, request.troubles ?? []);
+  try {
+    return await simulateOn(request, false).catch((error: unknown) => {
+      if (wantsPreloadedClock(error) && clockShimAvailable().available) return simulateOn(request, true);
+      throw error;
+    });
+  } catch (error) {
+    throw withWayOut(error, request.strategy);
+  }
+}
+
+async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean): Promise<Simulated> {
+  const { strategy, signal, troubles = [], forMs, pairs } = request;
+  const strict = {
+    lateGrants: troubles.includes('pause-acquire'),
+    lateWrites: troubles.includes('pause-before-write'),
+  };
+  const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : 1;
+  let runner: VirtualRunner | null = null;
+  let search: Search | null = null;
+  const extras: Extras = { costs: null, leaks: [] };
+  try {
+    runner = await VirtualRunner.open({ strategy, signal, strict, cores, hasPreloadedClock });
+    if (request.hasCosts === true) extras.costs = await runner.costs();
+    search = new Search(runner, optionsOf(request));
+    await (request.story === undefined ? search.run() : search.playOne(request.story));
+    // The jobs of a broken lock often do not come to an end.
+    const isSound = !search
+      .result()
+      .findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
+    const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
+    if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
+  } catch (error) {
+    // An interrupted search keeps what it has found.
+    if (!signal.aborted) throw error;
+  } finally {
+    await runner?.close();
+  }
+  return simulatedOf(request, runner, search?.result() ?? nothingPlayed, extras);
+}
+
+/** Returns whether a lock breaks the same rule in a story as the lock for which the story was found. */
+export async function hasMistakeIn(
+  strategy: StrategyPlan,
+  { text, mistake }: NonNullable<LockFinding['story']>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { simulation } = await simulate({ strategy, signal, story: parseStory(text!, Object.keys(faultKinds)) });
+  return simulation.findings.some((one) => one.isMistake && one.story?.mistake === mistake);
+}
+
+function optionsOf(request: SimulationRequest): SearchOptions {
+  const { forMs, stories, pairs } = request;
+  const untilMs = nowMs() + (forMs ?? Infinity);
+  return {
+    ...request,
+    isOnlyFaults: request.asked != null,
+    ...(forMs === undefined ? {} : { stories: Infinity }),
+    ...((forMs ?? stories ?? pairs) === undefined ? { work: usualWork } : {}),
+    isOver: () => nowMs() > untilMs,
+    onProgress: (played) => request.onProgress?.(played, untilMs - nowMs()),
+  };
+}
+
+function simulatedOf(
+  request: SimulationRequest,
+  runner: VirtualRunner | null,
+  result: SearchResult,
+  { costs, leaks }: Extras,
+): Simulated {
+  const { strategy, asked = null } = request;
+  const test =
+    runner &&
+    lockTestOf({
+      strategy,
+      result,
+      learned: { ...runner.known, notes: [...leaks.map(noteOf), ...runner.known.notes] },
+      usedServers: runner.known.usedServers,
+      lockWords: lockWords(strategy),
+      asked,
+    });
+  const whyNoEffect = whyNoEffectIn(request, result);
+  const simulation = {
+    ...simulationOf(strategy, test, result, runner?.versions ?? {}),
+    ...(whyNoEffect === null ? {} : { isDecided: false, whyNoEffect }),
+    ...(runner === null ? {} : { runsCronJobsTwice: runner.facts.keptMs === 0 }),
+  };
+  return { simulation, test: test && costs ? { ...test, costs } : test };
+}
+
+/** Returns why the faults that the user has chosen cannot have shown a mistake. Null if they can. */
+function whyNoEffectIn(
+  { strategy, asked, story }: SimulationRequest,
+  { findings, coverage, stories }: SearchResult,
+): string | null {
+  if (asked == null || story !== undefined || stories === 0 || findings.some(({ isMistake }) => isMistake)) return null;
+  const kinds = Object.entries(faultKinds).filter(([, { trouble }]) => asked.includes(trouble));
+  if (!strategy.claims.expires && kinds.some(([, { needsLease }]) => needsLease))
+    return 'the fault tests what happens when a lease ends, and this lock never expires';
+  return kinds.every(([name]) => coverage.played[name] === undefined) ? 'the fault did not happen in any story' : null;
+}
+
+export function simulationOf(
+  strategy: StrategyPlan,
+  test: LockTest | null,
+  result: SearchResult,
+  versions: Simulation['versions'],
+): Simulation {
+  const { refusedWrites, refusal, stories } = result;
+  const findings = test?.findings ?? [];
+  const found = findings.find(({ story, isAccepted }) => story?.mistake != null && isAccepted !== true)?.story;
+  return {
+    schemaVersion: 1,
+    strategy: strategy.label,
+    stories,
+    found: (found ?? null) as Simulation['found'],
+    findings,
+    coverage: test?.coverage ?? result.coverage,
+    isDecided: stories > 0 && !result.crashesEarly && result.isConclusive,
+    staysAfterFailedJob: findings.some(({ name }) => name === 'kept-after-failure'),
+    ...(refusedWrites === 0 ? {} : { refusedWrites }),
+    ...(refusal === null ? {} : { refusal }),
+    versions: { node: process.version.slice(1), ...versions },
+  };
+}
+
+/** Throws an error with the reason if the lock cannot run in virtual time, or cannot have one of the troubles. */
+export function checkSimulation(strategy: StrategyPlan, asked: readonly Trouble[]): void {
+  const { label, backend } = strategy;
+  const { kind } = strategy.topology;
+  const isPossible = backend === 'redis' && ['single', 'quorum', 'replicated'].includes(kind);
+  const promotion = asked.find((trouble) => trouble.startsWith('promote-'));
+  if (isPossible && promotion !== undefined && kind !== 'replicated')
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `${promotion} needs a primary with replicas, but ${label} has none`,
+      'Add --topology replicated, or use another lock, such as failover.',
+    );
+  if (isPossible) return;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `${label} cannot run in virtual time, which works only for locks on Redis servers without Sentinel or Cluster`,
+    realTimeHint(strategy),
+  );
+}

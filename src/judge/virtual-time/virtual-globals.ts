@@ -1,0 +1,198 @@
+/**
+ * Replaces timers, clocks, random numbers and connections of Node.js in this process, so that unmodified code runs in
+ * virtual time.
+ */
+import { Socket, type TcpNetConnectOpts } from 'node:net';
+import { basename } from 'node:path';
+import { addAbortSignal } from 'node:stream';
+import { addressIn } from '../../base/user-code/connections.js';
+import { ExitCall, placeIn } from '../../base/user-code/user-code.js';
+import { epochMs } from './network.js';
+import { builtin, type Replacements } from './replacements.js';
+import { SimSocket } from './sim-socket.js';
+import { installTimers } from './virtual-timers.js';
+import type { VirtualTime } from './virtual-time.js';
+
+/** Greater than all process IDs of Linux, so that a lock cannot send a signal to a real process. */
+const firstPid = 5_000_000;
+/** Limit for the readings of the clock between two events. */
+const mostReadings = 500_000;
+const machineUptimeSeconds = 86_400;
+
+/** The original functions, for code that does not belong to the simulation. */
+export const real = {
+  setImmediate,
+  setTimeout,
+  Date,
+  nowMs: performance.now.bind(performance),
+  random: Math.random,
+};
+
+export interface VirtualWorld {
+  readonly time: VirtualTime;
+  random(): number;
+  /** Like `random`, but for tokens. Some packages get the bytes for many tokens at once, and this must not change a story. */
+  tokenRandom(): number;
+  /** Opens a connection. Throws if the address cannot be simulated. */
+  connect(address: string): SimSocket;
+  /** Ends the simulation. `what`: for example, "a lock that starts threads". */
+  readonly refuse: (what: string) => never;
+  /** Ends the process whose code is running. */
+  crash(error: Error): void;
+}
+
+type Callback = (...args: unknown[]) => void;
+
+export function installVirtualGlobals(globals: Replacements, world: VirtualWorld): void {
+  const { time } = world;
+  installProcess(globals, world);
+  installTimers(globals, time);
+  installClocks(globals, world);
+  installRandom(globals, world);
+  const connect = (...args: unknown[]): unknown => {
+    const address = addressIn(args);
+    if (address === null) return new Socket();
+    const { onread, signal, timeout } = ([args[0]].flat()[0] ?? {}) as TcpNetConnectOpts;
+    const socket = world.connect(address);
+    if (onread !== undefined) socket.readInto(onread);
+    if (signal !== undefined) addAbortSignal(signal, socket);
+    if (timeout !== undefined) socket.setTimeout(timeout);
+    const listener = args.find((one) => typeof one === 'function');
+    if (listener !== undefined) socket.once('connect', listener as Callback);
+    return socket;
+  };
+  globals.replace(builtin('node:net'), { connect, createConnection: connect });
+  globals.replace(Socket, {
+    [Symbol.hasInstance](value: unknown) {
+      return (
+        (this === (Socket as unknown) && value instanceof SimSocket) ||
+        Function.prototype[Symbol.hasInstance].call(this, value)
+      );
+    },
+  });
+}
+
+/** Gives each process its own ID and host name, because many locks make their tokens from them. It can end alone. */
+function installProcess(globals: Replacements, world: VirtualWorld): void {
+  const { time } = world;
+  const { pid } = process;
+  const exit = process.exit.bind(process);
+  globals.replace(process, {
+    exit(code?: number) {
+      if (time.current === null) return exit(code);
+      const call = new ExitCall(code);
+      world.crash(call);
+      throw call;
+    },
+    get pid() {
+      return time.current === null ? pid : firstPid + time.current.number;
+    },
+  });
+  globals.replace(builtin('node:os'), { hostname: () => `app-${time.current?.number ?? 0}` });
+}
+
+/** Returns a function that reads the virtual time. It refuses a loop that waits for the clock, which stands still then. */
+function clockOf({ time, refuse }: VirtualWorld): () => number {
+  let [step, readings] = [0, 0];
+  return () => {
+    readings = step === time.steps ? readings + 1 : 0;
+    step = time.steps;
+    if (readings < mostReadings || time.current === null) return time.nowMs;
+    readings = 0;
+    const place = placeIn(new Error());
+    return refuse(
+      `a lock that waits in a busy loop${place === null ? '' : ` (${basename(place.file)}:${place.line})`}`,
+    );
+  };
+}
+
+function installClocks(globals: Replacements, world: VirtualWorld): void {
+  const { time } = world;
+  const nowMs = clockOf(world);
+  const wallMs = (): number => Math.floor(epochMs + nowMs() + (time.current?.clockAheadMs ?? 0));
+  const { Date: RealDate } = real;
+  const VirtualDate = new Proxy(RealDate, {
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, args.length === 0 ? [wallMs()] : args, newTarget) as Date,
+    apply: () => new RealDate(wallMs()).toString(),
+    get: (target, name, receiver) => (name === 'now' ? wallMs : (Reflect.get(target, name, receiver) as unknown)),
+  });
+  globals.replace(globalThis, { Date: VirtualDate });
+  globals.replace(RealDate.prototype, { constructor: VirtualDate });
+  const nsPerMs = 1e6;
+  const hrtime = (before?: [number, number]): [number, number] => {
+    const ns = Math.floor(nowMs() * nsPerMs) - (before === undefined ? 0 : before[0] * 1e9 + before[1]);
+    return [Math.floor(ns / 1e9), ns % 1e9];
+  };
+  const bigint = (): bigint => BigInt(Math.floor(nowMs() * nsPerMs));
+  globals.replace(process, { hrtime: Object.assign(hrtime, { bigint }), uptime: () => nowMs() / 1000 });
+  globals.replace(builtin('node:os'), { uptime: () => machineUptimeSeconds + nowMs() / 1000 });
+  const [mark, measure] = [performance.mark.bind(performance), performance.measure.bind(performance)];
+  globals.replace(performance, {
+    now: nowMs,
+    timeOrigin: epochMs,
+    mark: (name: string, options?: object) => mark(name, { startTime: nowMs(), ...options }),
+    measure(name: string, start?: string | object, end?: string) {
+      const given = typeof start === 'object' ? start : { start: start ?? 0, ...(end === undefined ? {} : { end }) };
+      return measure(name, { ...('duration' in given ? {} : { end: nowMs() }), ...given });
+    },
+  });
+  const { prototype: formats } = Intl.DateTimeFormat;
+  const [format, toParts] = ['format', 'formatToParts'].map((name) => Object.getOwnPropertyDescriptor(formats, name)!);
+  type Format = (date: Date | number) => unknown;
+  globals.replace(formats, {
+    get format() {
+      return (date: Date | number = wallMs()) => (format!.get!.call(this) as Format)(date);
+    },
+    formatToParts(date: Date | number = wallMs()) {
+      return (toParts!.value as Format).call(this, date);
+    },
+  });
+}
+
+function installRandom(globals: Replacements, { random, tokenRandom, time }: VirtualWorld): void {
+  globals.replace(Math, { random });
+  const realRandomInt = builtin('node:crypto')['randomInt'] as (min: number, max: number) => number;
+  const fill = <T extends ArrayBufferView>(view: T): T => {
+    const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+    for (let i = 0; i < bytes.length; i += 1) bytes[i] = Math.floor(tokenRandom() * 256);
+    return view;
+  };
+  const later = (done: unknown, value: unknown): void =>
+    void time.schedule(0, time.current, () => (done as (error: null, value: unknown) => void)(null, value));
+  const randomBytes = (size: number, done?: unknown): Buffer | undefined => {
+    const bytes = fill(Buffer.alloc(size));
+    if (done === undefined) return bytes;
+    later(done, bytes);
+    return undefined;
+  };
+  const randomUUID = (): string => {
+    const hex = fill(Buffer.alloc(16)).toString('hex');
+    return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20)}`;
+  };
+  const randomInt = (min: number, max?: number | Callback, done?: unknown): number | undefined => {
+    const [low, high] = typeof max === 'number' ? [min, max] : [0, min];
+    // Throws the errors of Node for wrong limits.
+    realRandomInt(low, high);
+    const value = low + Math.floor(random() * (high - low));
+    const callback = typeof max === 'function' ? max : done;
+    if (callback === undefined) return value;
+    later(callback, value);
+    return undefined;
+  };
+  const randomFillSync = <T extends ArrayBufferView>(view: T, offset = 0, size = view.byteLength - offset): T => {
+    fill(new Uint8Array(view.buffer, view.byteOffset + offset, size));
+    return view;
+  };
+  const randomFill = (view: ArrayBufferView, ...rest: unknown[]): void =>
+    later(rest.pop(), randomFillSync(view, ...(rest as number[])));
+  globals.replace(builtin('node:crypto'), {
+    randomBytes,
+    pseudoRandomBytes: randomBytes,
+    randomUUID,
+    randomInt,
+    randomFill,
+    randomFillSync,
+  });
+  globals.replace(crypto, { getRandomValues: fill, randomUUID });
+}

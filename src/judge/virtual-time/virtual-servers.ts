@@ -1,0 +1,61 @@
+/** Starts the Redis servers of a simulation. */
+import { ServerHosts } from '../../backends/open-servers.js';
+import type { ClockFile } from '../../servers/preload/clock.js';
+import { clockShimAvailable } from '../../servers/preload/clock.js';
+import { LockbenchError } from '../../contract/index.js';
+
+export interface VirtualServer {
+  readonly host: string;
+  readonly port: number;
+  /** File that sets the clock of the server. Null for an unchanged server. */
+  readonly clockFile: ClockFile | null;
+}
+
+export interface VirtualServers {
+  readonly servers: readonly VirtualServer[];
+  readonly pids: readonly number[];
+  readonly redisVersion: string;
+  close(): Promise<void>;
+}
+
+/** `hasPreloadedClock`: set to start servers whose real clock can be set. */
+export async function startVirtualServers(nodes: number, hasPreloadedClock = false): Promise<VirtualServers> {
+  const hosts = new ServerHosts({
+    kind: 'process',
+    image: '',
+    persistence: 'none',
+    keyPrefix: 'simulation:',
+    note: () => {},
+    otherKeyPrefixes: [],
+    sharedKeyPrefixes: [],
+  });
+  try {
+    const independent = { kind: nodes === 1 ? 'single' : 'quorum', nodes, replicas: 0 } as const;
+    const running = await (await hosts.hostFor('redis')).provision(independent, { clockShim: hasPreloadedClock });
+    const servers = running.controls.map(({ endpoint: { host, port }, clockFile }) => ({ host, port, clockFile }));
+    const redisVersion = running.servers[0]?.version ?? 'unknown';
+    const version = Number(/\d+\.\d+/.exec(redisVersion)?.[0]);
+    if (version < 7 && !hasPreloadedClock) {
+      if (version < 6.2 || !clockShimAvailable().available) throw tooOld(redisVersion);
+      await hosts.close();
+      return await startVirtualServers(nodes, true);
+    }
+    return {
+      servers,
+      pids: running.pids.filter((pid) => pid !== null),
+      redisVersion,
+      close: () => hosts.close(),
+    };
+  } catch (error) {
+    await hosts.close();
+    throw error;
+  }
+}
+
+function tooOld(version: string): LockbenchError {
+  return new LockbenchError(
+    'NO_REDIS',
+    `virtual time needs Redis 7 or newer, or Valkey, but this server is ${version}`,
+    'Install a newer one, and set BENCH_REDIS_SERVER=/path/to/redis-server if it is not the first one on your PATH.',
+  );
+}

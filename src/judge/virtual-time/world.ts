@@ -1,0 +1,182 @@
+/**
+ * The world in which locks run in virtual time: a clock, a network and servers. Replaces the clocks and connections of this
+ * process until it is closed.
+ */
+import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { seededRandom, type Random } from '../../base/random.js';
+import { LockbenchError } from '../../contract/errors.js';
+import { watchListeners, type OnListener } from './listeners.js';
+import { Network } from './network.js';
+import { ProcessGlobals } from './process-globals.js';
+import { refuseRealWork, watchRealWork } from './real-work.js';
+import { Replacements } from './replacements.js';
+import { notSimulated, otherServer } from './refusal.js';
+import type { ServerLink } from './server-link.js';
+import { SimSocket } from './sim-socket.js';
+import { installVirtualGlobals, real } from './virtual-globals.js';
+import { VirtualTime, type SimProcess } from './virtual-time.js';
+
+const firstPort = 6379;
+
+/** Returns the addresses of the servers in all stories, so that a story does not depend on the real ports. */
+export function virtualUrls(count: number): readonly string[] {
+  return Array.from({ length: count }, (_, index) => `redis://127.0.0.1:${firstPort + index}`);
+}
+
+/** Runs all promise callbacks that are waiting. Node.js does the same between two timers. */
+const runCallbacks = (process as unknown as { readonly _tickCallback?: () => void })._tickCallback;
+
+/** Limit for the events at the end of a story, because a callback can always start another one. */
+const mostAtEnd = 1_000;
+/** Real work is usually done after this number of turns of the event loop. After that, the process sleeps between two turns. */
+const busyTurns = 200;
+
+export class World {
+  readonly time = new VirtualTime();
+  readonly globals = new ProcessGlobals(this.time);
+  servers: readonly Network[] = [];
+  /** Returns a random number from 0 to 1, which depends only on the number of the story. */
+  random: () => number = real.random;
+  onCrash: (process: SimProcess, error: unknown) => void = () => {};
+  /** Receives each new listener until the next `reset`. */
+  onListener: OnListener | null = null;
+  #refusal: LockbenchError | null = null;
+  /** True after the last event, when the connections are closed. Clients may complain about that. */
+  #hasEnded = false;
+  #tokenRandom = real.random;
+  readonly #replaced = new Replacements();
+  readonly #hasRealWork = watchRealWork(this.#replaced);
+
+  constructor(private readonly links: readonly ServerLink[]) {
+    installVirtualGlobals(this.#replaced, {
+      time: this.time,
+      random: () => (this.time.current?.random?.usual ?? this.random)(),
+      tokenRandom: () => (this.time.current?.random?.tokens ?? this.#tokenRandom)(),
+      connect: (address) => this.#connect(address),
+      refuse: (what) => this.#refuse(what),
+      crash: (error) => this.onCrash(this.time.current!, error),
+    });
+    refuseRealWork(
+      this.#replaced,
+      this.time,
+      (address) => this.#serverAt(address) !== undefined,
+      (error) => this.#refuse(error),
+    );
+    watchListeners(this.#replaced, (target, event) => this.onListener?.(target, event));
+    this.#replaced.publish();
+  }
+
+  /** Gives the process its real clocks and connections back. */
+  close(): void {
+    this.#replaced.undo();
+    this.globals.close();
+  }
+
+  /** Takes all further random choices from `random`. */
+  seed(random: Random): void {
+    this.random = random;
+    this.#tokenRandom = seededRandom(random() * 2 ** 32, 'tokens');
+  }
+
+  /** Begins again at time 0, with empty servers. */
+  reset(random: Random): void {
+    for (const server of this.servers) server.close();
+    for (const link of this.links) link.reset();
+    this.#hasEnded = false;
+    this.#refusal = this.onListener = null;
+    this.time.reset();
+    this.seed(random);
+    this.servers = this.links.map(
+      (link, index) => new Network(this.time, index + 1, link, firstPort + index, () => this.random()),
+    );
+  }
+
+  /** Runs events until `isOver` returns true. Returns false if nothing happens any more. */
+  async run(isOver: () => boolean): Promise<boolean> {
+    for (;;) {
+      await this.#runEvents(() => this.#refusal !== null || isOver());
+      if (this.#refusal !== null) throw this.#refusal;
+      await this.#finishRealWork();
+      if (isOver()) return true;
+      if (this.time.isIdle) return false;
+    }
+  }
+
+  /** Lets time pass until the promise is settled, and returns its result. */
+  async settled<T>(work: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const settle = (): void => void (isSettled = true);
+    work.then(settle, settle);
+    if (!(await this.run(() => isSettled))) throw new Error('nothing happens any more, but the promise is not settled');
+    return work;
+  }
+
+  async #finishRealWork(): Promise<void> {
+    if (this.#refusal === null && !this.#hasRealWork()) return;
+    const realWorkLimitMs = loadLimitMs();
+    const untilMs = real.nowMs() + realWorkLimitMs;
+    for (let turns = 0; this.#hasRealWork(); turns += 1) {
+      if (real.nowMs() > untilMs)
+        this.#refuse(`a lock that waits for a file or a thread for more than ${realWorkLimitMs / 1000} s`);
+      await new Promise((resolve) => (turns < busyTurns ? real.setImmediate(resolve) : real.setTimeout(resolve, 1)));
+    }
+    if (this.#refusal !== null) throw this.#refusal;
+  }
+
+  /** Ends the simulation, even if the lock catches the error. */
+  #refuse(what: string | LockbenchError): never {
+    this.#refusal ??= typeof what === 'string' ? notSimulated(what) : what;
+    throw this.#refusal;
+  }
+
+  /** Closes all connections, and runs what is left at this moment. */
+  async end(): Promise<void> {
+    this.#hasEnded = true;
+    for (const { sockets } of this.servers) for (const socket of sockets) socket.abort();
+    // Some packages note in a variable that a `setImmediate` is waiting, and would wait for it for ever in the next story.
+    let left = mostAtEnd;
+    await this.#runEvents(() => !this.time.isAnyDue || (left -= 1) < 0);
+    await this.#finishRealWork();
+  }
+
+  /**
+   * Call this function with errors that nobody has handled. They end an ordinary program. Returns false if no event of this
+   * world has caused the error.
+   */
+  crashed(error: unknown): boolean {
+    if (this.#hasEnded) return true;
+    const { latest } = this.time;
+    if (latest === null) return false;
+    // The lock does something that cannot be simulated.
+    if (error instanceof LockbenchError) this.#refusal = error;
+    if (!latest.isDead) this.onCrash(latest, error);
+    return true;
+  }
+
+  /** Runs events until there are none, or something real must happen first. */
+  #runEvents(isOver: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const playOn = (): void => {
+        try {
+          runCallbacks?.();
+          while (!isOver() && !this.#hasRealWork() && this.time.step()) runCallbacks?.();
+        } catch (error) {
+          // The handlers of the process must see this error. The remaining events run after them.
+          real.setImmediate(playOn);
+          throw error;
+        }
+        resolve();
+      };
+      real.setImmediate(playOn);
+    });
+  }
+
+  #serverAt(address: string): Network | undefined {
+    return this.servers.find(({ port }) => address === `127.0.0.1:${port}`);
+  }
+
+  #connect(address: string): SimSocket {
+    const server = this.#serverAt(address);
+    return server === undefined ? this.#refuse(otherServer(address)) : new SimSocket(server);
+  }
+}

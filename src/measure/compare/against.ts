@@ -1,0 +1,173 @@
+/**
+ * Compares a lock with its version at a git revision. Costs and mistakes come first, because virtual time finds them
+ * exactly. Real time then looks for what they cannot show, such as CPU time.
+ */
+import { wallClock } from '../../base/clock.js';
+import type { Observer } from '../../base/observer.js';
+import { costOrReason } from '../metrics/metrics.js';
+import { judgeFigure } from '../metrics/thresholds.js';
+import {
+  LockbenchError,
+  exitCodes,
+  type CostName,
+  type LockFinding,
+  type LockTest,
+  type Plan,
+  type StrategyPlan,
+  type ThresholdPlan,
+} from '../../contract/index.js';
+import { testLock, withOwnServers } from '../../judge/own-lock/lock-test.js';
+import { RunStore } from '../record/run-folder.js';
+import { hasMistakeIn } from '../../judge/virtual-time/simulate.js';
+import {
+  againstFile,
+  exitCodeAgainst,
+  type AgainstDocument,
+  type ExactPart,
+  type RealTimePart,
+  type Version,
+} from './against-document.js';
+import { costChanges } from './cost-changes.js';
+import { runExperiment, type ExperimentOptions } from './experiment.js';
+import type { ComparePlan } from './plan.js';
+
+export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external'> {
+  readonly keys: RealTimePart['keys'];
+  readonly plan: ComparePlan;
+}
+
+type Facts = 'strategy' | 'revision' | 'workTree' | 'whyNoBaseline' | 'packages' | 'accepted' | 'inconclusiveFails';
+
+export interface AgainstPlan extends Pick<AgainstDocument, Facts> {
+  readonly baseline: StrategyPlan | null;
+  readonly candidate: StrategyPlan;
+  readonly servers: Pick<Plan, 'servers' | 'image'>;
+  readonly thresholds: readonly ThresholdPlan[];
+  readonly realTime: readonly RealTimePlan[];
+}
+
+export interface AgainstOptions {
+  readonly out: string;
+  readonly observer: Observer;
+  readonly signal: AbortSignal;
+  interruptedExitCode(): number;
+}
+
+/** In real time, only large changes count, because this part must not fail a build by chance. */
+const leastChange = 0.25;
+
+export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions): Promise<AgainstDocument> {
+  const { observer, signal } = options;
+  const { strategy, revision, workTree, packages, accepted, inconclusiveFails } = plan;
+  const startedAt = wallClock();
+  const { exact, whyNoBaseline } = await exactPart(plan, options);
+  const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
+  const realTime: RealTimePart[] = [];
+  const judged = { exact, realTime, accepted, inconclusiveFails };
+  // An accepted cost would show again in real time.
+  const isOpen = exitCodeAgainst(judged) === exitCodes.ok && exact.costs.every(({ verdict }) => verdict !== 'worse');
+  for (const part of isOpen && exact.baseline !== null ? plan.realTime : [])
+    if (!signal.aborted) realTime.push(await realTimePart(part, { ...options, out: store.where }));
+  const document: AgainstDocument = {
+    schemaVersion: 1,
+    kind: 'against',
+    strategy,
+    startedAt: startedAt.toISOString(),
+    folder: store.where,
+    partial: signal.aborted,
+    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeAgainst(judged),
+    revision,
+    workTree,
+    whyNoBaseline,
+    packages,
+    ...judged,
+  };
+  store.writeJson(againstFile, document);
+  return document;
+}
+
+async function exactPart(
+  plan: AgainstPlan,
+  options: AgainstOptions,
+): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
+  const { baseline, candidate, revision, accepted } = plan;
+  const { observer, signal } = options;
+  observer.phase(
+    `${plan.strategy}: counting costs and looking for mistakes${baseline === null ? '' : `, now and on ${revision.name}`}`,
+  );
+  const [old, current] = await Promise.allSettled([
+    baseline && test(baseline, plan, options),
+    test(candidate, plan, options),
+  ]);
+  signal.throwIfAborted();
+  if (current.status === 'rejected') throw current.reason;
+  // The change may be the one that makes the lock work.
+  const isBroken =
+    old.status === 'rejected' && old.reason instanceof LockbenchError && old.reason.code === 'BAD_PLUGIN';
+  if (old.status === 'rejected' && !isBroken) throw old.reason;
+  const [before, now] = [old.status === 'fulfilled' ? old.value : null, current.value];
+  const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
+  const mistakes = now.findings.filter(({ isMistake }) => isMistake);
+  const oldMistakes: LockFinding[] = [];
+  // A search tries only a sample of its stories, so it can miss a mistake of the revision.
+  const isInStory = async ({ story }: LockFinding): Promise<boolean> =>
+    before?.costs !== undefined && now.costs !== undefined && hasMistakeIn(baseline!, story!, signal);
+  for (const mistake of mistakes) if (isKnown(mistake) || (await isInStory(mistake))) oldMistakes.push(mistake);
+  return {
+    whyNoBaseline: isBroken
+      ? `the lock does not work on ${revision.name}: ${(old.reason as Error).message}`
+      : plan.whyNoBaseline,
+    exact: {
+      baseline: before && versionOf(before, oldMistakes),
+      candidate: versionOf(now, []),
+      costs: now.costs === undefined ? [] : costChanges(before?.costs ?? null, now.costs, accepted),
+      newMistakes: mistakes.filter((one) => !oldMistakes.includes(one)),
+      oldMistakes,
+      newNotes: now.findings.filter(
+        (one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories'),
+      ),
+      thresholds: plan.thresholds.map((one) => judgeFigure(one, costOrReason(one.metric as CostName, now.costs))),
+    } satisfies ExactPart,
+  };
+}
+
+function versionOf(
+  { costs, findings, coverage, untested, usedServers }: LockTest,
+  more: readonly LockFinding[],
+): Version {
+  const mistakes = [...new Set([...findings, ...more].filter(({ isMistake }) => isMistake).map(({ name }) => name))];
+  const isDecided = mistakes.length > 0 || (untested.length === 0 && usedServers?.length !== 0);
+  return { costs: costs ?? null, mistakes, coverage: coverage ?? null, isDecided };
+}
+
+function test(
+  strategy: StrategyPlan,
+  { servers }: AgainstPlan,
+  { observer, signal }: AgainstOptions,
+): Promise<LockTest> {
+  const onPhase = (text: string): void => {
+    if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
+  };
+  return withOwnServers(strategy, servers, (setup) => testLock({ ...setup, signal, hasCosts: true, onPhase }));
+}
+
+async function realTimePart({ keys, plan, ...rest }: RealTimePlan, options: AgainstOptions): Promise<RealTimePart> {
+  options.observer.phase(`measuring ${keys} keys in real time`);
+  try {
+    const { verdict, invalid, metrics, confirmation, exact, folder } = await runExperiment(plan, {
+      ...options,
+      ...rest,
+      observer: { ...options.observer, phase() {}, note() {} },
+      kind: 'compare',
+      calibrations: [],
+      leastChange,
+      inconclusiveFails: false,
+    });
+    const violations = { baseline: exact.baseline.violations, candidate: exact.candidate.violations };
+    return { keys, verdict, why: invalid.join('; '), metrics: confirmation?.metrics ?? metrics, violations, folder };
+  } catch (error) {
+    if (!(error instanceof LockbenchError) || !(error.code === 'BAD_PLAN' || options.signal.aborted)) throw error;
+    const violations = { baseline: 0, candidate: 0 };
+    return { keys, verdict: 'invalid', why: error.message, metrics: [], violations, folder: null };
+  }
+}

@@ -1,0 +1,170 @@
+/**
+ * Measures two locks, the baseline and the candidate. If the candidate seems to be slower, measures both again to
+ * confirm this.
+ */
+import { LockbenchError, type LoadShape, type Plan, type Workload } from '../../contract/index.js';
+import { loadPlugin } from '../../base/plugins.js';
+import { formatSettingMs } from '../../base/units.js';
+import { silent, type Observer } from '../../base/observer.js';
+import type { RunStore } from '../record/run-folder.js';
+import type { BenchmarkContext } from '../run/round-spec.js';
+import { RunClock } from '../run/run-clock.js';
+import { placeContestants, type ServersInUse } from '../run/servers-in-use.js';
+import { regressionsIn } from './conclude.js';
+import { countsOf, windowsOf } from './exact.js';
+import { measureBoth, type WorkerSetResults } from './generation.js';
+import { judge, type SmallestRelevantChanges } from './judge.js';
+import { noiseOf } from './noise.js';
+import {
+  confirmingDesign,
+  designFor,
+  longestEventMs,
+  sides,
+  type ComparePlan,
+  type MeasurementSchedule,
+  type Side,
+} from './plan.js';
+
+/**
+ * A short test before the real measurement. It detects locks that no client can get, and measures how long an acquire
+ * takes.
+ */
+const firstTest: MeasurementSchedule = { generations: 1, slices: 1, sliceMs: 200, warmupMs: 200 };
+
+/** Decides how many measurements to make, and how long each one is. Throws if the time budget is too short. */
+export function designOf(plan: ComparePlan, measuredCycleMs = 0): MeasurementSchedule {
+  const design = designFor(plan.budgetMs, Math.max(measuredCycleMs, longestEventMs(plan)));
+  if (!('refused' in design)) return design;
+  throw new LockbenchError(
+    'BAD_PLAN',
+    `--budget ${formatSettingMs(plan.budgetMs)} is too short: ${design.refused}`,
+    'Use a larger --budget, or a shorter --hold or --think. If clients share locks, a shorter --retry ' +
+      'helps, too, such as full-jitter:1ms-5ms.',
+  );
+}
+
+export interface ComparisonRunOptions {
+  /** The plan of both locks. Its measurements are replaced. */
+  readonly benchmark: Plan;
+  readonly floors: SmallestRelevantChanges;
+  readonly calibrating: boolean;
+  readonly store: RunStore;
+  readonly observer: Observer;
+  readonly signal: AbortSignal;
+}
+
+export class ComparisonRun {
+  readonly generations: WorkerSetResults[] = [];
+  readonly confirming: WorkerSetResults[] = [];
+  readonly clientOptions: Record<Side, Readonly<Record<string, unknown>>> = { baseline: {}, candidate: {} };
+  design: MeasurementSchedule = firstTest;
+  #violations = 0;
+
+  constructor(
+    private readonly plan: ComparePlan,
+    private readonly options: ComparisonRunOptions,
+  ) {}
+
+  async run(servers: ServersInUse): Promise<void> {
+    const { plan, options } = this;
+    const { observer, signal } = options;
+    observer.phase('testing briefly whether baseline and candidate work');
+    const firstResults: WorkerSetResults[] = [];
+    await this.#run(servers, firstTest, firstResults, silent);
+    if (signal.aborted) return;
+    refuseUngranted(firstResults);
+    this.design = designOf(plan, longestAcquireMs(firstResults, plan));
+    if (this.design.slices === 1)
+      observer.note(
+        'the --budget is short, so the result will be less precise. Use a larger --budget for a clearer result',
+      );
+    await this.#run(servers, this.design, this.generations, observer);
+    if (options.calibrating || signal.aborted || this.#violations > 0) return;
+    if (regressionsIn(judge(this.generations, options.floors, plan.seed)).length === 0) return;
+    if (noiseOf(this.generations).tooNoisy.length > 0) return;
+    const secondRun = confirmingDesign(this.design);
+    observer.phase('the candidate looks slower. Measuring again to confirm this');
+    await this.#run(servers, secondRun, this.confirming, observer);
+  }
+
+  async #run(
+    servers: ServersInUse,
+    design: MeasurementSchedule,
+    into: WorkerSetResults[],
+    observer: Observer,
+  ): Promise<void> {
+    const { signal, store } = this.options;
+    const { generations, slices: windows, sliceMs: windowMs, warmupMs } = design;
+    const measurements = [{ name: 'free', windows, windowMs, generations, settings: {} }] as const;
+    const plan: Plan = { ...this.options.benchmark, measurements, generations, warmupMs };
+    const parts: BenchmarkContext = {
+      plan,
+      store,
+      observer,
+      signal,
+      workload: await loadPlugin<Workload>('workload', plan.workload),
+      shape: await loadPlugin<LoadShape>('load shape', plan.load),
+      faults: [],
+      machines: null,
+    };
+    const [baseline, candidate] = await placeContestants(plan, plan.strategies, servers);
+    const clock = new RunClock(plan);
+    try {
+      for (let generation = 0; generation < design.generations && !signal.aborted; generation += 1) {
+        const measured = await measureBoth({
+          ...parts,
+          clock,
+          contestants: { baseline, candidate },
+          startedWorkers: null,
+          repeat: 1,
+          generation,
+          onPair: (pair) => {
+            this.#violations += pair.candidate.violations;
+            observer.tick({
+              label: `part ${generation + 1} of ${design.generations}`,
+              ...clock.now(),
+              grants: pair.candidate.locks,
+              rateHz: (pair.candidate.locks * 1000) / pair.candidate.windowMs,
+              p99Us: null,
+              violations: this.#violations,
+            });
+          },
+          onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
+        });
+        if (measured.pairs.length > 0) into.push(measured);
+      }
+    } finally {
+      await Promise.all([baseline, candidate].map(({ serverLinks }) => serverLinks.close()));
+    }
+  }
+}
+
+/** Throws if no client ever got one of the two compared locks, because there is then nothing to compare. */
+function refuseUngranted(firstResults: readonly WorkerSetResults[]): void {
+  for (const side of sides) {
+    const windows = windowsOf(firstResults, side);
+    const { grants, refused, errors } = countsOf(windows, false);
+    const answer = windows.flatMap(({ nodeFailures }) => nodeFailures.flatMap(({ message }) => message ?? [])).at(0);
+    const codes = Object.entries(errors).map(([code, count]) => `${count} ${code}`);
+    if (grants > 0 || (refused === 0 && codes.length === 0)) continue;
+    throw new LockbenchError(
+      'BAD_PLAN',
+      `the ${side} does not work: in a short first test, no client got a lock. Failed attempts: ` +
+        `${[...(refused > 0 ? [`${refused} refused`] : []), ...codes].join(', ')}` +
+        (answer === undefined ? '' : `. The server answered: ${answer}`),
+      'To see why, measure this lock alone, with --strategy.',
+    );
+  }
+}
+
+/**
+ * Estimates how long one lock operation takes, in ms: getting the lock, holding it, and the pause after it. Uses the
+ * slower one of baseline and candidate.
+ */
+function longestAcquireMs(generations: readonly WorkerSetResults[], { holdMs, thinkMs }: ComparePlan): number {
+  const each = generations.flatMap(({ pairs }) => pairs.flatMap((pair) => sides.map((side) => pair[side])));
+  // `acquireP50Us` is null if no acquire ended during the measurement. An acquire then takes at least as long as the
+  // measurement.
+  const typicalMs = each.map(({ acquireP50Us, windowMs }) => (acquireP50Us === null ? windowMs : acquireP50Us / 1000));
+  return Math.max(0, ...typicalMs) + holdMs + thinkMs;
+}

@@ -1,0 +1,56 @@
+/** Decides which costs of a lock have changed. Chance must never look like a change, so small differences do not count. */
+import { costNames, type CostName, type Costs } from '../../contract/index.js';
+import { costOrReason } from '../metrics/metrics.js';
+
+export interface CostChange {
+  readonly name: CostName;
+  /** The mean of all seeds. Null if the cost was not counted. */
+  readonly baseline: number | null;
+  readonly candidate: number | null;
+  readonly verdict: 'worse' | 'better' | 'same' | 'unknown';
+  readonly isAccepted: boolean;
+}
+
+/** A change counts if the larger value is this many times the smaller one, and exceeds it by `by`. */
+const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly by: number }>> = {
+  'cost.roundTrips': { times: 1, by: 0.5 },
+  'cost.releaseRoundTrips': { times: 1, by: 0.5 },
+  'cost.acquire': { times: 1.25, by: 500 },
+  'cost.connections': { times: 1, by: 0.5 },
+  'cost.commands': { times: 1, by: 0.5 },
+  // A longer key, or a comment in a script, costs no time that matters.
+  'cost.bytes': { times: 2, by: 1_500 },
+  'cost.wait': { times: 1.25, by: 2_000 },
+  'cost.handOver': { times: 1.25, by: 1_000 },
+  'cost.overtaking': { times: 1.5, by: 0.1 },
+  'cost.waiterCommands': { times: 1.5, by: 5 },
+  'cost.leaks': { times: 1.5, by: 1 },
+};
+
+/** The means must differ by this number of standard errors. With 8 seeds, chance does this once in 60,000 comparisons. */
+const leastErrors = 6;
+
+export function costChanges(
+  baseline: Costs | null,
+  candidate: Costs,
+  accepted: readonly string[],
+): readonly CostChange[] {
+  return costNames.map((name) => {
+    const [before, now] = [baseline, candidate].map((costs) => {
+      const figure = costOrReason(name, costs ?? undefined);
+      return typeof figure === 'number' ? figure : null;
+    }) as [number | null, number | null];
+    const change = { name, baseline: before, candidate: now, isAccepted: accepted.includes(name) };
+    if (before === null || now === null) return { ...change, verdict: 'unknown' };
+    const { times, by } = leastChanges[name];
+    const [low, high] = [Math.min(before, now), Math.max(before, now)];
+    const error = Math.sqrt(varianceOfMean(baseline!.values[name]!) + varianceOfMean(candidate.values[name]!));
+    const counts = high >= times * low && high - low >= Math.max(by, leastErrors * error);
+    return { ...change, verdict: !counts ? 'same' : now > before ? 'worse' : 'better' };
+  });
+}
+
+function varianceOfMean(values: readonly number[]): number {
+  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+  return values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / Math.max(1, values.length - 1) / values.length;
+}

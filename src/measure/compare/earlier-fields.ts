@@ -1,0 +1,86 @@
+/** Adds the names of schema version 1 to a comparison, and converts a comparison to that version. */
+import {
+  addressesInFirstVersion,
+  strategyInFirstVersion,
+  strategyWithEarlierNames,
+  withOtherAddresses,
+} from '../../base/earlier-names.js';
+import { omit } from '../../base/omit.js';
+import { median } from '../../base/statistics.js';
+import type { WindowResult } from '../run/window.js';
+import type { CompareDocument } from './document.js';
+import type { Totals, WorkerSetResults } from './generation.js';
+import { sides, type ComparePlan, type Side } from './plan.js';
+
+export function comparePlanWithEarlierNames(plan: ComparePlan): ComparePlan {
+  return { ...withOtherAddresses(plan), ...forBoth((side) => strategyWithEarlierNames(plan[side])) };
+}
+
+export function comparePlanInFirstVersion(plan: ComparePlan): unknown {
+  return { ...plan, ...addressesInFirstVersion(plan), ...forBoth((side) => strategyInFirstVersion(plan[side])) };
+}
+
+/** A figure that a stored comparison does not contain is null. */
+export function comparisonWithEarlierNames(document: CompareDocument): CompareDocument {
+  const { plan, design, noise, generations, confirming } = document;
+  const delaysMs = generations.flatMap(({ pairs }) =>
+    pairs.flatMap((pair) => sides.flatMap((side) => pair[side].loopDelayMs ?? [])),
+  );
+  const added = {
+    // Version 1 left out the start of each window. Today the whole window counts.
+    design: { discardMs: 0, ...design },
+    noise: { loopDelayMs: delaysMs.length === 0 ? null : median(delaysMs), ...noise },
+  };
+  return {
+    ...document,
+    ...added,
+    plan: comparePlanWithEarlierNames(plan),
+    generations: generations.map(generationWithEarlierNames),
+    confirming: confirming.map(generationWithEarlierNames),
+  };
+}
+
+export function comparisonInFirstVersion(document: CompareDocument): unknown {
+  const named = comparisonWithEarlierNames(document);
+  const generationOf = (generation: WorkerSetResults): unknown => ({
+    ...omit(generation, 'acquireP99Us', 'cycleP99Us'),
+    pairs: generation.pairs.map((pair) => ({
+      ...pair,
+      ...forBoth((side) => omit(pair[side], 'locks', 'nodeFailures')),
+    })),
+  });
+  return {
+    ...named,
+    schemaVersion: 1,
+    plan: comparePlanInFirstVersion(document.plan),
+    generations: named.generations.map(generationOf),
+    confirming: named.confirming.map(generationOf),
+  };
+}
+
+function generationWithEarlierNames(generation: WorkerSetResults): WorkerSetResults {
+  const { pairs, acquireP99Us, cycleP99Us, totals } = generation;
+  const windowOf = (window: WindowResult): WindowResult & { readonly cycles: number } => ({
+    ...window,
+    cycles: window.locks,
+    cycleP50Us: window.cycleP50Us ?? null,
+    loopDelayMs: window.loopDelayMs ?? null,
+    queuedMs: window.queuedMs ?? null,
+  });
+  const knownTotals = (side: Side): Totals => ({
+    cycles: pairs.reduce((sum, pair) => sum + pair[side].locks, 0),
+    cycleP50Us: null,
+    cycleP99Us: cycleP99Us?.[side] ?? null,
+    acquireP50Us: null,
+    acquireP99Us: acquireP99Us[side],
+  });
+  return {
+    ...generation,
+    pairs: pairs.map((pair) => ({ ...pair, ...forBoth((side) => windowOf(pair[side])) })),
+    totals: totals === undefined ? forBoth(knownTotals) : totals,
+  };
+}
+
+function forBoth<T>(valueOf: (side: Side) => T): Record<Side, T> {
+  return { baseline: valueOf('baseline'), candidate: valueOf('candidate') };
+}

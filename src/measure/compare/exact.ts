@@ -1,0 +1,73 @@
+import { median } from '../../base/statistics.js';
+import { sentPerGrant } from '../record/counters.js';
+import type { WorkerSetResults } from './generation.js';
+import { contended, type ComparePlan, type Side } from './plan.js';
+import type { WindowResult } from '../run/window.js';
+
+export interface SideCounts {
+  /**
+   * Number of granted locks that were checked for a second holder. 0 if each client uses its own lock, because two
+   * clients can then never hold the same one. Also 0 if a disturbance of the servers may have caused a second holder.
+   */
+  readonly checked: number;
+  readonly grants: number;
+  readonly refused: number;
+  readonly violations: number;
+  readonly errors: Readonly<Record<string, number>>;
+  /** Number of release requests that did not finish in time. */
+  readonly unsettled: number;
+  /**
+   * Number of commands that the lock sends for each successful acquire. This is the median of all measurements, or null
+   * if the commands were not counted.
+   */
+  readonly commandsPerGrant: number | null;
+  readonly roundTripsPerGrant: number | null;
+}
+
+export interface OperationCounts {
+  readonly baseline: SideCounts;
+  readonly candidate: SideCounts;
+  /**
+   * Whether the numbers of commands of baseline and candidate can be compared. False if clients share locks, because
+   * retries then add a random number of commands.
+   */
+  readonly comparable: boolean;
+}
+
+export function countOperations(generations: readonly WorkerSetResults[], plan: ComparePlan): OperationCounts {
+  const shareKeys = contended(plan);
+  return {
+    baseline: countsOf(windowsOf(generations, 'baseline'), shareKeys),
+    candidate: countsOf(windowsOf(generations, 'candidate'), shareKeys),
+    comparable: !shareKeys,
+  };
+}
+
+export function windowsOf(generations: readonly WorkerSetResults[], side: Side): WindowResult[] {
+  return generations.flatMap(({ pairs }) => pairs.map((pair) => pair[side]));
+}
+
+export function countsOf(windows: readonly WindowResult[], shareKeys: boolean): SideCounts {
+  const grants = sum(windows.map((window) => window.grants));
+  const errors: Record<string, number> = {};
+  for (const window of windows)
+    for (const [code, count] of Object.entries(window.errors)) errors[code] = (errors[code] ?? 0) + count;
+  const perGrant = (what: 'commands' | 'roundTrips'): number | null => {
+    const ratios = windows.flatMap((window) => sentPerGrant([window[what]], window.grants) ?? []);
+    return ratios.length === 0 ? null : Number(median(ratios).toFixed(4));
+  };
+  return {
+    checked: shareKeys ? grants : 0,
+    grants,
+    refused: sum(windows.map((window) => window.refused)),
+    violations: sum(windows.map((window) => window.violations)),
+    errors,
+    unsettled: sum(windows.map((window) => window.unsettled)),
+    commandsPerGrant: perGrant('commands'),
+    roundTripsPerGrant: perGrant('roundTrips'),
+  };
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

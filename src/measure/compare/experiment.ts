@@ -1,0 +1,202 @@
+import { errorCodes, exitCodes, LockbenchError, type Environment, type Plan } from '../../contract/index.js';
+import { every, wallClock } from '../../base/clock.js';
+import { keysOfRun, type RunKeys } from '../../base/run-keys.js';
+import { formatPercent } from '../../base/units.js';
+import { RunStore } from '../record/run-folder.js';
+import { ClockWatch } from '../run/clock-watch.js';
+import { environment } from '../run/environment.js';
+import { silent, type Observer } from '../../base/observer.js';
+import { commonTopology, describeServers, provisionAll, type ServersInUse } from '../run/servers-in-use.js';
+import type { RunOptions } from '../run/benchmark.js';
+import { ServerHosts, type Disturbances } from '../../backends/open-servers.js';
+import { calibrationOf, floorOf, readCalibration, writeCalibration } from './calibration.js';
+import { conclude } from './conclude.js';
+import { ComparisonRun, designOf } from './comparison-run.js';
+import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
+import { comparisonWithEarlierNames } from './earlier-fields.js';
+import { sides, type ComparePlan } from './plan.js';
+
+export interface ExperimentOptions extends RunOptions {
+  /** The plan of both locks. Its measurements are replaced. */
+  readonly benchmark: Plan;
+  readonly kind: CompareDocument['kind'];
+  /** Folders that may contain a calibration file. The first valid file is used. */
+  readonly calibrations: readonly string[];
+  /** The smallest change that counts, in place of a calibration. 0.25 means 25 %. */
+  readonly leastChange?: number;
+  readonly inconclusiveFails: boolean;
+}
+
+/**
+ * Compares two locks. Returns a result even if the comparison was interrupted. Throws a LockbenchError if nothing could
+ * be measured.
+ */
+export async function runExperiment(plan: ComparePlan, options: ExperimentOptions): Promise<CompareDocument> {
+  designOf(plan);
+  const observer = options.observer ?? silent;
+  const signal = options.signal ?? new AbortController().signal;
+  const calibrating = options.kind === 'calibrate';
+  const startedAt = wallClock();
+  const warnings: string[] = [];
+  const warn = (text: string): void => {
+    warnings.push(text);
+    observer.note(text);
+  };
+  const names = calibrating ? plan.baseline.name : `${plan.baseline.name}-${plan.candidate.name}`;
+  const store = RunStore.named(options.out, `${options.kind}-${names}-${plan.seed}`, startedAt, warn);
+  const { leastChange } = options;
+  const floor =
+    leastChange === undefined
+      ? floorOf(readCalibration(options.calibrations), environment([], {}), startedAt)
+      : {
+          throughput: leastChange,
+          p50: leastChange,
+          source: `${formatPercent(leastChange)}, as always with --against`,
+        };
+  const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
+  const comparisonRun = new ComparisonRun(plan, {
+    benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },
+    floors: floor,
+    calibrating,
+    store,
+    observer: { ...observer, note: warn },
+    signal,
+  });
+  let ended: Ended;
+  try {
+    ended = await onServers(plan, keys, options, comparisonRun, observer, warn);
+  } catch (error) {
+    store.discard();
+    throw error;
+  }
+  const { failure, servers, disturbances } = ended;
+  const { generations, confirming, design, clientOptions } = comparisonRun;
+  const interrupted = signal.aborted;
+  const conclusion = conclude({
+    plan,
+    design,
+    floors: floor,
+    generations,
+    confirming,
+    interrupted,
+    failure: failure?.message ?? null,
+    disturbances,
+  });
+  const exitCode = exitCodeOf({
+    verdict: conclusion.verdict,
+    candidateViolations: conclusion.exact.candidate.violations,
+    interrupted: interrupted ? (options.interruptedExitCode?.() ?? exitCodes.interrupted) : null,
+    inconclusiveFails: options.inconclusiveFails,
+  });
+  const document: CompareDocument = {
+    schemaVersion: compareSchemaVersion,
+    kind: options.kind,
+    seed: plan.seed,
+    startedAt: startedAt.toISOString(),
+    folder: store.where,
+    partial: interrupted || failure !== null,
+    exitCode: failure === null || conclusion.exact.candidate.violations > 0 ? exitCode : errorCodes[failure.code],
+    inconclusiveFails: options.inconclusiveFails,
+    ...conclusion,
+    plan,
+    design,
+    sharedServers: servers.all.length < 2,
+    floor,
+    warnings,
+    clientOptions,
+    environment: environment(
+      servers.all.flatMap((one) => one.servers),
+      clientVersions(clientOptions),
+    ),
+    generations,
+    confirming,
+  };
+  store.writeJson('compare.json', comparisonWithEarlierNames(document));
+  const calibration = calibrating ? calibrationOf(document) : null;
+  if (calibration !== null) writeCalibration(options.out, calibration);
+  return { ...document, folder: store.where };
+}
+
+const clockPollMs = 200;
+
+interface Ended {
+  readonly servers: ServersInUse;
+  readonly failure: LockbenchError | null;
+  readonly disturbances: Disturbances;
+}
+
+async function onServers(
+  plan: ComparePlan,
+  keys: RunKeys,
+  options: ExperimentOptions,
+  comparisonRun: ComparisonRun,
+  observer: Observer,
+  warn: (text: string) => void,
+): Promise<Ended> {
+  const { servers: kind, image, persistence } = plan;
+  const hosts = new ServerHosts({
+    kind,
+    image,
+    persistence,
+    ...keys,
+    note: warn,
+    clients: { workers: 1, contenders: plan.contenders, strategies: sides.map((side) => plan[side]) },
+    external: options.external ?? plan.external,
+  });
+  let servers: ServersInUse | null = null;
+  try {
+    const found = await hosts.all(sides.map((side) => plan[side]));
+    const external = found.length > 0 && found.every(({ kind: how }) => how === 'external');
+    observer.phase(external ? 'connecting to the servers' : 'starting the servers');
+    if (external) refuseDifferentTopologies(plan);
+    servers = await provisionAll(
+      hosts,
+      sides.map((side) => plan[side]),
+    );
+    const clock = new ClockWatch();
+    const stopClock = every(clockPollMs, () => clock.look());
+    let failure: LockbenchError | null = null;
+    try {
+      await comparisonRun.run(servers);
+    } catch (error) {
+      if (!options.signal?.aborted) {
+        if (comparisonRun.generations.length === 0 || !(error instanceof LockbenchError)) throw error;
+        warn(`the comparison ended early: ${error.message}`);
+        failure = error;
+      }
+    } finally {
+      stopClock();
+    }
+    const disturbed = await Promise.all(servers.all.map((one) => one.disturbances()));
+    const changes = [...clock.disturbances, ...disturbed.flatMap((one) => one.changes)];
+    return { servers, failure, disturbances: { changes, doubts: disturbed.flatMap(({ doubts }) => doubts) } };
+  } finally {
+    await servers?.stop();
+    await hosts.close();
+  }
+}
+
+/**
+ * Throws if the baseline and the candidate need different types of servers. All external servers of the user have the
+ * same type, so only one of the two locks could use them.
+ */
+function refuseDifferentTopologies({ baseline, candidate }: ComparePlan): void {
+  const topologies = [baseline.topology, candidate.topology] as const;
+  if (baseline.backend !== candidate.backend || topologies.some(({ kind }) => kind === 'none')) return;
+  if (commonTopology(...topologies) !== null) return;
+  const [a, b] = [baseline, candidate].map(describeServers);
+  throw new LockbenchError(
+    'BAD_PLAN',
+    `the baseline and the candidate cannot use the same external servers: the baseline needs ${a}, but the candidate needs ${b}`,
+    'Leave out --redis, so that lockbench starts the right servers for each of them. Or compare two locks that need the same servers.',
+  );
+}
+
+function clientVersions(options: CompareDocument['clientOptions']): Environment['clients'] {
+  return Object.fromEntries(
+    sides.flatMap((side) => {
+      const { library, version } = options[side];
+      return typeof library === 'string' && typeof version === 'string' ? [[library, version]] : [];
+    }),
+  );
+}

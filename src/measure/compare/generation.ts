@@ -1,0 +1,126 @@
+import { LockbenchError } from '../../contract/index.js';
+import { cpuPressure, machineTimes } from '../../base/thread-times.js';
+import { summariseLatency } from '../record/hdr.js';
+import { mergedHistogram } from '../record/histogram.js';
+import { runGeneration, type Contestant, type Turns } from '../run/by-turns.js';
+import { windowOf, type WindowResult } from '../run/window.js';
+import { sides, type Side } from './plan.js';
+
+export interface GenerationSpec extends Omit<Turns, 'onRound' | 'contestants' | 'doubleGrantLimit'> {
+  readonly contestants: Readonly<Record<Side, Contestant>>;
+  onPair(pair: WindowPair): void;
+  onClientOptions(side: Side, options: Readonly<Record<string, unknown>>): void;
+}
+
+export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResults> {
+  const { contestants, onPair, onClientOptions, ...turns } = spec;
+  const machineNoise = watchMachine();
+  const pairs: WindowPair[] = [];
+  const waits: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
+  const cycles: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
+  let first: { readonly side: Side; readonly result: WindowResult; readonly isDisturbed: boolean } | null = null;
+  await runGeneration({
+    ...turns,
+    contestants: sides.map((side) => contestants[side]),
+    doubleGrantLimit: () => Infinity,
+    onRound(contestant, round) {
+      const side = contestant === contestants.baseline ? 'baseline' : 'candidate';
+      const [reason] = round.measured.lost;
+      // Stop the comparison if a worker was lost, because the lock would look slower with fewer workers.
+      if (reason !== undefined)
+        throw new LockbenchError('WORKER_LOST', `a worker process failed while it measured the ${side}: ${reason}`);
+      const { result, histograms, cycles: own, standstillMs } = windowOf(round);
+      const isDisturbed = standstillMs > 0;
+      onClientOptions(side, round.clientOptions);
+      if (!isDisturbed) {
+        waits[side].push(histograms.wait);
+        cycles[side].push(own);
+      }
+      if (first === null) {
+        first = { side, result, isDisturbed };
+        return;
+      }
+      const results = { [first.side]: first.result, [side]: result } as Record<Side, WindowResult>;
+      const pair: WindowPair = { first: first.side, ...results };
+      // A pause of the machine would make only one of the two locks look slower.
+      if (!isDisturbed && !first.isDisturbed) pairs.push(pair);
+      first = null;
+      onPair(pair);
+    },
+  });
+  const [baseline, candidate] = sides.map((side) => totalsOf(waits[side], cycles[side]));
+  return {
+    pairs,
+    acquireP99Us: { baseline: baseline.acquireP99Us, candidate: candidate.acquireP99Us },
+    cycleP99Us: { baseline: baseline.cycleP99Us, candidate: candidate.cycleP99Us },
+    totals: { baseline, candidate },
+    machine: machineNoise(),
+  };
+}
+
+function totalsOf(waits: readonly Float64Array[], cycles: readonly Float64Array[]): Totals {
+  const [wait, cycle] = [waits, cycles].map((histograms) => summariseLatency(mergedHistogram(histograms)));
+  return {
+    cycles: cycle.count,
+    cycleP50Us: cycle.p50,
+    cycleP99Us: cycle.p99,
+    acquireP50Us: wait.p50,
+    acquireP99Us: wait.p99,
+  };
+}
+
+/** Figures of all windows of one lock in a generation. A cycle is an acquire and its release. Null if unknown. */
+export interface Totals {
+  readonly cycles: number;
+  readonly cycleP50Us: number | null;
+  readonly cycleP99Us: number | null;
+  readonly acquireP50Us: number | null;
+  readonly acquireP99Us: number | null;
+}
+
+function watchMachine(): () => MachineNoise {
+  const before = machineTimes();
+  return () => {
+    const now = machineTimes();
+    const known = before !== null && now !== null && now.total > before.total;
+    return {
+      stealRatio: known ? (now.steal - before.steal) / (now.total - before.total) : null,
+      pressureRatio: cpuPressure(),
+    };
+  };
+}
+
+/** Two windows, one directly after the other. `first` says which lock was measured first. */
+interface WindowPair {
+  readonly first: Side;
+  readonly baseline: WindowResult;
+  readonly candidate: WindowResult;
+}
+
+/**
+ * Load that other programs caused during the measurement. A field is null if the operating system does not report its
+ * value.
+ */
+interface MachineNoise {
+  /** Share of the CPU time that other virtual machines on the same host used, from 0 to 1. */
+  readonly stealRatio: number | null;
+  /**
+   * Share of time in which at least one process waited for a CPU core, from 0 to 1. Source: `some avg10` in
+   * /proc/pressure/cpu.
+   */
+  readonly pressureRatio: number | null;
+}
+
+/**
+ * Results of one generation. They are stored in the result file, so that the verdict can be calculated again.
+ */
+export interface WorkerSetResults {
+  readonly pairs: readonly WindowPair[];
+  /** 99th percentile of the time to get the lock, in microseconds. Null if there are too few measured values. */
+  readonly acquireP99Us: Readonly<Record<Side, number | null>>;
+  /** Like `acquireP99Us`, but for getting and releasing a lock. Missing in results of older versions. */
+  readonly cycleP99Us?: Readonly<Record<Side, number | null>>;
+  /** Missing in results of some older versions, and null in interrupted results of version 1. */
+  readonly totals?: Readonly<Record<Side, Totals>> | null;
+  readonly machine: MachineNoise;
+}

@@ -1,0 +1,195 @@
+/**
+ * Calculates how much slower or faster the candidate is than the baseline. Throughput and median latency are compared
+ * for each pair of short measurements. The p99 needs more data, so many measurements are combined.
+ */
+import { seededRandom } from '../../base/random.js';
+import { clusteredBootstrap, type Interval, median } from '../../base/statistics.js';
+import { windowsOf } from './exact.js';
+import type { WorkerSetResults } from './generation.js';
+import type { Side } from './plan.js';
+import type { WindowResult } from '../run/window.js';
+
+/** `cycle` is the time to get and release a lock, without the time for which a client holds it. */
+const metricNames = ['throughput', 'acquireP50', 'acquireP99', 'cycleP50', 'cycleP99'] as const;
+export type MetricName = (typeof metricNames)[number];
+
+export interface Metric {
+  readonly name: MetricName;
+  readonly unit: 'hz' | 'us';
+  /**
+   * Whether this metric decides the verdict of the comparison. The cycle does not, because it contains the acquire. It
+   * would be a second chance for a false alarm.
+   */
+  readonly gated: boolean;
+  /** Median of all measurements of the baseline. Null if there is no value. */
+  readonly baseline: number | null;
+  /** The value of the baseline with `change` applied. Without these two, the median of the candidate. */
+  readonly candidate: number | null;
+  /**
+   * Difference between candidate and baseline, with its 95 % confidence interval. 0.1 means that the candidate's value
+   * is 10 % higher. Null if there are too few measurements.
+   */
+  readonly change: Readonly<Record<'estimate' | 'low' | 'high', number>> | null;
+  readonly verdict: ChangeVerdict;
+  /** Changes below this value are too small to matter. 0.05 means 5 %. */
+  readonly floor: number;
+  /** Smallest change that this comparison can detect. 0.05 means 5 %. Null if there are too few measurements. */
+  readonly smallest: number | null;
+}
+
+/** Changes of the p99 latency below 50 % are ignored, because the p99 of the same code varies a lot between runs. */
+const p99Floor = 0.5;
+
+type Figure = (window: WindowResult) => number | null;
+
+const perWindow: Readonly<
+  Record<Exclude<MetricName, 'acquireP99' | 'cycleP99'>, { figure: Figure; better: Better; gated: boolean }>
+> = {
+  // If no lock was granted, count half a lock, because the logarithm of 0 is not defined.
+  throughput: {
+    figure: ({ locks, windowMs }) => (Math.max(0.5, locks) * 1000) / windowMs,
+    better: 'higher',
+    gated: true,
+  },
+  acquireP50: { figure: ({ acquireP50Us }) => acquireP50Us, better: 'lower', gated: true },
+  cycleP50: { figure: ({ cycleP50Us = null }) => cycleP50Us, better: 'lower', gated: false },
+};
+
+/** Changes below these values are too small to matter. 0.05 means 5 %. */
+export interface SmallestRelevantChanges {
+  readonly throughput: number;
+  readonly p50: number;
+}
+
+export interface Floor extends SmallestRelevantChanges {
+  readonly source: string;
+}
+
+export function judge(
+  generations: readonly WorkerSetResults[],
+  floors: SmallestRelevantChanges,
+  seed: number,
+): Metric[] {
+  return metricNames.map((name) => {
+    if (name === 'acquireP99' || name === 'cycleP99') return judgeP99(generations, name, seed);
+    const floor = name === 'throughput' ? floors.throughput : floors.p50;
+    return judgeWindows(generations, name, floor, seededRandom(seed, `bootstrap of ${name}`));
+  });
+}
+
+function judgeWindows(
+  generations: readonly WorkerSetResults[],
+  name: keyof typeof perWindow,
+  floor: number,
+  random: () => number,
+): Metric {
+  const { figure, better, gated } = perWindow[name];
+  const clusters = generations.map(({ pairs }) =>
+    pairs.flatMap(({ baseline, candidate }) => logRatio(figure(baseline), figure(candidate))),
+  );
+  const typical = (side: Side): number | null => {
+    const windows = windowsOf(generations, side);
+    // `figure` counts half a lock for a window without locks. This is no measured rate.
+    const isMostlyEmpty =
+      name === 'throughput' && 2 * windows.filter(({ locks }) => locks === 0).length >= windows.length;
+    return isMostlyEmpty ? null : medianOf(windows.flatMap((window) => figure(window) ?? []));
+  };
+  const unit = name === 'throughput' ? 'hz' : 'us';
+  const figures = { baseline: typical('baseline'), candidate: typical('candidate') };
+  return metric({ name, unit, gated, ...figures, floor }, clusteredBootstrap(clusters, random), better);
+}
+
+function judgeP99(generations: readonly WorkerSetResults[], name: 'acquireP99' | 'cycleP99', seed: number): Metric {
+  const found = generations.flatMap((generation) => generation[`${name}Us`] ?? []);
+  const clusters = found.map(({ baseline, candidate }) => logRatio(baseline, candidate));
+  const typical = (side: Side): number | null => medianOf(found.flatMap((p99Us) => p99Us[side] ?? []));
+  return metric(
+    {
+      name,
+      unit: 'us',
+      gated: name === 'acquireP99',
+      baseline: typical('baseline'),
+      candidate: typical('candidate'),
+      floor: p99Floor,
+    },
+    clusteredBootstrap(clusters, seededRandom(seed, `bootstrap of ${name}`)),
+    'lower',
+  );
+}
+
+function metric(
+  given: Omit<Metric, 'change' | 'verdict' | 'smallest'>,
+  interval: Interval | null,
+  better: Better,
+): Metric {
+  if (interval === null) return { ...given, change: null, verdict: 'inconclusive', smallest: null };
+  const { estimate, low, high } = interval;
+  const floor = logOf(given.floor);
+  const { baseline, candidate } = given;
+  return {
+    ...given,
+    // The change compares windows that followed each other. The median of the candidate can contradict it, because it
+    // may come from a time in which the machine was faster or slower than for the median of the baseline.
+    candidate: baseline === null || candidate === null ? candidate : baseline * Math.exp(estimate),
+    change: { estimate: ratioOf(estimate), low: ratioOf(low), high: ratioOf(high) },
+    verdict: changeVerdict(interval, floor, better),
+    smallest: ratioOf(smallestEffect(interval, floor)),
+  };
+}
+
+/**
+ * One metric that got worse is enough for the verdict `regression`. The verdict is `equivalent` only if both throughput
+ * and median latency are unchanged.
+ */
+export function overallVerdict(all: readonly Metric[]): ChangeVerdict {
+  const metrics = all.filter(({ gated }) => gated);
+  if (metrics.some(({ verdict }) => verdict === 'regression')) return 'regression';
+  if (metrics.some(({ verdict }) => verdict === 'improvement')) return 'improvement';
+  const mainMetrics = metrics.filter(({ name }) => name !== 'acquireP99');
+  return mainMetrics.every(({ verdict }) => verdict === 'equivalent') ? 'equivalent' : 'inconclusive';
+}
+
+function logRatio(baseline: number | null, candidate: number | null): number[] {
+  return baseline === null || candidate === null || baseline <= 0 || candidate <= 0
+    ? []
+    : [Math.log(candidate / baseline)];
+}
+
+function medianOf(values: readonly number[]): number | null {
+  return values.length === 0 ? null : median(values);
+}
+
+const changeVerdicts = ['regression', 'improvement', 'equivalent', 'inconclusive'] as const;
+export type ChangeVerdict = (typeof changeVerdicts)[number];
+
+export type Better = 'higher' | 'lower';
+
+/**
+ * Decides whether a change is an improvement or a regression. All numbers are logarithms of candidate / baseline, so 0
+ * means no change. Changes below `floor` are too small to matter.
+ */
+export function changeVerdict({ estimate, low, high }: Interval, floor: number, better: Better): ChangeVerdict {
+  if (low > -floor && high < floor) return 'equivalent';
+  if (low <= 0 && high >= 0) return 'inconclusive';
+  if (Math.abs(estimate) <= floor) return 'inconclusive';
+  return estimate > 0 === (better === 'higher') ? 'improvement' : 'regression';
+}
+
+/**
+ * Multiply half the width of a 95 % confidence interval by this factor to get the smallest change that a comparison
+ * finds in 80 % of all cases. Formula: (1.96 + 0.84) / 1.96
+ */
+const powerFactor = 1.43;
+
+export function smallestEffect({ low, high }: Interval, floor: number): number {
+  return Math.max(floor, (powerFactor * (high - low)) / 2);
+}
+
+/** Returns the distance from 0 to the farther end of the interval. Example: 3 for the interval from -3 to 2 */
+export function reach({ low, high }: Interval): number {
+  return Math.max(Math.abs(low), Math.abs(high));
+}
+
+/** Converts a relative change to a logarithm. The value 0.1 means 10 % more. `ratioOf` converts it back. */
+export const logOf = (ratio: number): number => Math.log1p(ratio);
+export const ratioOf = (log: number): number => Math.expm1(log);

@@ -1,0 +1,300 @@
+/**
+ * The table of all metrics. The summary, the thresholds and the reports read it, so a new metric needs only a row here.
+ * If it has `ofRounds`, describe its field in `RunResult` and in `results/schema/summary.schema.json`.
+ */
+import {
+  costKinds,
+  costNames,
+  latencyNames,
+  type CostName,
+  type Costs,
+  type LatencyName,
+  type LatencySummary,
+  type MetricUnit,
+  type RepeatResult,
+  type RunResult,
+} from '../../contract/index.js';
+import { median } from '../../base/statistics.js';
+import { formatCount } from '../../base/units.js';
+import { sentPerGrant } from '../record/counters.js';
+import { minSamplesAbove } from '../record/histogram.js';
+import { windowMs, type Round } from '../record/round.js';
+import { violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import { hasNoRate } from './run-validity.js';
+
+export interface Metric {
+  /** Name for the option `--threshold`. */
+  readonly name: string;
+  /** Says what is measured, for `bench list metrics`. */
+  readonly help: string;
+  readonly unit: MetricUnit;
+  /** Name of the column in the CSV report. Null if the report contains the value in another form. Default: `name` */
+  readonly field?: string | null;
+  /** Column in the table of all figures. Missing if the table does not show this metric. */
+  readonly column?: MetricColumn;
+  /** Combines the rounds of a run. `summary.json` contains the result as `field`. Missing if `of` reads other fields. */
+  readonly ofRounds?: (rounds: readonly Round[]) => number | null;
+  /** Returns the value of one round. Missing if the result contains no such values. */
+  readonly ofRound?: (round: RepeatResult) => number | null;
+  /** Returns the value in `unit`, or a text that explains why there is no value. Call it through `valueOrReason`. */
+  readonly of: (run: RunResult) => number | string;
+}
+
+/** The fields have the same meaning as those of `Column` in `src/reports/shared/page.ts`. */
+interface MetricColumn {
+  readonly title: string;
+  readonly group?: string;
+  readonly head?: readonly [top: string, bottom: string];
+  readonly rank?: number;
+}
+
+export const latencyHelp: Readonly<Record<LatencyName, string>> = {
+  acquire: 'time of the request that got the lock, without earlier requests for a busy lock',
+  release: 'time to release a lock',
+  extend: 'time to extend a lease',
+  service: 'time from the first request until the client got the lock or gave up',
+  response: 'like service, but with --rate, it begins at the planned time of the first request',
+  sendDelay: 'with --rate, how much later than planned the first request was sent',
+  wait: 'like response, but also counts the clients that were still waiting at the end',
+};
+
+export const statistics = ['mean', 'p50', 'p90', 'p99', 'p999', 'max', 'count'] as const;
+
+/** Latencies in the table of all figures. Columns with the smallest rank are left out first on a narrow terminal. */
+const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
+  'wait.p50': { rank: 4 },
+  'wait.p99': {},
+  'wait.max': { rank: 5 },
+  'acquire.p50': { rank: 2 },
+  'acquire.p99': { rank: 2 },
+  'release.p50': { rank: 1 },
+  'release.p99': { rank: 1 },
+};
+
+const nobodyGotIt = 'no client got the lock';
+const unknownCause = 'the lock threw errors, and an error does not say why an attempt failed. Use the metric errors';
+
+export const metrics: readonly Metric[] = [
+  {
+    name: 'throughput',
+    help: 'locks per second',
+    unit: 'hz',
+    field: 'throughputHz',
+    column: { title: 'grants/s' },
+    ofRounds: medianRate(({ grantsInWindow }) => grantsInWindow),
+    ofRound: (round) => round.throughputHz,
+    of: (run) => rate(run, run.throughputHz),
+  },
+  {
+    name: 'handoffs',
+    help: 'how often per second the lock went from one client to another',
+    unit: 'hz',
+    field: 'handoffHz',
+    column: { title: 'hand-offs/s', head: ['hand-', 'offs/s'], rank: 6 },
+    ofRounds: medianRate(({ handoffs }) => handoffs),
+    ofRound: (round) => round.handoffHz,
+    of: (run) => rate(run, run.handoffHz),
+  },
+  ...(['wait', 'acquire', 'release', 'extend', 'service', 'response', 'sendDelay'] as const).flatMap((latency) =>
+    statistics.map((statistic) => latencyMetric(latency, statistic)),
+  ),
+  {
+    name: 'violations',
+    help: 'highest number of violations that one check found, such as two clients with the same lock',
+    unit: 'count',
+    ofRound: (round) => round.violations,
+    of: violations,
+  },
+  {
+    name: 'jain',
+    help: "fairness from 0 to 1 (Jain's index). 1: all clients got the lock equally often",
+    unit: 'ratio',
+    column: { title: 'fairness (Jain)', head: ['fair-', 'ness'], rank: 3 },
+    of: (run) => run.fairness.jain ?? nobodyGotIt,
+  },
+  {
+    name: 'starved',
+    help: 'clients that never got the lock',
+    unit: 'count',
+    of: ({ fairness: { jain, starved } }) => (jain === null ? null : starved) ?? nobodyGotIt,
+  },
+  counter('attempts', 'how often a client asked for a lock, not counting retries'),
+  counter('grants', 'how often a client got a lock'),
+  counter('unknown', 'how often it is unknown whether the client got the lock, because no answer came'),
+  {
+    name: 'errors',
+    help: 'errors that the lock threw, not counting those after which the client tried again',
+    unit: 'count',
+    field: null,
+    of: (run) => Object.values(run.errors).reduce((total, count) => total + count, 0),
+  },
+  perGrant('commands', 'commands to the servers each time a client gets a lock'),
+  perGrant('roundTrips', 'round trips to the servers each time a client gets a lock'),
+  {
+    name: 'trialsViolated',
+    help: 'trials in which the lock broke (see --trials)',
+    unit: 'count',
+    of: trialsViolated,
+  },
+  refused('busy', 'because the lock was busy until the client gave up'),
+  refused('tooLate', 'because the servers answered too late'),
+  refused('unreachable', 'because too few servers answered'),
+  ...costNames.map(costMetric),
+];
+
+export function metricNamed(name: string): Metric | undefined {
+  return metrics.find((metric) => metric.name === name);
+}
+
+/** Returns whether the run ended before the measurement that all metrics describe, for example after Ctrl-C. */
+export function endedBeforeMetrics({ repeats, freeKey }: RunResult): boolean {
+  return repeats.length === 0 && freeKey !== null;
+}
+
+/** Returns the value of a metric, or a text that explains why there is no value. */
+export function valueOrReason({ of }: Pick<Metric, 'of'>, run: RunResult): number | string {
+  return endedBeforeMetrics(run) ? 'the run ended before clients competed for the lock' : of(run);
+}
+
+/** Returns the value of a metric, or null if it has none. */
+export function valueOf(metric: Pick<Metric, 'of'>, run: RunResult): number | null {
+  const value = valueOrReason(metric, run);
+  return typeof value === 'number' ? value : null;
+}
+
+type FieldsOfRounds = Pick<
+  RunResult,
+  'throughputHz' | 'handoffHz' | 'attempts' | 'grants' | 'unknown' | 'commandsPerGrant' | 'roundTripsPerGrant'
+>;
+
+/** Returns all fields of the summary that are calculated from the rounds with `ofRounds`. */
+export function combineRounds(rounds: readonly Round[]): FieldsOfRounds {
+  const combined = metrics.flatMap(({ name, field, ofRounds }) =>
+    ofRounds ? [[field ?? name, ofRounds(rounds)]] : [],
+  );
+  return Object.fromEntries(combined) as FieldsOfRounds;
+}
+
+/** Returns how often a latency must be measured, so that the metric has a value. Returns 0 if the metric is no percentile. */
+export function neededSamples(metric: string): number {
+  const digits = /\.p(\d+)$/.exec(metric)?.[1];
+  return digits === undefined ? 0 : Math.round(minSamplesAbove / (1 - Number(`0.${digits}`)));
+}
+
+/** Returns whether a metric is a latency, such as `acquire.p99`. */
+export function isLatency(metric: string): boolean {
+  return latencyNames.some((latency) => metric.startsWith(`${latency}.`));
+}
+
+function rate(run: RunResult, hz: number | null): number | string {
+  return hz === null || hasNoRate(run)
+    ? 'the measurement was so short that clients got the lock only after it. Use a longer --duration'
+    : hz;
+}
+
+function medianRate(countOf: (round: Round) => number): (rounds: readonly Round[]) => number | null {
+  return (rounds) => (rounds.length === 0 ? null : median(rounds.map((one) => (countOf(one) * 1000) / windowMs(one))));
+}
+
+function counter(name: 'attempts' | 'grants' | 'unknown', help: string): Metric {
+  const ofRounds = (rounds: readonly Round[]): number => sum(rounds, ({ measured }) => measured[name]);
+  return { name, help, unit: 'count', ofRounds, of: (run) => run[name] ?? unknownCause };
+}
+
+function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
+  const name = `${what}PerGrant` as const;
+  return {
+    name,
+    help,
+    unit: 'number',
+    ofRounds(rounds) {
+      const grants = sum(rounds, ({ history }) => history.counters.grants);
+      // If a worker was killed, its commands were not counted.
+      const counts = rounds.map((round) => (round.history.lost.length === 0 ? round[what] : null));
+      return sentPerGrant(counts, grants);
+    },
+    // Earlier versions stored 0 for commands that they did not count.
+    of: (run) => run[name] || whyNotCounted(run),
+  };
+}
+
+function whyNotCounted({ topology, grants, verdicts }: RunResult): string {
+  if (topology.kind === 'none') return 'this strategy uses no servers';
+  if (grants === 0) return nobodyGotIt;
+  const isIncomplete = verdicts.some(({ evidence }) =>
+    evidence.some((one) => one.kind === 'reason' && one.what === 'records-missing'),
+  );
+  return isIncomplete
+    ? 'the commands of a worker that failed were not counted'
+    : 'this lock has its own connections to the servers, and lockbench cannot see their commands';
+}
+
+function refused(why: keyof RunResult['refused'], help: string): Metric {
+  return {
+    name: `refused.${why}`,
+    help: `share of the attempts that failed ${help}`,
+    unit: 'ratio',
+    field: null,
+    of: ({ attempts, refused: { [why]: count } }) =>
+      attempts === 0 ? 'no client tried to get the lock' : count === null ? unknownCause : count / attempts,
+  };
+}
+
+function costMetric(name: CostName): Metric {
+  const { title, unit } = costKinds[name];
+  const help = `for a lock file, in virtual time: ${title}`;
+  return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
+}
+
+/** Returns the mean of all seeds, or a text that explains why there is no value. */
+export function costOrReason(name: CostName, costs: Costs | undefined): number | string {
+  if (costs === undefined) return 'costs are counted only for a lock file that can run in virtual time';
+  const values = costs.values[name];
+  if (values === undefined) return `this cost could not be counted, because ${costs.whyMissing}`;
+  return Number((values.reduce((total, value) => total + value, 0) / values.length).toFixed(3));
+}
+
+function sum(rounds: readonly Round[], of: (round: Round) => number): number {
+  return rounds.reduce((total, round) => total + of(round), 0);
+}
+
+function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[number]): Metric {
+  const name = `${latency}.${statistic}`;
+  const unit = statistic === 'count' ? 'count' : 'us';
+  const shown = shownLatencies[name];
+  return {
+    name,
+    help: latencyHelp[latency],
+    unit,
+    field: `${latency}${statistic[0].toUpperCase()}${statistic.slice(1)}${unit === 'us' ? 'Us' : ''}`,
+    ...(shown && { column: { title: `${latency} ${statistic}`, group: latency, head: ['', statistic], ...shown } }),
+    ...((latency === 'wait' || latency === 'acquire') && { ofRound: (round) => round[`${latency}Us`][statistic] }),
+    of: (run) => figureOf(latency, statistic, latency === 'wait' ? run.waitUs : run.latencyUs[latency]),
+  };
+}
+
+/** The advice for a longer measurement contains this reserve, because the next measurement can be slower. */
+const safetyFactor = 1.2;
+
+function figureOf(latency: string, statistic: (typeof statistics)[number], summary: LatencySummary): number | string {
+  if (summary.count === 0 && statistic !== 'count') return `no ${latency} latency was measured`;
+  const needed = neededSamples(`${latency}.${statistic}`);
+  const factor = Math.ceil((safetyFactor * needed) / Math.max(1, summary.count));
+  return (
+    summary[statistic] ??
+    `the ${latency} latency was measured only ${formatCount(summary.count)} times, but ${statistic} needs ${formatCount(needed)} values. Use a --duration that is ${factor} times as long`
+  );
+}
+
+function trialsViolated(run: RunResult): number | string {
+  if (run.trials === null) return 'this metric is only measured with the option --trials, such as --trials 20';
+  const all = violations(run);
+  return run.trials.violated === 0 && typeof all === 'string' ? all : run.trials.violated;
+}
+
+function violations(run: RunResult): number | string {
+  const count = violationsOrUndecided(run);
+  if (count === 'undecided')
+    return 'no violation was found, but lockbench could not decide whether two clients held the lock at the same time';
+  return count ?? 'this run did not check whether two clients held the lock at the same time';
+}

@@ -1,0 +1,95 @@
+/** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
+import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
+import { standstillEvidence } from '../../judge/checks/assumptions.js';
+import { isInvalid, withoutEffect } from '../../judge/checks/shared/run-checks.js';
+import { because } from '../../judge/checks/shared/verdict.js';
+
+/** The planned request rate counts as reached if the measured rate is at least this share of the planned rate. */
+const reachedShare = 0.99;
+const fewOperations = 2;
+
+export function rateReached({ load, durationMs }: RunResult): boolean {
+  const { targetHz, achievedHz } = load;
+  // A ramp is meant to go beyond the limit.
+  if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
+  const missing = ((targetHz - achievedHz) * durationMs) / 1000;
+  return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
+}
+
+export function hasLostTooManyServers({ unreachable, claims }: RunResult): boolean {
+  return unreachable.length > claims.toleratesDown;
+}
+
+/**
+ * Redis errors which mean that the server refuses all writes, for example because it is a replica or has no memory
+ * left.
+ */
+const refusesWrites: ReadonlySet<FailureCode> = new Set(['READONLY', 'OOM', 'MISCONF', 'NOREPLICAS', 'NOPERM']);
+
+/**
+ * Returns the errors of servers that refused all writes, if there were more such servers than the lock design
+ * tolerates. Returns an empty list if the run has faults, because a fault may have caused the errors.
+ */
+export function refusedWrites({ nodeFailures, faults, claims }: RunResult): readonly NodeFailure[] {
+  const refusing = nodeFailures.filter(({ code }) => refusesWrites.has(code));
+  const servers = new Set(refusing.map(({ node }) => node)).size;
+  return faults.length === 0 && servers > claims.toleratesDown ? refusing : [];
+}
+
+/** Returns whether clients got locks, but only after the measurement, so that their rate is unknown. */
+export function hasNoRate({ grants, repeats, faults }: Pick<RunResult, 'grants' | 'repeats' | 'faults'>): boolean {
+  return (
+    grants > 0 && faults.length === 0 && repeats.length > 0 && repeats.every(({ throughputHz }) => throughputHz === 0)
+  );
+}
+
+/** Like `hasNoRate`, for the measurement in which each client uses its own lock. */
+export function hasNoFreeRate({ freeKey }: RunResult): boolean {
+  return freeKey !== null && freeKey.grants > 0 && !freeKey.throughputHz;
+}
+
+export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {
+  const { load, verdicts, faults, unreachable, grants, grantsInWindow, operations, repeats, freeKey } = run;
+  const count = (what: CountName, seen: number, expected: number): Evidence => {
+    return { kind: 'count', what, seen, expected, key: null };
+  };
+  const empty = repeats.filter(({ throughputHz }) => throughputHz === 0).map(({ round }) => String(round));
+  const wanted = (operations ?? 0) * repeats.length;
+  const reasons = [
+    ...verdicts
+      .filter(isInvalid)
+      .map(
+        ({ check, verdict, evidence }) => evidence.at(0) ?? ({ kind: 'text', text: `${check}: ${verdict}` } as const),
+      ),
+    ...[standstillEvidence(freeKey?.standstillMs ?? 0) ?? []].flat(),
+    ...(rateReached(run) ? [] : [count('arrivals-per-second', load.achievedHz!, load.targetHz!)]),
+    // If a run was interrupted early, it may have measured only the locks without contention (`freeKey`). Such a run
+    // has no other grants, and this is not an error.
+    ...(grants === 0 && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)
+      ? [because('nothing-granted')]
+      : []),
+    ...(grants > 0 && (hasNoRate(run) || hasNoFreeRate(run)) ? [because('too-short')] : []),
+    // Reports rounds in which no client got a lock. Rounds of runs with `freeKey` are so short that this is normal, so
+    // they are not reported.
+    ...(grants > 0 && freeKey === null && repeats.length > 1 && empty.length > 0
+      ? [because('nothing-granted', empty)]
+      : []),
+    ...(grantsInWindow >= wanted ? [] : [count('grants-in-all', grantsInWindow, wanted)]),
+    ...(hasLostTooManyServers(run) ? [because('servers-gone', unreachable)] : []),
+    ...refusedWrites(run),
+    ...faults.filter(({ effective }) => !effective).map(withoutEffect),
+  ];
+  return wasTooShort(run)
+    ? reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because('too-short') : one))
+    : reasons;
+}
+
+/** In a shorter measurement, it is normal that no client gets a busy lock. */
+const minMeasuredMs = 1000;
+const minHoldsPerMeasurement = 3;
+
+function wasTooShort({ durationMs, holdMs, unknown, errors, refused, lockTest }: RunResult): boolean {
+  const keptMs = lockTest?.handOverMs ?? lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const hasFailed = unknown !== 0 || (refused.unreachable ?? 0) > 0 || Object.values(errors).some((count) => count > 0);
+  return !hasFailed && durationMs < Math.max(minMeasuredMs, minHoldsPerMeasurement * (holdMs + keptMs));
+}

@@ -1,0 +1,72 @@
+/** Counters in shared memory. The main thread can read the counters of a worker even after the worker has died. */
+import type { Counters, FailureCode, NodeFailure } from '../../contract/index.js';
+
+export const counterNames = [
+  'attempts',
+  'tries',
+  'grants',
+  'busy',
+  'tooLate',
+  'unreachable',
+  'cancelled',
+  'unknown',
+  'errors',
+  'released',
+  'releaseLost',
+  'releaseUnknown',
+  'releaseErrors',
+  'extended',
+  'extendFailed',
+] as const satisfies readonly (keyof Counters)[];
+
+export const at = Object.fromEntries(counterNames.map((name, index) => [name, index])) as Readonly<
+  Record<keyof Counters, number>
+>;
+
+export function sumCounters(parts: readonly Float64Array[]): Counters {
+  return Object.fromEntries(
+    counterNames.map((name, index) => [name, parts.reduce((sum, part) => sum + part[index], 0)]),
+  ) as unknown as Counters;
+}
+
+export function noCounts(): Counters {
+  return sumCounters([]);
+}
+
+/**
+ * Adds up numbers of commands or round trips. Returns null if a number is missing, or if locks were granted without any
+ * command: the lock then uses connections that lockbench does not see.
+ */
+export function sumOfSent(counts: readonly (number | null)[], grants: number): number | null {
+  if (counts.includes(null)) return null;
+  const total = counts.reduce((sum: number, count) => sum + count!, 0);
+  return total === 0 && grants > 0 ? null : total;
+}
+
+/** Returns the number of commands or round trips for each grant. Null if they were not counted, or without grants. */
+export function sentPerGrant(counts: readonly (number | null)[], grants: number): number | null {
+  const total = sumOfSent(counts, grants);
+  return total === null || grants === 0 ? null : total / grants;
+}
+
+export function mergeNodeFailures(parts: readonly (readonly NodeFailure[])[]): NodeFailure[] {
+  const merged = new Map<string, NodeFailure>();
+  for (const one of parts.flat()) {
+    const name = `${one.node} ${one.code}`;
+    merged.set(name, { ...one, count: one.count + (merged.get(name)?.count ?? 0) });
+  }
+  return [...merged.values()];
+}
+
+/** Compares two lists of failure counts. Returns only the failures that happened after `before`. */
+export function nodeFailuresSince(before: readonly NodeFailure[], now: readonly NodeFailure[]): NodeFailure[] {
+  const negative = before.map((one) => ({ ...one, count: -one.count }));
+  return mergeNodeFailures([negative, now]).filter(({ count }) => count > 0);
+}
+
+const unanswered: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'DOWN', 'RESET']);
+
+/** Returns whether a command got no answer at all, not even an error message. */
+export function isUnanswered({ code }: NodeFailure): boolean {
+  return unanswered.has(code);
+}

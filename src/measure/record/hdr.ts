@@ -1,0 +1,53 @@
+import { build, encodeIntoCompressedBase64, type Histogram } from 'hdr-histogram-js';
+import type { EncodedHistogram, LatencySummary } from '../../contract/index.js';
+import {
+  bucketCount,
+  exactMaxNs,
+  exactSumNs,
+  highestNs,
+  lowestInBucket,
+  minSamplesAbove,
+  significantDigits,
+} from './histogram.js';
+
+export function toHdr(counts: Float64Array): Histogram {
+  const hdr = build({
+    bitBucketSize: 64,
+    autoResize: false,
+    lowestDiscernibleValue: 1,
+    highestTrackableValue: highestNs,
+    numberOfSignificantValueDigits: significantDigits,
+  });
+  for (let i = 0; i < bucketCount; i += 1) {
+    const count = counts[i];
+    if (count > 0) hdr.recordValueWithCount(lowestInBucket(i), count);
+  }
+  return hdr;
+}
+
+/**
+ * Encodes a histogram for a result file. The exact sum and maximum are separate fields, because the HdrHistogram format
+ * does not contain them.
+ */
+export function encodeHistogram(counts: Float64Array): EncodedHistogram {
+  return { sumNs: exactSumNs(counts), maxNs: exactMaxNs(counts), hdr: encodeIntoCompressedBase64(toHdr(counts)) };
+}
+
+export function summariseLatency(counts: Float64Array): LatencySummary {
+  const hdr = toHdr(counts);
+  const count = hdr.totalCount;
+  const us = (ns: number): number => ns / 1000;
+  const percentile = (percent: number): number | null =>
+    count * (1 - percent / 100) >= minSamplesAbove - 1e-6
+      ? us(Math.min(hdr.getValueAtPercentile(percent), exactMaxNs(counts)))
+      : null;
+  return {
+    count,
+    mean: count === 0 ? null : us(exactSumNs(counts) / count),
+    p50: percentile(50),
+    p90: percentile(90),
+    p99: percentile(99),
+    p999: percentile(99.9),
+    max: count === 0 ? null : us(exactMaxNs(counts)),
+  };
+}

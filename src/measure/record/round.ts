@@ -1,0 +1,92 @@
+/**
+ * The results of one round, which is one measurement of one lock strategy. They are stored in the file `round.json`.
+ * The recorded lock operations and the histograms are in separate files.
+ */
+import {
+  latencyNames,
+  type Backlog,
+  type Counters,
+  type Course,
+  type History,
+  type LatencyName,
+  type Measurement,
+  type NodeFailure,
+  type ResourceHistory,
+  type RunResult,
+  type Resources,
+  type SeriesPoint,
+} from '../../contract/index.js';
+import { mergedHistogram } from './histogram.js';
+
+export interface Round {
+  readonly strategy: string;
+  readonly measurement: Measurement['name'];
+  /** Starts at 1. */
+  readonly round: number;
+  /** The recorded data for the checks. The omitted fields are stored in separate files. */
+  readonly history: Omit<History, 'rows' | 'resource' | 'trace'>;
+  /**
+   * For each lock: the number of updates that the clients made, and the number that arrived in the protected data. A
+   * difference means lost updates. Null if the data was not in shared memory.
+   */
+  readonly memory: Extract<ResourceHistory, { kind: 'memory' }> | null;
+  /** Names of the servers, such as "master 3". */
+  readonly nodeNames: readonly string[];
+  readonly measured: Readonly<Counters>;
+  readonly grantsInWindow: number;
+  /** Number of operations that started during the measurement, even if they were planned for an earlier time. */
+  readonly startedInWindow: number;
+  readonly handoffs: number;
+  /** Number of times that each client got the lock during the measurement. */
+  readonly grantsOf: readonly number[];
+  /**
+   * Average time in us that each client waited for the lock, including requests without success. Null for a client
+   * without requests. Missing in results of older versions.
+   */
+  readonly waitUsOf?: readonly (number | null)[];
+  /** Null if the commands of this lock were not counted. The same applies to `roundTrips`. */
+  readonly commands: number | null;
+  readonly roundTrips: number | null;
+  readonly errors: Readonly<Record<string, number>>;
+  readonly nodeFailures: readonly NodeFailure[];
+  readonly backlog: Backlog;
+  readonly orphans: RunResult['orphans'];
+  readonly unheld: RunResult['unheld'];
+  readonly resources: Resources;
+  readonly series: readonly SeriesPoint[];
+  /** Missing in results of older versions. */
+  readonly course?: Course;
+  readonly incidents: readonly string[];
+  readonly clientOptions: Readonly<Record<string, unknown>>;
+  readonly interrupted: boolean;
+}
+
+export type Histograms = Readonly<Record<LatencyName, Float64Array>>;
+
+/** Results of the workers on one machine. */
+export interface MachineRound {
+  readonly grants: number;
+  readonly acquire: Float64Array;
+  readonly wait: Float64Array;
+}
+
+export interface RoundData {
+  /** One item for each machine. Empty if all workers ran on this machine. */
+  readonly machines: readonly MachineRound[];
+  readonly round: Round;
+  readonly folder: string;
+  readonly histograms: Histograms;
+  readonly history: History;
+  readonly kept: readonly Uint8Array[];
+}
+
+/** Returns the length of the measurement in ms. */
+export function windowMs({ history: { windowNs } }: Round): number {
+  return Math.max(1e-3, (windowNs[1] - windowNs[0]) / 1e6);
+}
+
+export function mergeHistograms(parts: readonly Histograms[]): Histograms {
+  return Object.fromEntries(
+    latencyNames.map((name) => [name, mergedHistogram(parts.map((part) => part[name]))]),
+  ) as Histograms;
+}

@@ -1,0 +1,162 @@
+/** The folder with the results of a run. If this folder cannot be written, all files move to a temporary folder. */
+import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { LockbenchError, type Plan } from '../../contract/index.js';
+import { newTempFolder } from '../../base/temp-folder.js';
+import { writeWholeFile } from '../../base/whole-file.js';
+
+export class RunStore {
+  #where: string;
+  #state: 'complete' | 'moved' | 'incomplete' = 'complete';
+
+  private constructor(
+    folder: string,
+    private readonly onTrouble: (text: string) => void,
+  ) {
+    this.#where = folder;
+  }
+
+  /** The file for the output of a user's lock. It exists only if the lock has printed something. */
+  get logFile(): string {
+    return join(this.#where, 'lock.log');
+  }
+
+  /** Creates the results folder of a run, such as `results/20260101T120000Z-redlock-42`. */
+  static create(out: string, plan: Plan, startedAt: Date, onTrouble: (text: string) => void): RunStore {
+    const [first, ...others] = plan.strategies;
+    const what = `${first.name}${others.length > 0 ? `+${others.length}` : ''}-${plan.seed}`;
+    return RunStore.named(out, what, startedAt, onTrouble);
+  }
+
+  /** Creates a results folder. Its name consists of the start time and `what`, which may contain any characters. */
+  static named(out: string, what: string, startedAt: Date, onTrouble: (text: string) => void): RunStore {
+    const utc = startedAt.toISOString().replace(/[-:]/g, '').replace(/\.\d+/, '');
+    const name = `${utc}-${plainName(what)}`;
+    for (let n = 0; n < 100; n += 1) {
+      const folder = join(out, n === 0 ? name : `${name}-${n}`);
+      try {
+        makeFolder(out);
+        mkdirSync(folder);
+        return new RunStore(folder, onTrouble);
+      } catch (cause) {
+        if ((cause as NodeJS.ErrnoException).code === 'EEXIST') continue;
+        throw new LockbenchError(
+          'NOT_WRITABLE',
+          `lockbench cannot write to the results folder ${out}: ${(cause as Error).message}`,
+          'Choose another folder with --out DIR.',
+          { cause },
+        );
+      }
+    }
+    throw new LockbenchError(
+      'NOT_WRITABLE',
+      `lockbench cannot create a folder for this run, because ${out} already contains 100 runs from the same second`,
+      'Wait a second and try again, or choose another folder with --out DIR.',
+    );
+  }
+
+  /** Opens an existing results folder, to continue the measurement that is stored there. */
+  static open(folder: string, onTrouble: (text: string) => void): RunStore {
+    return new RunStore(folder, onTrouble);
+  }
+
+  /**
+   * Path of the results folder. The path changes if the folder cannot be written, because all files then move to
+   * another folder.
+   */
+  get where(): string {
+    return this.#where;
+  }
+
+  /** True if all files were written to the folder that the user chose. */
+  get isAsRequested(): boolean {
+    return this.#state === 'complete';
+  }
+
+  write(name: string, content: string | Uint8Array): void {
+    try {
+      this.#writeTo(this.#where, name, content);
+    } catch (cause) {
+      if (this.#state === 'complete' && this.#moveAway((cause as Error).message)) return this.write(name, content);
+      if (this.#state !== 'incomplete')
+        this.onTrouble(
+          `some result files are missing in ${this.#where}, because lockbench could not write them: ${(cause as Error).message}`,
+        );
+      this.#state = 'incomplete';
+    }
+  }
+
+  writeJson(name: string, value: unknown): void {
+    this.write(name, `${JSON.stringify(value, null, 2)}\n`);
+  }
+
+  discard(): void {
+    rmSync(this.#where, { recursive: true, force: true });
+  }
+
+  historyFolder(round: string): string {
+    const folder = join(this.#where, 'history', plainName(round));
+    try {
+      makeFolder(folder);
+    } catch {
+      // Ignore this error. If the folder is missing, the workers keep their records in memory.
+    }
+    return folder;
+  }
+
+  /** Moves all files to a temporary folder. Returns whether this was possible. */
+  #moveAway(reason: string): boolean {
+    const from = this.#where;
+    let to: string | null = null;
+    try {
+      to = newTempFolder(`${basename(from)}-`);
+      if (existsSync(from)) cpSync(from, to, { recursive: true });
+    } catch {
+      if (to !== null) rmSync(to, { recursive: true, force: true });
+      return false;
+    }
+    this.#where = to;
+    this.#state = 'moved';
+    rmSync(from, { recursive: true, force: true });
+    this.onTrouble(`lockbench stores the results in ${to}, because it cannot write to ${from}: ${reason}`);
+    return true;
+  }
+
+  #writeTo(folder: string, name: string, content: string | Uint8Array): void {
+    const path = join(folder, name);
+    makeFolder(dirname(path));
+    writeWholeFile(path, content);
+  }
+}
+
+/** Names longer than this are shortened, because file systems limit the length. */
+const nameLimit = 120;
+
+/**
+ * Returns a name for a folder that needs no quotes in a shell. Names of users' lock files can contain blanks and
+ * letters such as `ü`. Keeps the start and the end of a long name, because the end contains the seed.
+ */
+function plainName(text: string): string {
+  const plain = text
+    .normalize('NFKD')
+    .replace(/\p{M}+/gu, '')
+    .replace(/[^\w.+]+/g, '-')
+    .replace(/^-/, '');
+  return plain.length <= nameLimit ? plain : `${plain.slice(0, nameLimit / 2)}${plain.slice(-nameLimit / 2)}`;
+}
+
+/**
+ * Creates a folder and its parents. `mkdirSync` with `recursive: true` is not used, because it never returns in folders
+ * such as /proc.
+ */
+export function makeFolder(path: string): void {
+  if (existsSync(path)) return;
+  makeFolder(dirname(path));
+  mkdirSync(path);
+}
+
+export const workerPrefix = 'worker-';
+
+export function chunkFile(folder: string, worker: number): string {
+  return join(folder, `${workerPrefix}${String(worker).padStart(2, '0')}.chunk`);
+}

@@ -1,0 +1,141 @@
+import { latencyNames, type LatencyName } from '../../contract/index.js';
+import { counterNames } from './counters.js';
+import { histogramLength } from './histogram.js';
+
+export interface SharedBuffers {
+  readonly control: SharedArrayBuffer;
+  readonly keys: SharedArrayBuffer;
+  readonly resource: SharedArrayBuffer;
+  readonly conflicts: SharedArrayBuffer;
+  readonly workers: readonly SharedArrayBuffer[];
+}
+
+export interface SharedShape {
+  readonly workers: number;
+  readonly contenders: number;
+  readonly keys: number;
+}
+
+/**
+ * Maximum number of conflicts that are stored with details. A conflict means that two clients held the same lock at the
+ * same time. Further conflicts are only counted.
+ */
+export const conflictLimit = 64;
+/**
+ * Each conflict is stored as five numbers: key, time, previous holder, new holder, and whether the previous lease was
+ * still valid.
+ */
+export const conflictFields = 5;
+
+export interface Control {
+  /**
+   * Start and end of the measurement, in ns on the monotonic clock. Infinity until they are known. `windowAt` contains
+   * the index of each time.
+   */
+  readonly window: Float64Array;
+  /**
+   * Counters that all workers share, such as the number of conflicts. `controlAt` contains the index of each counter.
+   */
+  readonly words: Int32Array;
+}
+
+export const controlIndex = { grantsLeft: 0, conflictCount: 1, doubleGrants: 2, overstays: 3 } as const;
+export const windowIndex = { openNs: 0, closeNs: 1, originNs: 2 } as const;
+
+/**
+ * The current holder of each lock. Each array has one element for each lock. Times are in units of 0.1 ms since the
+ * start of the round, because they must fit into an Int32Array.
+ */
+export interface KeyColumns {
+  /** Number of the client that holds the lock, plus one. 0 if the lock is free. */
+  readonly owner: Int32Array;
+  /** End of the holder's lease, in units of 0.1 ms. 0 if the end is not known yet. */
+  readonly deadline: Int32Array;
+}
+
+export interface WorkerColumns {
+  readonly all: Float64Array;
+  readonly measured: Float64Array;
+  /** Counters that the main thread reads during the measurement. `liveAt` contains the index of each counter. */
+  readonly live: Float64Array;
+  readonly histograms: Readonly<Record<LatencyName, Float64Array>>;
+  /** Histogram of the time to get and release a lock. Worker processes do not report it. */
+  readonly cycles: Float64Array;
+  /** Number of times that each client of this worker got the lock during the measurement. */
+  readonly grantsOf: Float64Array;
+  /** Number of measured lock requests of each client, with or without success. */
+  readonly requestsOf: Float64Array;
+  /** Total time in ns that each client waited in these requests. */
+  readonly waitNsOf: Float64Array;
+}
+
+export const liveIndex = {
+  grantsInWindow: 0,
+  /**
+   * Index of a counter: operations that started during the measurement, even if they were planned for an earlier time.
+   */
+  startedInWindow: 1,
+  lastIntendedNs: 2,
+  /** Index of a counter: measured lock requests that have no answer yet. */
+  pending: 3,
+  /** Commands that got an error or no answer. This counter and the next one are updated ten times per second. */
+  failedCommands: 4,
+  /** Time in which the event loop of the worker was busy. */
+  busyMs: 5,
+} as const;
+const liveLength = 6;
+
+const doubleBytes = 8;
+const wordBytes = 4;
+const fixedLength = 2 * counterNames.length + liveLength + (latencyNames.length + 1) * histogramLength;
+/** Number of values that are recorded for each client: `grantsOf`, `requestsOf` and `waitNsOf`. */
+const lengthPerClient = 3;
+
+export function allocateShared(shape: SharedShape): SharedBuffers {
+  return {
+    control: new SharedArrayBuffer(4 * doubleBytes + 8 * wordBytes),
+    keys: new SharedArrayBuffer(2 * shape.keys * wordBytes),
+    resource: new SharedArrayBuffer(shape.keys * wordBytes),
+    conflicts: new SharedArrayBuffer(conflictLimit * conflictFields * doubleBytes),
+    workers: Array.from(
+      { length: shape.workers },
+      () => new SharedArrayBuffer((fixedLength + lengthPerClient * shape.contenders) * doubleBytes),
+    ),
+  };
+}
+
+/** Allocates memory for the counters of a single worker, because worker processes do not share memory. */
+export function allocateOwn(shape: SharedShape, worker: number): SharedBuffers {
+  const own = allocateShared({ ...shape, workers: 1 });
+  return { ...own, workers: Array.from({ length: worker + 1 }, () => own.workers[0]) };
+}
+
+export function controlOf(buffers: SharedBuffers): Control {
+  return { window: new Float64Array(buffers.control, 0, 4), words: new Int32Array(buffers.control, 4 * doubleBytes) };
+}
+
+export function keyColumns(buffers: SharedBuffers): KeyColumns {
+  const keys = buffers.keys.byteLength / wordBytes / 2;
+  const column = (n: number): Int32Array => new Int32Array(buffers.keys, n * keys * wordBytes, keys);
+  return { owner: column(0), deadline: column(1) };
+}
+
+export function workerColumns(buffer: SharedArrayBuffer): WorkerColumns {
+  let next = 0;
+  const take = (length: number): Float64Array => {
+    const view = new Float64Array(buffer, next * doubleBytes, length);
+    next += length;
+    return view;
+  };
+  const all = take(counterNames.length);
+  const measured = take(counterNames.length);
+  const live = take(liveLength);
+  const histograms = Object.fromEntries(latencyNames.map((name) => [name, take(histogramLength)])) as Record<
+    LatencyName,
+    Float64Array
+  >;
+  const cycles = take(histogramLength);
+  const clients = (buffer.byteLength / doubleBytes - fixedLength) / lengthPerClient;
+  const [grantsOf, requestsOf, waitNsOf] = [take(clients), take(clients), take(clients)];
+  return { all, measured, live, histograms, cycles, grantsOf, requestsOf, waitNsOf };
+}

@@ -1,0 +1,355 @@
+/**
+ * Runs a benchmark: starts the servers, measures the locks in turn, checks the recorded lock operations, and summarises
+ * the results.
+ */
+import { existsSync } from 'node:fs';
+import {
+  LockbenchError,
+  exitCodes,
+  type Addresses,
+  type Environment,
+  type LoadShape,
+  type Plan,
+  type Result,
+  type StrategyPlan,
+  type Workload,
+} from '../../contract/index.js';
+import { wallClock, yieldTurn } from '../../base/clock.js';
+import { faultWithTarget, planWithEarlierNames } from '../../base/earlier-names.js';
+import { silent, type Observer } from '../../base/observer.js';
+import { loadPlugin } from '../../base/plugins.js';
+import { seededRandom, shuffled } from '../../base/random.js';
+import { keysOfRun, leftoverKeys } from '../../base/run-keys.js';
+import { explainSystemError } from '../../base/system-errors.js';
+import { ServerHosts } from '../../backends/open-servers.js';
+import { unlessForbidden } from '../../servers/admin-commands.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { faultsOf, refuseForeignServers } from '../../faults/shared/fault-needs.js';
+import type { RoundData } from '../record/round.js';
+import { RunStore } from '../record/run-folder.js';
+import type { Machines } from '../machines/machines.js';
+import { killWorkers, startWorkers } from '../worker/start-workers.js';
+import { runGeneration, type Contestant } from './by-turns.js';
+import type { ServersAfterRun } from './collect.js';
+import type { MeasuredRound } from './measure.js';
+import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
+import { planFor, type BenchmarkContext } from './round-spec.js';
+import { RunClock } from './run-clock.js';
+import { withoutUnusedServers } from './unused-servers.js';
+import { describeServers, placeContestants, provisionAll, type ServersInUse } from './servers-in-use.js';
+import { windowOf, UncontendedResults } from './window.js';
+import type { JudgedRound } from './summarise.js';
+
+export interface RunOptions {
+  /** Path of the folder in which a new folder for this run is created. */
+  readonly out: string;
+  readonly observer?: Observer;
+  /** Aborting this signal ends the run early. The results so far are kept. */
+  readonly signal?: AbortSignal;
+  /** Addresses of the user's own servers. They can contain passwords, which are never written to the results. */
+  readonly external?: Addresses<NodeEndpoint>;
+  /** The other machines that run the workers. Default: the workers run on this machine */
+  readonly machines?: Machines | null;
+  /** Locks from the user's files that were tested before. They are not tested again. Default: none */
+  readonly lockTests?: LockTests;
+  /** Returns the exit code for a run that was interrupted, for example with Ctrl+C. Default: 130 */
+  readonly interruptedExitCode?: () => number;
+}
+
+export interface BenchmarkOptions extends RunOptions {
+  /**
+   * Whether to repeat the benchmark for a short time without any lock. This shows whether the checks would detect a
+   * broken lock. Default: true
+   */
+  readonly control?: boolean;
+}
+
+/**
+ * Runs the benchmark and returns the result, even if the run was interrupted. Throws a LockbenchError if nothing could
+ * be measured.
+ */
+export async function runBenchmark(given: Plan, options: BenchmarkOptions): Promise<Result> {
+  const observer = options.observer ?? silent;
+  const startedAt = wallClock();
+  const warnings: string[] = [];
+  const warn = (text: string): void => {
+    warnings.push(text);
+    observer.note(text);
+  };
+  const store = RunStore.create(options.out, given, startedAt, warn);
+  store.writeJson('plan.json', planWithEarlierNames(given));
+  const keys = keysOfRun(given.strategies, given.keyPrefix);
+  const context: BenchmarkContext = {
+    plan: { ...given, keyPrefix: keys.keyPrefix },
+    store,
+    observer,
+    signal: options.signal ?? new AbortController().signal,
+    workload: await loadPlugin<Workload>('workload', given.workload),
+    shape: await loadPlugin<LoadShape>('load shape', given.load),
+    faults: await faultsOf(given),
+    machines: options.machines ?? null,
+  };
+  const { servers: kind, image, persistence } = given;
+  const external = options.external ?? given.external;
+  const hosts = new ServerHosts({ kind, image, persistence, ...keys, note: warn, external, clients: given });
+  const benchmark = new Benchmark(context, hosts, options.lockTests ?? new Map());
+  let failure: LockbenchError | null = null;
+  try {
+    await benchmark.run();
+  } catch (cause) {
+    // Ctrl-C also ends servers that are just starting, and clients of a lock that is being tested. Their errors have no
+    // meaning. They can be noticed before the signal itself, so let Node handle the signal first.
+    await yieldTurn();
+    if (!context.signal.aborted) {
+      const error = explainSystemError(cause);
+      if (benchmark.isEmpty) store.discard();
+      if (benchmark.isEmpty || !(error instanceof LockbenchError)) throw error;
+      failure = error;
+      warn(`the run ended early: ${error.message}`);
+    }
+  } finally {
+    await hosts.close();
+  }
+  if (existsSync(store.logFile)) observer.note(`the output of your lock is in ${store.logFile}`);
+  // Writes the plan again, because the folder may have been renamed or deleted since the start.
+  store.writeJson('plan.json', planWithEarlierNames(given));
+  const { conclude } = await lateModules();
+  return conclude(context, benchmark, {
+    startedAt,
+    warnings,
+    failure,
+    endedEarly: benchmark.endedEarly,
+    control: options.control ?? true,
+    interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,
+  });
+}
+
+/** Loads modules that are needed only after the measurement. Loading them earlier would delay the measurement. */
+async function lateModules() {
+  const [concluding, collecting] = await Promise.all([import('./conclude.js'), import('./collect.js')]);
+  return { ...concluding, ...collecting };
+}
+
+/** Lock designs that are measured in turn, on the same servers. */
+interface Group {
+  readonly strategies: readonly StrategyPlan[];
+  /** Number of the repeat, starting at 1. */
+  readonly repeat: number;
+}
+
+/** The keys of all maps are names of lock designs, such as `redlock@fanout=sequential`. */
+class Benchmark {
+  readonly judged = new Map<string, JudgedRound[]>();
+  readonly free = new Map<string, UncontendedResults>();
+  readonly serversOf = new Map<string, Environment['servers']>();
+  /** Versions of the client libraries, by library name. Example: `{ ioredis: '5.4.1' }` */
+  readonly clients: Record<string, string> = {};
+  /** Explains why `--abort-on-fail` has ended the run early. Null if it has not. */
+  endedEarly: string | null = null;
+  readonly #clock: RunClock;
+  #reachedLimit = false;
+
+  constructor(
+    private readonly context: BenchmarkContext,
+    private readonly hosts: ServerHosts,
+    public lockTests: LockTests,
+  ) {
+    this.#clock = new RunClock(context.plan);
+  }
+
+  get isEmpty(): boolean {
+    return this.judged.size === 0 && this.free.size === 0;
+  }
+
+  async run(): Promise<void> {
+    const { plan, signal, observer, faults } = this.context;
+    const opened = this.hosts.all(plan.strategies).then((all) => refuseForeignServers(all, faults));
+    // `opened` is awaited later. Without this line, Node.js would report an unhandled rejection if `opened` fails
+    // before that.
+    opened.catch(() => {});
+    const groups = groupsOf(plan);
+    for (const [at, group] of groups.entries()) {
+      if (signal.aborted) return;
+      await this.#measure(group, opened);
+      this.endedEarly = signal.aborted ? null : await this.#whyHopeless(group, groups.slice(at + 1));
+      if (this.endedEarly === null) continue;
+      observer.note(this.endedEarly);
+      return;
+    }
+  }
+
+  /** `opened` resolves when lockbench has found the server programs. The workers start before that, to save time. */
+  async #measure({ strategies, repeat }: Group, opened: Promise<void>): Promise<void> {
+    const { plan, faults, signal, observer, machines } = this.context;
+    const labels = strategies.map(({ label }) => label).join(', ');
+    const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;
+    const rounds = new Map(strategies.map(({ label }) => [label, [] as MeasuredRound[]]));
+    let startedWorkers = strategies.map((strategy) =>
+      startWorkers(planFor(plan, plan.measurements[0].name, strategy), strategy, machines),
+    );
+    let servers: ServersInUse | null = null;
+    let contestants: readonly Contestant[] = [];
+    try {
+      await opened;
+      if (signal.aborted) return;
+      const needed = serversText(strategies, this.hosts);
+      if (needed !== '') observer.phase(`${labels}: ${needed}`);
+      servers = await provisionAll(this.hosts, strategies, faults);
+      const placed = await placeContestants(plan, strategies, servers, faults);
+      contestants = placed;
+      if (signal.aborted) return;
+      this.lockTests = await testOwnLocks(plan, placed, this.lockTests, observer, signal);
+      contestants = placed.map((one) => ({ ...one, strategy: withTest(one.strategy, this.lockTests) }));
+      const isLong = plan.operations === null && plan.durationMs >= longRunMs;
+      if (isLong) observer.event?.(`the figures of each second are written to ${this.context.store.where}/seconds.csv`);
+      observer.phase(`${labels}: measuring`);
+      for (let generation = 0; generation < plan.generations && !signal.aborted; generation += 1) {
+        const started = startedWorkers;
+        startedWorkers = [];
+        await runGeneration({
+          ...this.context,
+          clock: this.#clock,
+          contestants,
+          startedWorkers: started.length > 0 ? started : null,
+          repeat,
+          generation,
+          doubleGrantLimit: (strategy) =>
+            earlyEnd?.doubleGrantLimit(plan, strategy, this.judged.get(strategy.label) ?? []) ?? Infinity,
+          onRound: ({ strategy }, round) => {
+            this.#reachedLimit ||= round.measured.reachedLimit;
+            if (round.spec.historyFolder !== null) rounds.get(strategy.label)!.push(round);
+            else this.#addFree(strategy, (repeat - 1) * plan.generations + generation, round);
+          },
+        });
+      }
+    } finally {
+      await Promise.all(startedWorkers.map(killWorkers));
+      try {
+        // Collect the finished measurements, even if a later measurement has failed.
+        if (servers !== null) await this.#collect(contestants, rounds, servers);
+      } finally {
+        await Promise.all(contestants.map(({ serverLinks }) => serverLinks.close()));
+        await servers?.stop();
+      }
+    }
+  }
+
+  #addFree({ label }: StrategyPlan, generation: number, round: MeasuredRound): void {
+    const window = windowOf(round);
+    if (this.context.signal.aborted && (window.result.locks === 0 || window.result.windowMs < leastFreeMs)) return;
+    const free = this.free.get(label) ?? new UncontendedResults();
+    this.free.set(label, free);
+    free.add(generation, window, round.incidents);
+  }
+
+  /**
+   * Reads the lock operations that the workers recorded, and checks them for errors, such as two holders of the same
+   * lock.
+   */
+  async #collect(
+    contestants: readonly Contestant[],
+    rounds: ReadonlyMap<string, readonly MeasuredRound[]>,
+    { all }: ServersInUse,
+  ): Promise<void> {
+    this.context.observer.phase('collecting the records');
+    const { collect } = await lateModules();
+    const disturbed = await Promise.all(all.map((servers) => servers.disturbances()));
+    const disturbances = disturbed.flatMap(({ changes }) => changes);
+    const doubts = disturbed.flatMap((one) => one.doubts);
+    for (const { strategy, servers, keyPrefix } of contestants) {
+      const test = this.lockTests.get(strategy.label);
+      const measured = rounds.get(strategy.label)!.map((round) => ({
+        ...round,
+        measured: {
+          ...round.measured,
+          faults: withoutUnusedServers(round.measured.faults, strategy, servers, test),
+        },
+      }));
+      const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
+      const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);
+      const hasWaiters = measured.some((round) => round.measured.reports.some(({ stillWaiting }) => stillWaiting > 0));
+      const unreachable = await servers.unreachable();
+      this.serversOf.set(strategy.label, servers.servers);
+      for (const round of measured) {
+        // The servers are searched for forgotten keys only after the last measurement, so `keysLeft` is null for all
+        // other measurements.
+        const left: ServersAfterRun = {
+          keysLeft: round === measured.at(-1) ? keysLeft : null,
+          hasWaiters,
+          unreachable,
+          disturbances,
+          doubts,
+        };
+        await this.#judge(strategy, collect(round, left));
+      }
+    }
+  }
+
+  async #judge(strategy: StrategyPlan, data: RoundData): Promise<void> {
+    const { store } = this.context;
+    const { judgeRound } = await lateModules();
+    const { clientOptions } = data.round;
+    // Check the records before new files are written. If the disk is full, `store.write` moves the whole folder, and
+    // the records are no longer at their old path.
+    if (!hasJustBegun(data.round)) {
+      const earlier = this.judged.get(strategy.label) ?? [];
+      this.judged.set(strategy.label, [...earlier, await judgeRound(this.context, strategy, data)]);
+    }
+    const folder = `history/${data.folder}`;
+    data.kept.forEach((bytes, i) => store.write(`${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));
+    const { history } = data.round;
+    store.writeJson(`${folder}/round.json`, {
+      ...data.round,
+      history: { ...history, faults: history.faults.map(faultWithTarget) },
+    });
+    const { library, version } = clientOptions;
+    if (typeof library === 'string' && typeof version === 'string') this.clients[library] = version;
+  }
+
+  async #whyHopeless({ strategies }: Group, remaining: readonly Group[]): Promise<string | null> {
+    // Each lock of a ramp has ended at its own limit.
+    if (this.context.plan.rampToHz !== undefined) return null;
+    if (!this.context.plan.abortOnFail || (remaining.length === 0 && !this.#reachedLimit)) return null;
+    const [{ resultOf }, { whyHopeless }] = await Promise.all([lateModules(), import('./early-end.js')]);
+    const rounds = remaining.flatMap((group) => group.strategies.map(({ label }) => ({ label, repeat: group.repeat })));
+    for (const strategy of strategies)
+      for (const resultSoFar of resultOf(this.context, this, strategy, null)) {
+        const why = whyHopeless(this.context.plan, strategy, resultSoFar, rounds);
+        if (why !== null) return why;
+      }
+    return null;
+  }
+}
+
+/** People watch a run of this length in ms with other tools. */
+const longRunMs = 30_000;
+
+/** If a run is interrupted, shorter measurements than these are left out, because they say nothing about the lock. */
+const leastFreeMs = 100;
+const leastBusyMs = 1000;
+
+function hasJustBegun({ interrupted, measured, history: { windowNs } }: RoundData['round']): boolean {
+  return interrupted && measured.grants === 0 && (windowNs[1] - windowNs[0]) / 1e6 < leastBusyMs;
+}
+
+/**
+ * Normally, all strategies are measured together on the same servers. With faults, each strategy is measured alone,
+ * because a fault would also affect the other strategies.
+ */
+function groupsOf({ seed, strategies, repeat: repeats, faults }: Plan): readonly Group[] {
+  return Array.from({ length: repeats }, (_, at) => at + 1).flatMap((repeat) => {
+    if (faults.length === 0) return [{ strategies, repeat }];
+    const order = repeats > 1 ? shuffled(strategies, seededRandom(seed, `order of round ${repeat}`)) : strategies;
+    return order.map((strategy) => ({ strategies: [strategy], repeat }));
+  });
+}
+
+/** Returns text such as "starting 5 independent Redis servers". Empty if the strategies need no servers. */
+function serversText(strategies: readonly StrategyPlan[], hosts: ServerHosts): string {
+  const used = strategies.filter(({ topology }) => topology.kind !== 'none');
+  const listed = (verb: string, isExternal: boolean): string[] => {
+    const texts = used.filter(({ backend }) => hosts.isExternal(backend) === isExternal).map(describeServers);
+    return texts.length === 0 ? [] : [`${verb} ${[...new Set(texts)].join(', ')}`];
+  };
+  return [...listed('starting', false), ...listed('connecting to', true)].join(', ');
+}

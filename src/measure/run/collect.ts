@@ -1,0 +1,153 @@
+import type { GrantRows, History, NodeFailure } from '../../contract/index.js';
+import { existsSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { readConflicts } from '../record/cell.js';
+import type { ChunkSource } from '../record/chunk-places.js';
+import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
+import { Handoffs, ViolationSeries, OrphanedLocks } from './grant-counts.js';
+import { mergeHistograms, type Round, type RoundData } from '../record/round.js';
+import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
+import { readHistory } from '../record/stored-run.js';
+import type { WorkerReport } from '../worker/protocol.js';
+import type { MeasuredRound } from './measure.js';
+import { mergeErrors } from './window.js';
+import { Recovery } from '../metrics/recovery.js';
+import type { RoundSpec } from './round-spec.js';
+import { machineRounds } from './machine-results.js';
+import { WorstKeyGaps } from '../../judge/checks/shared/gaps.js';
+import { resourcesUsed } from './usage.js';
+
+export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
+
+export function collect({ spec, shared, measured, ...otherFields }: MeasuredRound, left: ServersAfterRun): RoundData {
+  const { reports } = measured;
+  const columns = shared.workers.map(workerColumns);
+  const nodeFailures = mergeNodeFailures(reports.map((report) => report.nodeFailures));
+  const total = (of: (report: WorkerReport) => number): number => reports.reduce((sum, report) => sum + of(report), 0);
+  const live = (at: number): number => columns.reduce((sum, worker) => sum + worker.live[at], 0);
+  const [openNs, closeNs] = controlOf(shared).window;
+  const stored: Pick<Round, 'history' | 'memory'> = {
+    history: {
+      counters: sumCounters(columns.map((worker) => worker.all)),
+      cell: spec.plan.isolate === 'thread' ? readConflicts(shared) : null,
+      waits: reports.flatMap((report) => report.waits),
+      windowNs: [openNs, closeNs],
+      lost: [...measured.lost, ...missingFolder(spec, reports)],
+      // A lock without timeouts does not notice a silent server.
+      silentServers: Math.max(
+        new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
+        new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
+      ),
+      ...left,
+      disturbances: [...measured.disturbances, ...left.disturbances],
+      doubts: [...left.doubts, ...missingCommands(spec, nodeFailures)],
+      standstillMs: measured.standstillMs,
+      longestLeaseMs: spec.servers.leaseFor(spec.plan.ttlMs).longestMs,
+      faults: [],
+    },
+    memory: resourceOf(spec, shared, reports),
+  };
+  const read = readHistory(spec.historyFolder!, stored, unwrittenChunks(reports));
+  const windowNs = [openNs, closeNs] as const;
+  const recoveries = measured.faults.map((fault) => new Recovery(fault, windowNs));
+  const handoffs = new Handoffs(read.rows.keys, windowNs);
+  const orphans = new OrphanedLocks(closeNs);
+  const unheld = new WorstKeyGaps(read, { ttlMs: spec.plan.ttlMs, retryMaxMs: spec.strategy.retry.maxMs });
+  const series = new ViolationSeries(read.rows.keys, otherFields.series, openNs);
+  readRows(read, [...recoveries, handoffs, orphans, unheld, series]);
+  const faults = recoveries.map((recovery) => recovery.result());
+  const history: History = { ...read, faults };
+  const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
+  // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
+  const alive = columns.filter((_, worker) => !dead.has(worker));
+  const sent = (what: 'commands' | 'roundTrips'): number | null =>
+    sumOfSent(
+      reports.map((report) => report[what]),
+      stored.history.counters.grants,
+    );
+  const round: Round = {
+    strategy: spec.strategy.label,
+    measurement: spec.measurement,
+    round: spec.round,
+    memory: stored.memory,
+    history: { ...stored.history, faults },
+    nodeNames: spec.servers.servers.map(({ name }) => name),
+    measured: sumCounters(columns.map((worker) => worker.measured)),
+    grantsInWindow: live(liveIndex.grantsInWindow),
+    startedInWindow: live(liveIndex.startedInWindow),
+    handoffs: handoffs.count,
+    grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
+    waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
+      [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),
+    ),
+    commands: sent('commands'),
+    roundTrips: sent('roundTrips'),
+    errors: mergeErrors(reports),
+    nodeFailures,
+    backlog: {
+      pending: total((report) => report.backlog.pending),
+      peak: Math.max(0, ...reports.map((report) => report.backlog.peak)),
+      dropped: total((report) => report.backlog.dropped),
+    },
+    orphans: orphans.result(),
+    unheld: unheld.result(),
+    resources: resourcesUsed({
+      ...measured,
+      windowMs: (closeNs - openNs) / 1e6,
+      grants: live(liveIndex.grantsInWindow),
+    }),
+    ...otherFields,
+    series: series.result(),
+    interrupted: spec.signal.aborted,
+  };
+  const kept = reports.flatMap((report) => report.kept);
+  return {
+    round,
+    folder: basename(spec.historyFolder!),
+    history,
+    kept,
+    histograms: mergeHistograms(columns.map((worker) => worker.histograms)),
+    machines: machineRounds(spec.plan, columns),
+  };
+}
+
+/** If a user's server lacks or forbids a command that the lock sends, the lock is not to blame for what follows. */
+function missingCommands({ plan, strategy, servers }: RoundSpec, failures: readonly NodeFailure[]): readonly string[] {
+  if (plan.external[strategy.backend] === undefined) return [];
+  return failures
+    .filter(({ code, message = '' }) => code === 'NOPERM' || /unknown (sub)?command/i.test(message))
+    .map(({ node, code, message = code }) => {
+      const answer = message.replace(/, with args beginning with.*/, '');
+      return `${servers.servers[node]?.name ?? 'a server'} refused a command of the lock: ${answer}`;
+    });
+}
+
+/** The workers keep their records in memory if they cannot write them. Otherwise, the records must be in the folder. */
+function missingFolder({ historyFolder }: RoundSpec, reports: readonly WorkerReport[]): readonly string[] {
+  if (existsSync(historyFolder!) || reports.some(({ kept }) => kept.length > 0)) return [];
+  const folder = dirname(dirname(historyFolder!));
+  return [
+    `the folder ${folder} was renamed, moved or deleted during the run. Repeat the run, and do not change the folder before it ends`,
+  ];
+}
+
+function readRows({ rows }: History, readers: readonly { rows(block: GrantRows): void }[]): void {
+  for (const block of rows.blocks()) for (const reader of readers) reader.rows(block);
+}
+
+function resourceOf({ plan }: RoundSpec, shared: SharedBuffers, reports: readonly WorkerReport[]): Round['memory'] {
+  if (plan.resource !== 'memory') return null;
+  return {
+    kind: 'memory',
+    believed: Array.from({ length: plan.keys }, (_, key) =>
+      reports.reduce((sum, report) => sum + report.expectedUpdates[key], 0),
+    ),
+    found: [...new Int32Array(shared.resource)],
+  };
+}
+
+function unwrittenChunks(reports: readonly WorkerReport[]): ChunkSource[] {
+  return reports.flatMap((report, worker) =>
+    report.kept.map((from) => ({ name: `the part of the records that worker ${worker} kept in memory`, from })),
+  );
+}

@@ -1,0 +1,281 @@
+/** Checks the recorded lock operations of a run, and creates the result with its exit code. */
+import {
+  errorCodes,
+  resultSchemaVersion,
+  type Check,
+  type CheckContext,
+  type Environment,
+  type LockbenchError,
+  type Plan,
+  type Result,
+  type RunResult,
+  type StrategyPlan,
+  type Workload,
+  exitCodes,
+  latencyNames,
+  type StoredHistograms,
+} from '../../contract/index.js';
+import { listPlugins } from '../../base/plugins.js';
+import { planFor, type BenchmarkContext } from './round-spec.js';
+import type { UncontendedResults } from './window.js';
+import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
+import { contextOf, judgeHistory, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { hasLostTooManyServers, invalidity, rateReached } from '../metrics/run-validity.js';
+import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
+import type { Round, RoundData } from '../record/round.js';
+import { comparisonsOf } from './ranking.js';
+import { detectionPower } from './detection.js';
+import { durabilityOf } from './durability.js';
+import { environment } from './environment.js';
+import { machineResults } from './machine-results.js';
+import { verdictOf, withTest, type LockTests } from './own-locks.js';
+import { summarise, type JudgedRound } from './summarise.js';
+import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../../base/earlier-names.js';
+import { formatSettingMs } from '../../base/units.js';
+import { encodeHistogram } from '../record/hdr.js';
+import type { RunStore } from '../record/run-folder.js';
+
+/** The keys of all maps are names of lock designs, such as `redlock@fanout=sequential`. */
+export interface Rounds {
+  readonly judged: ReadonlyMap<string, readonly JudgedRound[]>;
+  readonly free: ReadonlyMap<string, UncontendedResults>;
+  readonly serversOf: ReadonlyMap<string, Environment['servers']>;
+  readonly clients: Environment['clients'];
+  readonly lockTests: LockTests;
+}
+
+export interface Ending {
+  readonly startedAt: Date;
+  readonly warnings: readonly string[];
+  readonly failure: LockbenchError | null;
+  readonly endedEarly: string | null;
+  readonly control: boolean;
+  readonly interruptedExitCode: number;
+}
+
+export function contextOfRound(
+  plan: Plan,
+  strategy: StrategyPlan,
+  { harm }: Pick<Workload, 'harm'>,
+  { measurement, nodeNames }: Pick<Round, 'measurement' | 'nodeNames'>,
+): CheckContext {
+  const own = planFor(plan, measurement, strategy);
+  return contextOf(own, strategy, own.workload === plan.workload ? harm : null, nodeNames);
+}
+
+export async function judgeRound(
+  { plan, workload }: BenchmarkContext,
+  strategy: StrategyPlan,
+  { round, histograms, history, machines }: RoundData,
+): Promise<JudgedRound> {
+  const checks = await listPlugins<Check>('check');
+  const verdicts = judgeHistory(checks, history, contextOfRound(plan, strategy, workload, round));
+  const { resource } = history;
+  return {
+    round,
+    histograms,
+    machines,
+    verdicts,
+    harm: countHarm(resource),
+    refusedOperations: countRefused(resource),
+  };
+}
+
+/**
+ * Returns an array with the result of one lock design, or an empty array if it was not measured. `power` says how many
+ * errors the checks found in a test without a lock.
+ */
+export function resultOf(
+  { plan, workload, machines }: BenchmarkContext,
+  { judged, free, serversOf, lockTests }: Pick<Rounds, 'judged' | 'free' | 'serversOf' | 'lockTests'>,
+  strategy: StrategyPlan,
+  power: RunResult['detectionPower'],
+): RunResult[] {
+  const rounds = judged.get(strategy.label) ?? [];
+  const freeKeys = free.get(strategy.label) ?? null;
+  if (rounds.length === 0 && freeKeys === null) return [];
+  const durability = durabilityOf(serversOf.get(strategy.label) ?? [], strategy.claims);
+  const detection = strategy.name === 'none' ? null : power;
+  const tested = withTest(strategy, lockTests);
+  const summary = summarise(plan, tested, { rounds, free: freeKeys }, detection, durability, workload.harm);
+  const lockTest = lockTests.get(strategy.label) ?? null;
+  const judgedRun =
+    lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
+  // The thresholds come last, because `violations` includes the mistakes that the test of the lock has found.
+  const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
+  const result = { ...judgedRun, thresholds };
+  return [
+    machines === null ? result : { ...result, machines: machineResults(plan, strategy, rounds, machines.members) },
+  ];
+}
+
+/** Returns the largest group of servers, and one group of each other product. */
+function mostServers({ serversOf }: Rounds): Environment['servers'] {
+  const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
+  return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();
+}
+
+export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: Ending): Promise<Result> {
+  const { plan, store, signal } = parts;
+  const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;
+  const isPossible = !signal.aborted && failure === null && parts.machines?.isComplete !== false;
+  const power = control && isPossible ? await detectionPower(parts) : null;
+  const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power));
+  const interrupted = signal.aborted;
+  const judged = [...rounds.judged.values()].flat();
+  const lost = judged.some(({ round }) => round.history.lost.length > 0);
+  const result: Result = {
+    schemaVersion: resultSchemaVersion,
+    seed: plan.seed,
+    partial: interrupted || lost || failure !== null || endedEarly !== null || runs.some(hasLostTooManyServers),
+    endedEarly,
+    exitCode: interrupted ? interruptedExitCode : failure !== null ? errorCodes[failure.code] : exitCodeOf(runs, lost),
+    startedAt: startedAt.toISOString(),
+    folder: store.where,
+    environment: environment(mostServers(rounds), rounds.clients),
+    warnings: [
+      ...warnings,
+      ...(interrupted || failure !== null ? unmeasured(plan, runs) : []),
+      ...warningsOf(plan, runs),
+    ],
+    runs,
+    comparisons: comparisonsOf(runs, plan.measurements),
+  };
+  return writeResult(store, result, judged);
+}
+
+/**
+ * Returns the exit code of the most serious problem. A broken lock comes first, then a run that is not valid, and then
+ * a threshold that was not met.
+ */
+export function exitCodeOf(runs: readonly RunResult[], lost: boolean): number {
+  if (runs.some((run) => run.verdicts.some(isViolation))) return exitCodes.violation;
+  if (lost || runs.some((run) => invalidity(run).length > 0)) return exitCodes.invalid;
+  if (runs.some((run) => run.thresholds.some(({ ok }) => !ok))) return exitCodes.threshold;
+  return exitCodes.ok;
+}
+
+/** Returns a sentence for each part of the plan that a run did not reach before its end. */
+function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult[]): string[] {
+  if (runs.length === 0) return [];
+  return strategies.flatMap(({ label }) => {
+    const run = runs.find(({ strategy }) => strategy === label);
+    if (run === undefined) return [`${label}: this lock was not measured`];
+    const isPlanned = measurements.some(({ name }) => name === 'hot');
+    return run.repeats.length > 0 || !isPlanned
+      ? []
+      : [`${label}: the part in which clients compete for the same lock was not measured`];
+  });
+}
+
+function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
+  const unreached = runs
+    .filter((run) => !rateReached(run))
+    .map(
+      (run) =>
+        `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${run.load.targetHz} ` +
+        `times per second, but reached only ${run.load.achievedHz?.toFixed(0)}`,
+    );
+  const empty = runs
+    .filter((run) => run.grants === 0 && run.repeats.length > 0)
+    .map(
+      (run) =>
+        `${run.strategy}: there are no latencies or rates, because no client got the lock during the measurement`,
+    );
+  const unextended = runs
+    .filter((run) => plan.extendEveryMs !== null && run.grants > 0 && run.latencyUs.extend.count === 0)
+    .map(
+      (run) =>
+        `${run.strategy}: no lease was extended. Either this lock cannot extend leases, or no client held it for ` +
+        `${formatSettingMs(plan.extendEveryMs ?? 0)}. In the second case, use a longer --hold`,
+    );
+  return [...unreached, ...empty, ...unextended, ...leaseWarnings(plan, runs), ...timeoutWarnings(plan, runs)];
+}
+
+/** Warns if the work of a holder takes longer than its lease, because the lock is then not held for this time. */
+function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly RunResult[]): string[] {
+  return runs.flatMap(({ strategy, holdMs, ttlMs, holder, options, claims: { expires, lease } }) => {
+    const extensions = Number(options['maxExtensions'] ?? maxExtensions);
+    const isExtended = extendEveryMs !== null && extendEveryMs < ttlMs;
+    const leaseMs = isExtended ? ttlMs + extensions * extendEveryMs : ttlMs;
+    if (!expires || lease !== undefined || holdMs <= leaseMs) return [];
+    const consequence = holder === 'guarded' ? 'stopped their work then' : 'continued to work without the lock';
+    return [
+      `${strategy}: no client held the lock for the ${formatSettingMs(holdMs)} of --hold, because each lease ended after ` +
+        `${formatSettingMs(leaseMs)}. The clients ${consequence}. Use ${isExtended ? 'a larger --max-extensions' : '--auto-extend'}, or a longer --ttl`,
+    ];
+  });
+}
+
+/**
+ * Warns if the simulated network latency is at least as long as the timeout of the lock, because every request then
+ * fails.
+ */
+function timeoutWarnings({ latencyMs }: Plan, runs: readonly RunResult[]): string[] {
+  return runs.flatMap(({ strategy, options, nodes }) => {
+    const option = 'nodeTimeout' in options ? 'nodeTimeout' : 'timeout';
+    const timeoutMs = Number(options[option] ?? Infinity);
+    const roundTripsMs = Array.from({ length: nodes }, (_, at) => latencyMs[Math.min(at, latencyMs.length - 1)] ?? 0);
+    const servers = roundTripsMs.flatMap((ms, at) => (ms >= timeoutMs ? [at + 1] : []));
+    if (servers.length === 0) return [];
+    return [
+      `${strategy}: ${servers.length === 1 ? 'server' : 'servers'} ${servers.join(', ')} cannot answer in time, because ` +
+        `--latency is not shorter than the timeout of ${timeoutMs} ms. Use a larger ${option} for this lock`,
+    ];
+  });
+}
+
+/**
+ * Writes the result files, and returns the result with the path of their folder. If the files cannot be written to the
+ * requested folder, a successful run gets exit code 3.
+ */
+function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRound[]): Result {
+  store.writeJson('environment.json', result.environment);
+  store.writeJson('histograms.json', storedHistograms(rounds));
+  store.writeJson(
+    'series.json',
+    rounds.map(({ round }) => ({ strategy: round.strategy, round: round.round, series: round.series })),
+  );
+  store.writeJson(
+    'faults.json',
+    rounds.map(({ round }) => ({
+      strategy: round.strategy,
+      round: round.round,
+      faults: round.history.faults.map(faultWithTarget),
+    })),
+  );
+  store.writeJson(
+    'verdicts.json',
+    rounds.map(({ round, verdicts }) => ({
+      strategy: round.strategy,
+      round: round.round,
+      verdicts: verdictsWithEarlierNames(verdicts),
+    })),
+  );
+  const stored = (): Result => {
+    const exitCode = result.exitCode === exitCodes.ok && !store.isAsRequested ? exitCodes.environment : result.exitCode;
+    return { ...result, exitCode, folder: store.where };
+  };
+  store.writeJson('summary.json', withEarlierNames(stored()));
+  return stored();
+}
+
+function storedHistograms(rounds: readonly JudgedRound[]): StoredHistograms[] {
+  const firstNs = Math.min(...rounds.map(({ round }) => round.history.windowNs[0]));
+  // Leave out the measurement `late`, in which some holders release their lock too late on purpose. Its latencies do
+  // not show how fast the lock is.
+  const timed = rounds.filter(({ round }) => round.measurement !== 'late');
+  return timed.map(({ round, histograms }) => {
+    const [openNs, closeNs] = round.history.windowNs;
+    return {
+      strategy: round.strategy,
+      round: round.round,
+      unit: 'ns',
+      startMs: (openNs - firstNs) / 1e6,
+      durationMs: (closeNs - openNs) / 1e6,
+      histograms: Object.fromEntries(
+        latencyNames.map((name) => [name, encodeHistogram(histograms[name])]),
+      ) as StoredHistograms['histograms'],
+    };
+  });
+}

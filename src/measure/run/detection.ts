@@ -1,0 +1,81 @@
+/**
+ * Runs the benchmark for a short time without any lock, and counts how often two clients work at the same time. If this
+ * never happens, the benchmark cannot show that a lock works.
+ */
+import type { GrantHistory, LockStrategy, Plan, RunResult, StrategyPlan } from '../../contract/index.js';
+import { omit } from '../../base/omit.js';
+import { loadPlugin } from '../../base/plugins.js';
+import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';
+import { type BenchmarkContext, type RoundSpec, planFor } from './round-spec.js';
+import { killWorkers, startWorkers } from '../worker/start-workers.js';
+import { noServers } from './servers-in-use.js';
+import { silent } from '../../base/observer.js';
+import { collect } from './collect.js';
+import { direct } from '../../faults/shared/server-links.js';
+import { runRound } from './run-round.js';
+
+const leastMs = 300;
+const mostMs = 2000;
+/** Minimum number of granted locks. With fewer locks, the calculated error rate is not reliable. */
+const leastGrants = 20;
+
+function controlMs({ thinkMs, holdMs, rateHz }: Plan): number {
+  const cycleMs = rateHz === null ? thinkMs + holdMs : (1000 * leastGrants) / rateHz;
+  return Math.min(mostMs, Math.max(leastMs, 5 * cycleMs));
+}
+
+/**
+ * Measures how often the checks find an error if there is no lock. Returns null if this cannot be measured, for example
+ * because too few locks were granted.
+ */
+export async function detectionPower(parts: BenchmarkContext): Promise<RunResult['detectionPower']> {
+  const [first] = parts.plan.strategies;
+  if (parts.plan.strategies.every((strategy) => strategy.name === 'none')) return null;
+  const none = await loadPlugin<LockStrategy>('strategy', 'none');
+  const topology = { kind: 'none', nodes: 0, replicas: 0 } as const;
+  const judgement = none.judge({}, topology);
+  if ('refused' in judgement) return null;
+  const strategy: StrategyPlan = {
+    ...omit(first, 'env'),
+    label: 'none',
+    name: 'none',
+    file: null,
+    options: {},
+    backend: none.backend,
+    library: null,
+    client: 'pipelined',
+    topology,
+    claims: judgement.claims,
+    leastTtlMs: 0,
+    redisKeys: {},
+  };
+  const measured = planFor(parts.plan, parts.plan.measurements.find(({ name }) => name !== 'free')!.name, strategy);
+  // Clients compete most at the end of a ramp.
+  const own = { ...omit(measured, 'rampToHz'), rateHz: measured.rampToHz ?? measured.rateHz };
+  const startedWorkers = startWorkers(own, strategy, parts.machines);
+  const spec: RoundSpec = {
+    ...parts,
+    plan: { ...own, warmupMs: 0, durationMs: controlMs(own), operations: null, faults: [], latencyMs: [] },
+    strategy,
+    measurement: 'chosen',
+    round: 0,
+    historyFolder: parts.store.historyFolder('control'),
+    servers: noServers,
+    serverLinks: direct([]),
+    startedWorkers,
+    logFile: parts.store.logFile,
+    secondsFolder: null,
+    observer: silent,
+    doubleGrantLimit: Infinity,
+  };
+  const rows = await rowsOf(spec).finally(() => void killWorkers(startedWorkers));
+  if (rows.count < leastGrants) return null;
+  const sweep = new OverlapSweep(rows.keys);
+  for (const block of rows.blocks()) sweep.rows(block);
+  return { grants: rows.count, violationsPer1000: (1000 * sweep.brokenLeases) / rows.count };
+}
+
+async function rowsOf(spec: RoundSpec): Promise<GrantHistory> {
+  const serverState = { keysLeft: null, unreachable: [], disturbances: [], doubts: [] };
+  return collect(await runRound(spec), serverState).history.rows;
+}

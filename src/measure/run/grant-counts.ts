@@ -1,0 +1,101 @@
+/**
+ * Calculates statistics from the recorded locks, such as the number of hand-offs. The records must be sorted by the
+ * time at which the lock was granted.
+ */
+import { type GrantRows, type SeriesPoint, rowFlags, type RunResult } from '../../contract/index.js';
+import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';
+
+/**
+ * Counts how often two clients held the same lock, for each interval of the measurement. This count is more exact than
+ * the one that is shown during the run.
+ */
+export class ViolationSeries {
+  readonly #sweep: OverlapSweep;
+  readonly #points: SeriesPoint[];
+  #at = 0;
+
+  constructor(keys: number, series: readonly SeriesPoint[], openNs: number) {
+    this.#points = series.map((point) => ({ ...point, violations: 0, violationMs: null }));
+    this.#sweep = new OverlapSweep(keys, (atNs) => this.#found((atNs - openNs) / 1e6));
+  }
+
+  rows(block: GrantRows): void {
+    this.#sweep.rows(block);
+  }
+
+  result(): readonly SeriesPoint[] {
+    return this.#points;
+  }
+
+  #found(ms: number): void {
+    if (ms < 0) return;
+    while (this.#at < this.#points.length && ms >= this.#points[this.#at].tMs) this.#at += 1;
+    const point = this.#points.at(this.#at);
+    if (point === undefined) return;
+    const violationMs = point.violationMs ?? ms;
+    this.#points[this.#at] = { ...point, violations: point.violations + 1, violationMs };
+  }
+}
+
+/** Counts hand-offs. A hand-off means that the lock goes to another client than before. */
+export class Handoffs {
+  count = 0;
+  readonly #last: Int32Array;
+
+  constructor(
+    keys: number,
+    private readonly windowNs: readonly [openNs: number, closeNs: number],
+  ) {
+    this.#last = new Int32Array(keys).fill(-1);
+  }
+
+  rows({ count, key, contender, enterNs, flags }: GrantRows): void {
+    const [openNs, closeNs] = this.windowNs;
+    for (let row = 0; row < count; row += 1) {
+      if ((flags[row] & rowFlags.unknown) !== 0) continue;
+      const before = this.#last[key[row]];
+      this.#last[key[row]] = contender[row];
+      const inWindow = enterNs[row] >= openNs && enterNs[row] < closeNs;
+      if (inWindow && before >= 0 && before !== contender[row]) this.count += 1;
+    }
+  }
+}
+
+interface DeadHolder {
+  readonly key: number;
+  readonly contender: number;
+  readonly leftNs: number;
+}
+
+/** Counts the locks that crashed clients did not release, and measures how long these locks blocked other clients. */
+export class OrphanedLocks {
+  readonly dead: DeadHolder[] = [];
+  #waiting: DeadHolder[] = [];
+  #longestNs = 0;
+
+  constructor(private readonly closeNs: number) {}
+
+  rows({ count, key, contender, enterNs, leaveNs, flags }: GrantRows): void {
+    for (let row = 0; row < count; row += 1) {
+      if (this.#waiting.length > 0 && (flags[row] & rowFlags.unknown) === 0) this.#grantedAgain(key[row], enterNs[row]);
+      if ((flags[row] & rowFlags.open) === 0) continue;
+      const one = { key: key[row], contender: contender[row], leftNs: leaveNs[row] };
+      this.dead.push(one);
+      this.#waiting.push(one);
+    }
+  }
+
+  /** If a lock was never granted again, it counts as blocked until the end of the measurement. */
+  result(): RunResult['orphans'] {
+    for (const key of new Set(this.#waiting.map((one) => one.key))) this.#grantedAgain(key, Infinity);
+    return { count: this.dead.length, longestMs: this.#longestNs / 1e6 };
+  }
+
+  #grantedAgain(key: number, enterNs: number): void {
+    this.#waiting = this.#waiting.filter((one) => {
+      if (one.key !== key || enterNs <= one.leftNs) return true;
+      this.#longestNs = Math.max(this.#longestNs, Math.min(enterNs, this.closeNs) - one.leftNs);
+      return false;
+    });
+  }
+}

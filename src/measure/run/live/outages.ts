@@ -1,0 +1,76 @@
+/** Finds the times in which no client got a lock, and asks the servers meanwhile whether they answer. */
+import type { Outage, Plan } from '../../../contract/index.js';
+import type { Observer } from '../../../base/observer.js';
+import { longestFirst } from '../../../base/outages.js';
+import { formatMs } from '../../../base/units.js';
+
+/** The servers are asked after this time in ms without a grant, beside the usual time between two grants. */
+const suspectMs = 300;
+const askEveryMs = 1000;
+const leastOutageMs = 1000;
+/** If lockbench itself stands still for this time in ms, a missing answer proves nothing. */
+const standstillMs = 200;
+/** Workers on other machines report their grants only once per second. */
+const remoteLagMs = 1500;
+const mostOutages = 50;
+
+export class OutageWatch {
+  #outages: Outage[] = [];
+  #grants = 0;
+  #sinceMs = 0;
+  #lookedMs = 0;
+  #askedMs = -Infinity;
+  #stoodStillMs = -Infinity;
+  #isWaiting = false;
+  #silent = new Set<string>();
+  readonly #quietMs: number;
+
+  /** `silentServers` resolves with the names of the servers that do not answer. */
+  constructor(
+    private readonly plan: Plan,
+    private readonly silentServers: () => Promise<readonly string[]>,
+    private readonly onEvent: NonNullable<Observer['event']>,
+  ) {
+    const pauseMs = plan.rateHz === null ? 1.5 * plan.thinkMs : 1000 / plan.rateHz;
+    this.#quietMs = plan.holdMs + pauseMs + (plan.machines === undefined ? 0 : remoteLagMs);
+  }
+
+  look(atMs: number, grants: number, isWaiting: boolean): void {
+    if (atMs - this.#lookedMs > standstillMs) this.#stoodStillMs = atMs;
+    this.#lookedMs = atMs;
+    if (grants > this.#grants) {
+      this.#close(atMs);
+      [this.#grants, this.#sinceMs, this.#isWaiting] = [grants, atMs, false];
+      return;
+    }
+    this.#isWaiting = isWaiting;
+    // A planned fault explains itself.
+    if (this.plan.faults.length > 0 || atMs < this.#sinceMs + this.#quietMs + suspectMs) return;
+    if (atMs > this.#askedMs + askEveryMs) void this.#ask((this.#askedMs = atMs));
+  }
+
+  /** Returns the longest outages, in the order of their times. */
+  end(atMs: number): readonly Outage[] {
+    this.#close(atMs);
+    return this.#outages.toSorted((a, b) => a.fromMs - b.fromMs);
+  }
+
+  async #ask(askedMs: number): Promise<void> {
+    const names = await this.silentServers();
+    if (names.length === 0 || this.#sinceMs > askedMs || this.#stoodStillMs > askedMs) return;
+    if (this.#silent.size === 0) this.onEvent(`no answer from ${names.join(', ')}, and no client gets a lock`);
+    for (const name of names) this.#silent.add(name);
+  }
+
+  #close(untilMs: number): void {
+    const ms = untilMs - this.#sinceMs;
+    const silentServers = [...this.#silent];
+    if (silentServers.length === 0 && !(this.#isWaiting && ms > this.#quietMs + leastOutageMs)) return;
+    if (silentServers.length > 0) this.onEvent(`no client got a lock for ${formatMs(ms)}`);
+    this.#silent = new Set();
+    this.#outages = longestFirst([
+      ...this.#outages,
+      { fromMs: Math.round(this.#sinceMs), untilMs: Math.round(untilMs), silentServers },
+    ]).slice(0, mostOutages);
+  }
+}

@@ -1,0 +1,34 @@
+/** Writes one row for each second at once, as CSV and as JSON lines, so that other tools can read it and a crash loses nothing. */
+import { appendFileSync, existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { csvLine } from '../../../base/csv.js';
+import { wantedHz } from '../../../base/ramp.js';
+import type { RoundSpec } from '../round-spec.js';
+import { quantileUs, type Snapshot } from './snapshot.js';
+
+/** `endsAt`: the time of day of the snapshot `to`. */
+export function writeSecond(folder: string, spec: RoundSpec, from: Snapshot, to: Snapshot, endsAt: Date): void {
+  const wanted = wantedHz(spec.plan, from.atMs, to.atMs);
+  const row = {
+    time: endsAt.toISOString(),
+    strategy: spec.strategy.label,
+    measurement: spec.measurement,
+    round: spec.round,
+    durationMs: Math.round(to.atMs - from.atMs),
+    wantedHz: wanted === null ? null : Number(wanted.toPrecision(6)),
+    grants: to.grants - from.grants,
+    failed: to.failed - from.failed,
+    errors: to.errors - from.errors,
+    p50Us: quantileUs(from, to, 0.5),
+    p90Us: quantileUs(from, to, 0.9),
+    p99Us: quantileUs(from, to, 0.99),
+    maxUs: quantileUs(from, to, 1),
+  };
+  const csv = join(folder, 'seconds.csv');
+  try {
+    appendFileSync(csv, `${existsSync(csv) ? '' : csvLine(Object.keys(row))}${csvLine(Object.values(row))}`);
+    appendFileSync(join(folder, 'seconds.jsonl'), `${JSON.stringify(row)}\n`);
+  } catch {
+    // The measurement goes on without its folder. The report says if the results cannot be stored.
+  }
+}

@@ -1,0 +1,72 @@
+/** The points of the chart over time. Their number is limited, so they need the same memory in a run of any length. */
+import { wantedHz } from '../../../base/ramp.js';
+import type { Plan, SeriesPoint } from '../../../contract/index.js';
+import { quantileUs, type Snapshot } from './snapshot.js';
+
+const percentiles = [
+  ['p50Us', 0.5],
+  ['p90Us', 0.9],
+  ['p99Us', 0.99],
+] as const;
+
+/** A slice is a row of points that have enough samples for a percentile together. Each of them gets its value. */
+interface SliceStart {
+  readonly snapshot: Snapshot;
+  readonly point: number;
+}
+
+export class Series {
+  readonly points: { -readonly [Field in keyof SeriesPoint]: SeriesPoint[Field] }[] = [];
+  #last: Snapshot;
+  /** For each percentile: the start of the last complete slice, and of the open one. */
+  readonly #starts: { complete: SliceStart; open: SliceStart }[];
+
+  constructor(
+    private readonly plan: Plan,
+    first: Snapshot,
+  ) {
+    this.#last = first;
+    const start = { snapshot: first, point: 0 };
+    this.#starts = percentiles.map(() => ({ complete: start, open: start }));
+  }
+
+  get last(): Snapshot {
+    return this.#last;
+  }
+
+  add(now: Snapshot, limitedBy: NonNullable<SeriesPoint['limitedBy']>): void {
+    const last = this.#last;
+    const wanted = wantedHz(this.plan, last.atMs, now.atMs);
+    this.points.push({
+      tMs: Math.round(now.atMs),
+      grants: now.grants - last.grants,
+      ...(wanted === null ? {} : { wantedHz: wanted }),
+      failed: now.failed - last.failed,
+      errors: now.errors - last.errors,
+      p50Us: null,
+      p90Us: null,
+      p99Us: null,
+      limitedBy,
+      // The check of the records fills these in.
+      violations: 0,
+      violationMs: null,
+    });
+    this.#last = now;
+    for (const [at, starts] of this.#starts.entries())
+      if (this.#fill(at, starts.open))
+        this.#starts[at] = { complete: starts.open, open: { snapshot: now, point: this.points.length } };
+  }
+
+  /** Adds the last points, which have too few samples, to the slice before them. */
+  end(): void {
+    for (const [at, { complete, open }] of this.#starts.entries())
+      if (open.point < this.points.length) this.#fill(at, complete);
+  }
+
+  #fill(percentile: number, { snapshot, point }: SliceStart): boolean {
+    const [field, ratio] = percentiles[percentile]!;
+    const us = quantileUs(snapshot, this.#last, ratio);
+    for (const one of us === null ? [] : this.points.slice(point)) one[field] = us;
+    return us !== null;
+  }
+}

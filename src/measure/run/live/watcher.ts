@@ -1,0 +1,183 @@
+/** Follows a measurement while it runs: for the terminal, for the files with each second, and for the chart over time. */
+import { nowNs, wallClockIn } from '../../../base/clock.js';
+import type { MachineTick } from '../../../base/observer.js';
+import { wantedHz } from '../../../base/ramp.js';
+import type { Course, SeriesPoint } from '../../../contract/index.js';
+import {
+  controlIndex,
+  controlOf,
+  liveIndex,
+  windowIndex,
+  workerColumns,
+  type Control,
+  type SharedBuffers,
+  type WorkerColumns,
+} from '../../record/shared.js';
+import { workersByMachine, type RoundSpec } from '../round-spec.js';
+import { limitBetween, sampleUsage, type UsageSample } from '../usage.js';
+import { OutageWatch } from './outages.js';
+import type { RampLimits } from './ramp-limits.js';
+import { writeSecond } from './seconds-files.js';
+import { Series } from './series.js';
+import { liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './snapshot.js';
+
+const maxPoints = 120;
+const leastIntervalMs = 250;
+/** The terminal shows the figures of so many seconds, and the rates of more. */
+const recentSeconds = 5;
+const curveSeconds = 16;
+
+/** Everything that exists only after the start of the measurement. */
+interface Open {
+  /** Has no grants and no response times. */
+  readonly first: Snapshot;
+  readonly startedAt: Date;
+  readonly series: Series;
+  /** The snapshots at the ends of the last seconds. */
+  readonly seconds: Snapshot[];
+  usage: UsageSample;
+  shownMs: number;
+}
+
+export class Watcher {
+  readonly #workers: readonly WorkerColumns[];
+  readonly #control: Control;
+  readonly #intervalMs: number;
+  readonly #outages: OutageWatch;
+  readonly #recentHz: number[] = [];
+  #open: Open | null = null;
+
+  constructor(
+    buffers: SharedBuffers,
+    private readonly spec: RoundSpec,
+    private readonly ramp: RampLimits | null,
+  ) {
+    const { plan, servers, observer, strategy } = spec;
+    this.#workers = buffers.workers.map(workerColumns);
+    this.#control = controlOf(buffers);
+    const isSlow = plan.machines !== undefined || (plan.durationMs >= 5000 && plan.faults.length === 0);
+    this.#intervalMs = Math.max(isSlow ? 1000 : leastIntervalMs, plan.durationMs / maxPoints);
+    const onEvent = (text: string): void => observer.event?.(`${strategy.label}: ${text}`);
+    this.#outages = new OutageWatch(plan, () => servers.silent(), onEvent);
+  }
+
+  get doubleGrants(): number {
+    return this.#control.words[controlIndex.doubleGrants];
+  }
+
+  /** True if a ramp has reached a rate at which a threshold fails. */
+  get isPastLimit(): boolean {
+    return this.ramp?.hasFailed === true;
+  }
+
+  /** Must be called at short intervals. */
+  look(): void {
+    const { window } = this.#control;
+    const now = nowNs();
+    // `end` adds the last figures, when all workers have sent them.
+    if (now < window[windowIndex.openNs] || now >= window[windowIndex.closeNs]) return;
+    const atMs = (now - window[windowIndex.openNs]) / 1e6;
+    const open = (this.#open ??= this.#begin(atMs));
+    const total = (index: number): number => liveTotal(this.#workers, index);
+    this.#outages.look(atMs, total(liveIndex.grantsInWindow), total(liveIndex.pending) > 0);
+    const secondOf = (ms: number): number => Math.floor((open.startedAt.getTime() + ms) / 1000);
+    const isSecondDue = secondOf(atMs) > secondOf(open.seconds.at(-1)!.atMs);
+    const isPointDue = atMs >= (Math.floor(open.series.last.atMs / this.#intervalMs) + 1) * this.#intervalMs;
+    const isTickDue = atMs >= open.shownMs + leastIntervalMs;
+    if (!isSecondDue && !isPointDue && !isTickDue) return;
+    const snapshot = takeSnapshot(this.#workers, atMs);
+    if (isSecondDue) {
+      this.#addSecond(open, snapshot);
+      // Not in `end`, because one fast request in the short rest of the last second would cancel a limit.
+      this.ramp?.look(open.first, snapshot);
+    }
+    // The last point must not be very short, because its rate would be random.
+    if (isPointDue && atMs < this.spec.plan.durationMs - this.#intervalMs / 2) this.#addPoint(open, snapshot);
+    if (isTickDue) this.#show(open, snapshot);
+  }
+
+  end(): { readonly series: readonly SeriesPoint[]; readonly course?: Course } {
+    const open = this.#open;
+    if (open === null) return { series: [] };
+    const { window } = this.#control;
+    const atMs = (Math.min(nowNs(), window[windowIndex.closeNs]) - window[windowIndex.openNs]) / 1e6;
+    const snapshot = takeSnapshot(this.#workers, atMs);
+    if (atMs > open.seconds.at(-1)!.atMs) this.#addSecond(open, snapshot);
+    if (atMs > open.series.last.atMs) this.#addPoint(open, snapshot);
+    open.series.end();
+    const { startedAt, series } = open;
+    const course = {
+      startedAt: startedAt.toISOString(),
+      outages: this.#outages.end(atMs),
+      limits: this.ramp?.limits ?? [],
+    };
+    return { series: series.points, course };
+  }
+
+  #begin(atMs: number): Open {
+    const { plan, servers } = this.spec;
+    const { response, ...counters } = takeSnapshot(this.#workers, 0);
+    const first = { ...counters, grants: 0, responses: 0, response: response.fill(0) };
+    return {
+      first,
+      startedAt: wallClockIn(-atMs),
+      series: new Series(plan, first),
+      seconds: [first],
+      usage: sampleUsage(servers.families),
+      shownMs: 0,
+    };
+  }
+
+  #addSecond({ seconds }: Open, now: Snapshot): void {
+    const { spec } = this;
+    const last = seconds.at(-1)!;
+    const atMs = (nowNs() - this.#control.window[windowIndex.openNs]) / 1e6;
+    if (spec.secondsFolder !== null) writeSecond(spec.secondsFolder, spec, last, now, wallClockIn(now.atMs - atMs));
+    if (this.#recentHz.push(rateHzOf(last, now)) > curveSeconds) this.#recentHz.shift();
+    if (seconds.push(now) > recentSeconds) seconds.shift();
+  }
+
+  #addPoint(open: Open, now: Snapshot): void {
+    const { last } = open.series;
+    const usage = sampleUsage(this.spec.servers.families);
+    const ms = now.atMs - last.atMs;
+    const busy = Math.max(...now.busyMs.map((busyMs, worker) => (busyMs - last.busyMs[worker]) / ms));
+    open.series.add(now, limitBetween(open.usage, usage, ms, busy));
+    open.usage = usage;
+  }
+
+  #show(open: Open, now: Snapshot): void {
+    const { plan, strategy, observer, machines } = this.spec;
+    const { durationMs, operations } = plan;
+    const { words } = this.#control;
+    const recent = open.seconds[0]!;
+    const violations = this.doubleGrants + words[controlIndex.overstays];
+    const wanted = wantedHz(plan, now.atMs, now.atMs);
+    open.shownMs = now.atMs;
+    observer.tick({
+      label: strategy.label,
+      elapsedMs: now.atMs,
+      totalMs: operations === null ? durationMs : null,
+      ...(operations === null ? {} : { done: Math.min(now.grants, operations), total: operations }),
+      grants: now.grants,
+      // Other machines send their figures only once per second.
+      rateHz: rateHzOf(machines === null ? (open.seconds.at(-2) ?? recent) : recent, now),
+      ...(wanted === null ? {} : { wantedHz: wanted }),
+      p50Us: quantileUs(recent, now, 0.5),
+      p90Us: quantileUs(recent, now, 0.9),
+      p99Us: quantileUs(recent, now, 0.99),
+      errors: now.errors - recent.errors,
+      recentHz: [...this.#recentHz],
+      violations: violations === 0 && plan.isolate === 'process' ? null : violations,
+      ...(machines === null || now.grants === 0 ? {} : { machines: this.#machineTicks(open.first, now.atMs) }),
+    });
+  }
+
+  #machineTicks(first: Snapshot, atMs: number): readonly MachineTick[] {
+    const { members } = this.spec.machines!;
+    return workersByMachine(members.length, this.#workers).map((workers, at) => {
+      const now = takeSnapshot(workers, atMs);
+      return { name: members[at].name, rateHz: rateHzOf(first, now), p50Us: quantileUs(first, now, 0.5) };
+    });
+  }
+}

@@ -1,0 +1,183 @@
+import { delay, nowNs, wallClock } from '../../base/clock.js';
+import type { Plan } from '../../contract/index.js';
+import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
+import type { Round } from '../record/round.js';
+import type { WorkerReport } from '../worker/protocol.js';
+import { ClockWatch } from './clock-watch.js';
+import type { WorkerPool } from '../worker/worker-pool.js';
+import type { FaultSchedule } from '../../faults/shared/fault-schedule.js';
+import type { RoundSpec } from './round-spec.js';
+import { sampleUsage, type UsageSample } from './usage.js';
+import type { Watcher } from './live/watcher.js';
+import { isUnanswered } from '../record/counters.js';
+
+const pollMs = 20;
+/** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
+const openingMs = 20;
+/** Like `openingMs`, for workers on other machines, because messages to them take longer. */
+const remoteOpeningMs = 150;
+/**
+ * If a measurement must end early, the workers get a message this many ms before the new end. All of them then stop at
+ * the same time.
+ */
+const noticeMs = 20;
+const remoteNoticeMs = 150;
+/** Maximum time in ms to wait for unfinished operations after the measurement. */
+const drainMs = 2000;
+/**
+ * With `--abort-on-fail`, a measurement takes at least this many ms. A shorter one would have too little data to show
+ * what went wrong.
+ */
+const leastWindowMs = 500;
+
+export interface Measured {
+  readonly begin: UsageSample;
+  readonly end: UsageSample;
+  readonly serverCpuMs: readonly number[];
+  readonly reports: readonly WorkerReport[];
+  readonly lost: readonly string[];
+  readonly standstillMs: number;
+  readonly disturbances: readonly string[];
+  readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
+  /** True if the measurement ended early, because two clients held the same lock too often, or a ramp broke a threshold. */
+  readonly reachedLimit: boolean;
+}
+
+export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series' | 'course'> {
+  readonly spec: RoundSpec;
+  readonly shared: SharedBuffers;
+  readonly measured: Measured;
+}
+
+export async function measure(
+  spec: RoundSpec,
+  shared: SharedBuffers,
+  workerPool: WorkerPool,
+  watcher: Watcher,
+  schedule: FaultSchedule,
+): Promise<Measured & Pick<Round, 'series' | 'course'>> {
+  const { plan, servers, signal } = spec;
+  const { window } = controlOf(shared);
+  // Reads the CPU time of servers in containers or on other machines. The servers must report it themselves, because
+  // their processes are not visible here.
+  const readServerCpuMs = (): Promise<readonly number[]> =>
+    servers.families.every((pids) => pids.length > 0) ? Promise.resolve([]) : servers.cpuMs();
+  const cpuBeforeMs = await readServerCpuMs();
+  window[windowIndex.openNs] =
+    nowNs() + (plan.warmupMs + (plan.machines === undefined ? openingMs : remoteOpeningMs)) * 1e6;
+  window[windowIndex.closeNs] = window[windowIndex.openNs] + plan.durationMs * 1e6;
+  workerPool.go([window[windowIndex.openNs], window[windowIndex.closeNs]]);
+  schedule.start(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6);
+  let begin: UsageSample | null = null;
+  let polledNs = nowNs();
+  let polledWallMs = wallClock().getTime();
+  let standstillMs = 0;
+  const clock = new ClockWatch();
+  let ended = false;
+  let reachedLimit = false;
+  while (nowNs() < window[windowIndex.closeNs] && !workerPool.allWorkersEnded) {
+    await delay(Math.min(pollMs, Math.max(0, (window[windowIndex.closeNs] - nowNs()) / 1e6)));
+    // `nowNs` stops while the computer is suspended, but `wallClock` continues. So use the larger difference.
+    const passedMs = Math.max((nowNs() - polledNs) / 1e6, wallClock().getTime() - polledWallMs);
+    standstillMs = Math.max(standstillMs, passedMs - pollMs);
+    polledNs = nowNs();
+    polledWallMs = wallClock().getTime();
+    clock.look();
+    if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
+    watcher.look();
+    if (ended) continue;
+    reachedLimit = hasReachedLimit(spec, watcher, window);
+    if (!reachedLimit && !signal.aborted && !allGranted(plan, shared)) continue;
+    ended = true;
+    closeWindow(plan, window, workerPool);
+  }
+  window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], nowNs());
+  window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
+  const end = sampleUsage(servers.families);
+  await workerPool.waitForCounters(window[windowIndex.closeNs]);
+  const overTime = watcher.end();
+  const faults = await schedule.end();
+  if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
+  const answers = await workerPool.stop();
+  const cpuAfterMs = await readServerCpuMs();
+  const reports = answers.filter((answer) => typeof answer !== 'string');
+  // Ignore pauses of workers if the plan has faults, because faults can pause workers on purpose.
+  const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
+  return {
+    ...overTime,
+    begin: begin ?? end,
+    end,
+    serverCpuMs: cpuAfterMs.map((ms, i) => ms - cpuBeforeMs[i]),
+    reports,
+    lost: whyLost(answers),
+    standstillMs: Math.max(standstillMs, ...stoppedMs),
+    disturbances: clock.disturbances,
+    faults,
+    reachedLimit,
+  };
+}
+
+function hasReachedLimit(spec: RoundSpec, watcher: Watcher, window: Float64Array): boolean {
+  if (spec.plan.abortOnFail && watcher.isPastLimit) return true;
+  return nowNs() >= window[windowIndex.openNs] + leastWindowMs * 1e6 && watcher.doubleGrants >= spec.doubleGrantLimit;
+}
+
+/**
+ * Returns whether the workers have reached the number of locks from `--operations`. Always false with threads, because
+ * threads check this limit themselves.
+ */
+function allGranted({ isolate, operations }: Plan, shared: SharedBuffers): boolean {
+  if (isolate === 'thread' || operations === null) return false;
+  return (
+    shared.workers.map(workerColumns).reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0) >= operations
+  );
+}
+
+function closeWindow({ isolate, machines }: Plan, window: Float64Array, workerPool: WorkerPool): void {
+  const messageMs = machines === undefined ? noticeMs : remoteNoticeMs;
+  const closeNs = nowNs() + (isolate === 'process' ? messageMs * 1e6 : 0);
+  window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], closeNs);
+  window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], closeNs);
+  workerPool.updateWindow([window[windowIndex.openNs], window[windowIndex.closeNs]]);
+}
+
+/**
+ * Waits until the operations that began during the measurement have ended. Otherwise, the longest waits would be
+ * missing in the results.
+ */
+async function drain(shared: SharedBuffers, plan: Plan, open: boolean, workerPool: WorkerPool): Promise<void> {
+  const { window } = controlOf(shared);
+  const columns = shared.workers.map(workerColumns);
+  const closeNs = window[windowIndex.closeNs];
+  // Do not wait for crashed workers, because their operations never end.
+  const busy = (): boolean =>
+    columns.some(
+      ({ live }, worker) =>
+        workerPool.works(worker) && (live[liveIndex.pending] > 0 || (open && live[liveIndex.lastIntendedNs] < closeNs)),
+    );
+  const untilNs = nowNs() + Math.min(drainMs, plan.waitMs + plan.ttlMs) * 1e6;
+  while ((!workerPool.hasCountersUpTo(closeNs) || busy()) && nowNs() < untilNs && !workerPool.allWorkersEnded)
+    await delay(1);
+}
+
+function whyLost(answers: readonly (WorkerReport | string)[]): string[] {
+  return answers.flatMap((answer, worker) => {
+    if (typeof answer === 'string') return [`worker ${worker}: ${answer}`];
+    return answer.droppedRows > 0
+      ? [`worker ${worker} lost ${answer.droppedRows} records, because it had no memory left for them`]
+      : [];
+  });
+}
+
+export function remarks(reports: readonly WorkerReport[]): string[] {
+  const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
+  const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];
+  const isSilent = reports.some(({ nodeFailures }) => nodeFailures.some(isUnanswered));
+  const releases = `${unsettled === 1 ? 'a release' : `${unsettled} releases`} did not finish${isSilent ? ', because the servers did not answer' : ' in time'}`;
+  const waiters = `${waiting === 1 ? 'a client was' : `${waiting} clients were`} still waiting for the lock long after the end of the measurement. This lock waits by itself, so lockbench cannot cancel these requests`;
+  return [
+    ...(unsettled > 0 ? [releases] : []),
+    ...(waiting > 0 ? [waiters] : []),
+    ...new Set(reports.flatMap((report) => report.errorSamples)),
+  ];
+}

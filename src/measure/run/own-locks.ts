@@ -1,0 +1,78 @@
+/** Tests locks from the user's own files before they are measured. */
+import {
+  costKinds,
+  type Claims,
+  type Evidence,
+  type LockTest,
+  type Plan,
+  type RunResult,
+  type StrategyPlan,
+  type Verdict,
+} from '../../contract/index.js';
+import type { Observer } from '../../base/observer.js';
+import { serverUseText } from '../../base/user-code/server-use.js';
+import { testLock } from '../../judge/own-lock/lock-test.js';
+import type { Contestant } from './by-turns.js';
+
+/** The results by the name of the lock. A file that exports a complete strategy is not tested. */
+export type LockTests = ReadonlyMap<string, LockTest>;
+
+export async function testOwnLocks(
+  plan: Plan,
+  contestants: readonly Contestant[],
+  known: LockTests,
+  observer: Observer,
+  signal: AbortSignal,
+): Promise<LockTests> {
+  const own = contestants.filter(({ strategy: { label, env } }) => env !== undefined && !known.has(label));
+  if (own.length === 0) return known;
+  const tested = await Promise.all(
+    own.map(async ({ strategy, servers, keyPrefix }) => {
+      const test = await testLock({
+        strategy,
+        endpoints: servers.endpoints,
+        keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
+        signal,
+        hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds),
+        onPhase: (text) => observer.phase(`${strategy.label}: ${text}`),
+      });
+      for (const text of test.findings.map(serverUseText))
+        if (text !== null) observer.note(`${strategy.label}: ${text}`);
+      return [strategy.label, test] as const;
+    }),
+  );
+  return new Map([...known, ...tested]);
+}
+
+/** Returns the tests of earlier runs, so that they are not repeated. */
+export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTest'>[]): LockTests {
+  return new Map(runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : [[strategy, lockTest]])));
+}
+
+/** Returns the plan of a lock with what the test has found out about its leases. */
+export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
+  const test = tests.get(strategy.label);
+  if (test === undefined) return strategy;
+  const { standingSuffixes = [], renews, keyParts, findings } = test;
+  const handOverMs = test.handOverMs ?? findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const tested = { ...strategy, handOverMs, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
+  return { ...tested, claims: claimsOf(strategy, test), ...(renews ? { leaseKey: keyParts } : {}) };
+}
+
+export function claimsOf({ claims, backend }: StrategyPlan, { renews, endsWithConnection }: LockTest): Claims {
+  if (endsWithConnection === true) return { ...claims, lease: 'session', volatile: true };
+  return {
+    ...claims,
+    ...(renews ? { lease: 'renewed' } : {}),
+    ...(backend === 'postgres' ? { needsNoSession: true } : {}),
+  };
+}
+
+/** Returns the result of the test as a check of the run, so that it counts like all others. */
+export function verdictOf({ findings, untested }: LockTest): Verdict {
+  const mistakes = findings.filter(({ isMistake }) => isMistake);
+  const evidence: Evidence[] = mistakes.map((finding) => ({ kind: 'lock-finding', finding }));
+  if (untested.length > 0) evidence.push({ kind: 'untested', parts: untested });
+  const verdict = mistakes.length > 0 ? 'fail' : untested.length > 0 ? 'undecided' : 'pass';
+  return { check: 'real-jobs', verdict, claimed: true, violations: mistakes.length, samples: 1, evidence };
+}

@@ -1,0 +1,71 @@
+/**
+ * Finds the fastest lock, and calculates how much faster it is than each of the others. Only compares measurements that
+ * were made directly after each other, because the speed of the machine can change during a run.
+ */
+import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
+import { meanInterval, median } from '../../base/statistics.js';
+
+interface ContestantRates {
+  readonly strategy: string;
+  /**
+   * Speed in each measurement: locks per second, or how often per second one client could get a free lock. Each inner
+   * array contains the measurements that used the same workers.
+   */
+  readonly ratesHz: readonly (readonly number[])[];
+}
+
+export function comparisonsOf(runs: readonly RunResult[], measurements: readonly Measurement[]): Comparison[] {
+  const locks = runs.filter(({ claims }) => claims.exclusion);
+  return measurements.flatMap(({ name }) => {
+    if (name === 'late') return [];
+    const contestants = locks.flatMap((run) => {
+      const ratesHz = name === 'free' ? freeRates(run) : run.repeats.map(({ throughputHz }) => [throughputHz]);
+      return ratesHz.length === 0 ? [] : [{ strategy: run.strategy, ratesHz }];
+    });
+    return compareToFastest(contestants, name);
+  });
+}
+
+/**
+ * Uses the median time to get a lock, and not the throughput. On a busy machine, the throughput depends mostly on how
+ * much time the machine has left for lockbench.
+ */
+function freeRates({ freeKey }: RunResult): readonly (readonly number[])[] {
+  const windows = freeKey?.windows ?? [];
+  const generations = [...new Set(windows.map(({ generation }) => generation))];
+  return generations.map((one) =>
+    windows
+      .filter(({ generation }) => generation === one)
+      .map(({ acquireP50Us }) => (acquireP50Us === null ? 0 : 1e6 / acquireP50Us)),
+  );
+}
+
+function compareToFastest(contestants: readonly ContestantRates[], measurement: Measurement['name']): Comparison[] {
+  const typical = ({ ratesHz }: ContestantRates): number => median(ratesHz.flat());
+  const [fastest, ...others] = [...contestants].sort((a, b) => typical(b) - typical(a));
+  return others.map((other) => ({
+    measurement,
+    fastest: fastest.strategy,
+    other: other.strategy,
+    ratio: ratioOf(fastest, other),
+  }));
+}
+
+/**
+ * A run compares its locks in two measurements, each with a confidence of 97.5 %. So a run with two equally fast locks
+ * reports a difference in at most 5 % of the cases.
+ */
+function ratioOf(fastest: ContestantRates, other: ContestantRates): Comparison['ratio'] {
+  // Measurements with the same workers are not independent of each other, so their mean counts as one value.
+  const differences = fastest.ratesHz.flatMap((rates, generation) => {
+    const each = rates.flatMap((rate, at) => {
+      const otherRate = other.ratesHz[generation]?.[at] ?? 0;
+      return rate > 0 && otherRate > 0 ? [Math.log(rate / otherRate)] : [];
+    });
+    return each.length === 0 ? [] : [each.reduce((sum, one) => sum + one, 0) / each.length];
+  });
+  const interval = meanInterval(differences);
+  if (interval === null) return null;
+  const { estimate, low, high } = interval;
+  return { estimate: Math.exp(estimate), low: Math.exp(low), high: Math.exp(high) };
+}

@@ -1,0 +1,73 @@
+import type { Fault, LoadShape, Measurement, Plan, StrategyPlan, Workload } from '../../contract/index.js';
+import type { RunningServers } from '../../backends/open-servers.js';
+import type { Machines } from '../machines/machines.js';
+import type { StartedWorker } from '../worker/start-workers.js';
+import type { ServerLinks } from '../../faults/shared/server-links.js';
+import type { Observer } from '../../base/observer.js';
+import type { RunStore } from '../record/run-folder.js';
+
+export interface RoundSpec {
+  readonly plan: Plan;
+  readonly strategy: StrategyPlan;
+  readonly measurement: Measurement['name'];
+  readonly round: number;
+  readonly workload: Workload;
+  readonly shape: LoadShape;
+  /** Folder for the recorded lock operations. Null if the operations are not recorded. */
+  readonly historyFolder: string | null;
+  /** File for the output of a user's lock. */
+  readonly logFile: string;
+  /** Folder for the files with the figures of each second. Null if they are not written. */
+  readonly secondsFolder: string | null;
+  readonly servers: RunningServers;
+  readonly startedWorkers: readonly StartedWorker[];
+  readonly machines: Machines | null;
+  readonly serverLinks: ServerLinks;
+  readonly faults: readonly Fault[];
+  readonly observer: Observer;
+  readonly signal: AbortSignal;
+  /**
+   * With `--abort-on-fail`, the measurement ends early when two clients have held the same lock at the same time this
+   * often. Infinity without the option.
+   */
+  readonly doubleGrantLimit: number;
+}
+
+export interface BenchmarkContext {
+  readonly plan: Plan;
+  readonly store: RunStore;
+  readonly observer: Observer;
+  readonly signal: AbortSignal;
+  readonly workload: Workload;
+  readonly shape: LoadShape;
+  readonly faults: readonly Fault[];
+  /** The other machines that run the workers. Null if the workers run on this machine. */
+  readonly machines: Machines | null;
+}
+
+/**
+ * A plan contains several measurements with different settings. Returns the plan with the settings of the measurement
+ * `name`. Plans with schema version 1 have no measurements and are returned unchanged.
+ */
+export function planFor(
+  plan: Plan,
+  name: Measurement['name'],
+  { leastTtlMs, fencing }: Pick<StrategyPlan, 'leastTtlMs' | 'fencing'>,
+): Plan {
+  const measurement = plan.measurements.find((one) => one.name === name);
+  if (measurement === undefined) return plan;
+  const own = { ...plan, ...measurement.settings, fencing, durationMs: measurement.windowMs };
+  return { ...own, ttlMs: Math.max(own.ttlMs, leastTtlMs) };
+}
+
+/** Splits the workers into one group for each machine. */
+export function workersByMachine<T>(machines: number, workers: readonly T[]): readonly (readonly T[])[] {
+  const each = workers.length / machines;
+  return Array.from({ length: machines }, (_, at) => workers.slice(at * each, (at + 1) * each));
+}
+
+/** Returns the number of measurements in which every lock operation is recorded, for each lock design. */
+export function recordedRounds({ measurements, repeat }: Plan): number {
+  const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
+  return repeat * (each.length === 0 ? 1 : each.reduce((sum, count) => sum + count, 0));
+}

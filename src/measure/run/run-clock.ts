@@ -1,0 +1,85 @@
+/** Estimates how long a run still takes. */
+import type { Measurement, Plan } from '../../contract/index.js';
+import { nowMs } from '../../base/clock.js';
+import type { Observer, Tick } from '../../base/observer.js';
+import { lockTestMs } from '../../judge/own-lock/lock-test.js';
+
+type Name = Measurement['name'];
+
+const measurementTitles: Readonly<Record<Name, string>> = {
+  free: 'free lock',
+  hot: 'contended lock',
+  late: 'late releases',
+  chosen: '',
+};
+
+/**
+ * Time in ms that lockbench needs for one measurement besides its window: for the warm-up, and until all clients have
+ * finished. Used until the first measurement has ended. With contention, some clients still wait for the lock.
+ */
+const usualExtraMs: Readonly<Record<Name, number>> = { free: 100, hot: 1000, late: 500, chosen: 1500 };
+/** Time in ms to start the workers of a lock. Each generation has new workers. */
+const usualStartMs = 700;
+/** Time in ms to start the servers, to measure without a lock for comparison, and to write the results. */
+const usualRestMs = 2000;
+
+/** Estimates how long a run takes, in ms. Null if it ends after a number of locks (`--operations`). */
+export function expectedMs({ measurements, strategies, repeat, generations, operations }: Plan): number | null {
+  if (operations !== null) return null;
+  const each = measurements.map((one) => (one.windowMs + usualExtraMs[one.name]) * one.windows * one.generations);
+  const lockMs = each.reduce((sum, ms) => sum + ms, generations * usualStartMs);
+  const testMs = Math.max(...strategies.map(lockTestMs));
+  return usualRestMs + testMs + lockMs * strategies.length * repeat;
+}
+
+interface Progress {
+  readonly windowMs: number;
+  readonly count: number;
+  done: number;
+  tookMs: number;
+}
+
+export class RunClock {
+  readonly #startMs = nowMs();
+  readonly #progress: ReadonlyMap<Name, Progress>;
+
+  constructor({ measurements, strategies, repeat }: Pick<Plan, 'measurements' | 'strategies' | 'repeat'>) {
+    this.#progress = new Map(
+      measurements.map(({ name, windowMs, windows, generations }) => [
+        name,
+        { windowMs, count: windows * generations * strategies.length * repeat, done: 0, tookMs: 0 },
+      ]),
+    );
+  }
+
+  finished(name: Name, tookMs: number): void {
+    const progress = this.#progress.get(name)!;
+    progress.done += 1;
+    progress.tookMs += tookMs;
+  }
+
+  /**
+   * Returns the elapsed time and the estimated total time of the run. `partMs` is the time since the current
+   * measurement began.
+   */
+  now(partMs = 0): Pick<Tick, 'elapsedMs' | 'totalMs'> {
+    const elapsedMs = nowMs() - this.#startMs;
+    let leftMs = -partMs;
+    for (const [name, { windowMs, count, done, tookMs }] of this.#progress)
+      leftMs += (count - done) * (done > 0 ? tookMs / done : windowMs + usualExtraMs[name]);
+    return { elapsedMs, totalMs: elapsedMs + Math.max(0, leftMs) };
+  }
+
+  observe(observer: Observer, measurement: Name, operations: number | null): Observer {
+    const title = measurementTitles[measurement];
+    return {
+      ...observer,
+      tick: (tick) =>
+        observer.tick({
+          ...tick,
+          label: title === '' ? tick.label : `${tick.label}, ${title}`,
+          ...(operations === null ? this.now(tick.elapsedMs) : {}),
+        }),
+    };
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * Runs one measurement of one lock design. The clients begin before the measured time and stop after it, so that all of
+ * them are active during the whole measurement.
+ */
+import { CancelSource } from '../../base/cancel.js';
+import { nowNs } from '../../base/clock.js';
+import type { Counters } from '../../contract/index.js';
+import { sumCounters } from '../record/counters.js';
+import {
+  allocateShared,
+  controlIndex,
+  controlOf,
+  windowIndex,
+  workerColumns,
+  type SharedBuffers,
+} from '../record/shared.js';
+import { chunkFile } from '../record/run-folder.js';
+import { traceFile } from '../record/trace.js';
+import { startResource, type ResourceProcess } from '../workloads/resource/start.js';
+import type { WorkerTask } from '../worker/protocol.js';
+import { WorkerPool } from '../worker/worker-pool.js';
+import { FaultSchedule } from '../../faults/shared/fault-schedule.js';
+import { measure, remarks, type MeasuredRound } from './measure.js';
+import type { RoundSpec } from './round-spec.js';
+import { contenderFaults } from '../../faults/shared/contender-faults.js';
+import { Watcher } from './live/watcher.js';
+import type { ServerLinks } from '../../faults/shared/server-links.js';
+
+export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
+  const { plan, strategy, observer, historyFolder, machines } = spec;
+  // Workers on several machines need the resource even if the workload does not use it, because its clock says who had
+  // the lock first.
+  const isUsed = plan.resource === 'server';
+  if (historyFolder === null || (!isUsed && plan.machines === undefined)) return roundWith(spec, null);
+  const note = (text: string): void => observer.note(`${strategy.label}: ${text}`);
+  const resource = await startResource(isUsed ? historyFolder : null, plan.fencing, note, machines?.localAddress);
+  try {
+    return await roundWith(spec, resource);
+  } finally {
+    await resource.stop();
+  }
+}
+
+async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Promise<MeasuredRound> {
+  const { plan, servers, serverLinks } = spec;
+  const shared = allocateShared(plan);
+  const { window, words } = controlOf(shared);
+  window.set([Infinity, Infinity, nowNs()]);
+  words[controlIndex.grantsLeft] = plan.operations ?? 0;
+
+  const incidents: string[] = [];
+  const addIncident = (text: string, planned = false): void => {
+    const sinceMs = (nowNs() - window[windowIndex.openNs]) / 1e6;
+    const when = `${(Math.abs(sinceMs) / 1000).toFixed(1)} s ${sinceMs < 0 ? 'before' : 'after'} the start`;
+    incidents.push(Number.isFinite(sinceMs) ? `${when}: ${text}` : text);
+    spec.observer[planned ? 'event' : 'note']?.(`${spec.strategy.label}: ${text}`);
+  };
+  const stopListening = servers.onIncident(addIncident);
+  const workerPool = new WorkerPool(tasksOf(spec, shared, resource), spec.startedWorkers, addIncident);
+  let schedule: FaultSchedule | null = null;
+  try {
+    schedule = scheduleOf(spec, shared, serverLinks, workerPool);
+    const clientOptions = await workerPool.ready();
+    // Other runs start faster without the code of the thresholds.
+    const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
+    await schedule.prepare();
+    const { series, course, ...measured } = await measure(
+      spec,
+      shared,
+      workerPool,
+      new Watcher(shared, spec, ramps && new ramps.RampLimits(spec.plan, spec.strategy)),
+      schedule,
+    );
+    // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
+    // writes.
+    const { lost } = (await resource?.stop()) ?? { lost: [] };
+    for (const text of remarks(measured.reports)) addIncident(text);
+    return {
+      spec,
+      shared,
+      measured: { ...measured, lost: [...measured.lost, ...lost] },
+      incidents,
+      clientOptions,
+      series,
+      ...(course === undefined ? {} : { course }),
+    };
+  } finally {
+    stopListening();
+    await schedule?.end();
+  }
+}
+
+function scheduleOf(
+  spec: RoundSpec,
+  shared: SharedBuffers,
+  serverLinks: ServerLinks,
+  workerPool: WorkerPool,
+): FaultSchedule {
+  const { plan, strategy, round, servers } = spec;
+  const columns = shared.workers.map(workerColumns);
+  return new FaultSchedule(
+    {
+      plan,
+      strategy,
+      round,
+      servers,
+      serverLinks,
+      contendersFor: contenderFaults(workerPool),
+      attempts: () => attemptsOf(sumCounters(columns.map(({ all }) => all))),
+      ending: new CancelSource(),
+    },
+    spec.faults,
+    spec.observer,
+  );
+}
+
+function attemptsOf(counters: Counters): { begun: number; underWay: number } {
+  const { attempts, grants, busy, tooLate, unreachable, cancelled, unknown, errors } = counters;
+  return {
+    begun: attempts,
+    underWay: attempts - grants - busy - tooLate - unreachable - cancelled - unknown - errors,
+  };
+}
+
+function tasksOf(
+  { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile }: RoundSpec,
+  shared: SharedBuffers,
+  resource: ResourceProcess | null,
+): WorkerTask[] {
+  return Array.from({ length: plan.workers }, (_, index) => ({
+    index,
+    plan,
+    strategy,
+    endpoints: serverLinks.endpointsOf(index),
+    shared,
+    historyFile: historyFolder === null ? null : chunkFile(historyFolder, index),
+    resource: resource?.address ?? null,
+    traceFile: plan.faults.length > 0 && historyFolder !== null ? traceFile(historyFolder, index) : null,
+    logFile: plan.machines === undefined ? logFile : null,
+    hasClientClock: faults.some(({ needs }) => needs.clientClock === true),
+    measurement,
+    round,
+  }));
+}

@@ -1,0 +1,170 @@
+/**
+ * Starts the servers. Strategies share the same servers if possible, so that a difference in speed comes from the locks
+ * and not from the servers.
+ */
+import {
+  sentinelCount,
+  type BackendName,
+  type Fault,
+  type Plan,
+  type StrategyPlan,
+  type Topology,
+} from '../../contract/index.js';
+import { productNames } from '../../base/user-code/server-variables.js';
+import { createTables } from '../../judge/own-lock/tables.js';
+import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
+import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
+import { PeerRelays } from '../../faults/shared/peer-relays.js';
+import { openServerLinks } from '../../faults/shared/server-links.js';
+import type { Contestant } from './by-turns.js';
+
+export interface ServersInUse {
+  /** Servers of each strategy, in the same order as the strategies. */
+  readonly byStrategy: readonly RunningServers[];
+  /** All servers. Servers that several strategies share are listed only once. */
+  readonly all: readonly RunningServers[];
+  /** Relays between the servers of a cluster. Null if no fault needs them. */
+  readonly peerRelays: PeerRelays | null;
+  stop(): Promise<void>;
+}
+
+export function placeContestants(
+  plan: Plan,
+  strategies: readonly StrategyPlan[],
+  { byStrategy, peerRelays }: ServersInUse,
+  faults: readonly Fault[] = [],
+): Promise<readonly Contestant[]> {
+  const needs = faults.map((fault) => fault.needs);
+  return Promise.all(
+    strategies.map(async (strategy, at) => ({
+      strategy,
+      servers: byStrategy[at],
+      serverLinks: await openServerLinks(plan, strategy, byStrategy[at], needs, peerRelays),
+      keyPrefix: `${plan.strategies.indexOf(strategy) + 1}:`,
+    })),
+  );
+}
+
+interface Group {
+  readonly backend: BackendName;
+  topology: Topology;
+}
+
+export async function provisionAll(
+  hosts: ServerHosts,
+  strategies: readonly StrategyPlan[],
+  faults: readonly Fault[] = [],
+): Promise<ServersInUse> {
+  const groups: Group[] = [];
+  const groupOf = strategies.map(({ backend, topology }) => {
+    if (topology.kind === 'none') return null;
+    for (const group of groups) {
+      const common = group.backend === backend ? commonTopology(group.topology, topology) : null;
+      if (common === null) continue;
+      group.topology = common;
+      return group;
+    }
+    const group: Group = { backend, topology };
+    groups.push(group);
+    return group;
+  });
+  const peerRelays = faults.some(({ needs }) => needs.peerRelay === true) ? await PeerRelays.open() : null;
+  const needs = { ...shimsFor(faults), ...(peerRelays === null ? {} : { relayPeers: peerRelays.relay }) };
+  const starting = groups.map(async ({ backend, topology }) =>
+    (await hosts.hostFor(backend)).provision(topology, needs),
+  );
+  const started = await Promise.allSettled(starting);
+  const all = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const stop = async (): Promise<void> => {
+    await Promise.all(all.map((servers) => servers.stop()));
+    await peerRelays?.close();
+  };
+  const failed = started.find((one) => one.status === 'rejected');
+  const error = failed === undefined ? sharedSessionsError(all, faults) : (failed.reason as Error);
+  if (error !== null) {
+    await stop();
+    throw error;
+  }
+  const seen = strategies.map(({ topology }, at) => {
+    const group = groupOf[at];
+    return group === null ? noServers : firstOf(all[groups.indexOf(group)], serverCount(topology));
+  });
+  try {
+    for (const [at, strategy] of strategies.entries()) await createTables(strategy, seen[at].endpoints);
+  } catch (cause) {
+    await stop();
+    throw cause;
+  }
+  return { byStrategy: seen, all, peerRelays, stop };
+}
+
+/** Returns a server setup that both locks can use, or null if there is none. */
+export function commonTopology(a: Topology, b: Topology): Topology | null {
+  const independent = ({ kind }: Topology): boolean => kind === 'single' || kind === 'quorum';
+  if (independent(a) && independent(b)) return serverCount(a) >= serverCount(b) ? a : b;
+  return a.kind === b.kind && a.nodes === b.nodes && a.replicas === b.replicas ? a : null;
+}
+
+function serverCount({ kind, nodes, replicas }: Topology): number {
+  return kind === 'none' ? 0 : nodes + replicas;
+}
+
+function firstOf(servers: RunningServers, count: number): RunningServers {
+  if (count === servers.endpoints.length) return servers;
+  const names = servers.servers.slice(0, count).map(({ name }) => name);
+  return {
+    ...servers,
+    endpoints: servers.endpoints.slice(0, count),
+    servers: servers.servers.slice(0, count),
+    controls: servers.controls.slice(0, count),
+    get pids() {
+      return servers.pids.slice(0, count);
+    },
+    get families() {
+      return servers.families.slice(0, count);
+    },
+    cpuMs: async () => (await servers.cpuMs()).slice(0, count),
+    unreachable: async () => (await servers.unreachable()).filter((name) => names.includes(name)),
+    silent: async () => (await servers.silent()).filter((name) => names.includes(name)),
+  };
+}
+
+/** Returns text such as "5 independent Redis servers". */
+export function describeServers({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): string {
+  const product = productNames[backend];
+  switch (topology.kind) {
+    case 'none':
+      return 'no server';
+    case 'single':
+      return `one ${product} server`;
+    case 'quorum':
+      return `${topology.nodes} independent ${product} servers`;
+    case 'cluster':
+      return `${topology.nodes} ${product} servers in a cluster`;
+    case 'redis-cluster':
+      return `a Redis Cluster with ${topology.nodes} ${topology.nodes === 1 ? 'primary' : 'primaries'} and ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
+    case 'replicated':
+      return `a ${product} primary with ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
+    case 'sentinel':
+      return `a ${product} primary with ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'} and ${sentinelCount} sentinels`;
+  }
+}
+
+export const noServers: RunningServers = {
+  endpoints: [],
+  servers: [],
+  controls: [],
+  sentinels: [],
+  pids: [],
+  families: [],
+  cpuMs: () => Promise.resolve([]),
+  leaseFor: (ttlMs) => ({ grantedMs: ttlMs, longestMs: ttlMs }),
+  onIncident: () => () => {},
+  keysLeft: () => Promise.resolve([]),
+  disturbances: () => Promise.resolve({ changes: [], doubts: [] }),
+  unreachable: () => Promise.resolve([]),
+  silent: () => Promise.resolve([]),
+  leader: () => Promise.resolve(null),
+  removeKeys: () => Promise.resolve(),
+  stop: () => Promise.resolve(),
+};

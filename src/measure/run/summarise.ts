@@ -1,0 +1,321 @@
+import {
+  latencyNames,
+  type Counters,
+  type FreeKey,
+  type Harm,
+  type Plan,
+  type RepeatResult,
+  type Resources,
+  type RunResult,
+  type StrategyPlan,
+  type Verdict,
+} from '../../contract/index.js';
+import { standstillEvidence } from '../../judge/checks/assumptions.js';
+import { combineVerdicts, violationsOf } from '../../judge/checks/shared/run-checks.js';
+import { hasNoRate } from '../metrics/run-validity.js';
+import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
+import type { UncontendedResults, WindowResult } from './window.js';
+import { planFor } from './round-spec.js';
+import type { Durability } from './durability.js';
+import { mergeHistograms, windowMs, type Histograms, type MachineRound, type Round } from '../record/round.js';
+import { formatMs } from '../../base/units.js';
+import { jainIndex, starvedCount, median } from '../../base/statistics.js';
+import { summariseLatency } from '../record/hdr.js';
+import { combineRounds } from '../metrics/metrics.js';
+
+export interface JudgedRound {
+  readonly round: Round;
+  readonly histograms: Histograms;
+  readonly machines: readonly MachineRound[];
+  readonly verdicts: readonly Verdict[];
+  readonly harm: number;
+  readonly refusedOperations: number;
+}
+
+/** Returns the result of one lock, still without its thresholds. */
+export function summarise(
+  plan: Plan,
+  strategy: StrategyPlan,
+  { rounds: all, free }: { readonly rounds: readonly JudgedRound[]; readonly free: UncontendedResults | null },
+  detectionPower: RunResult['detectionPower'],
+  { persistence, durability }: Durability,
+  harm: Harm | null,
+): RunResult {
+  const freeKey = free === null ? null : summariseFreeKeys(free);
+  const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
+  const late = all.filter(({ round }) => round.measurement === 'late');
+  const rounds = all.filter((one) => !late.includes(one));
+  const judged = all.filter(({ round }) => isJudged(round));
+  const histograms = mergeHistograms(rounds.map(({ histograms: one }) => one));
+  const counters = Object.fromEntries(
+    counterNames.map((name) => [name, sum(rounds, ({ round }) => round.measured[name])]),
+  ) as Round['measured'];
+  const latency = Object.fromEntries(latencyNames.map((name) => [name, summariseLatency(histograms[name])])) as Record<
+    (typeof latencyNames)[number],
+    ReturnType<typeof summariseLatency>
+  >;
+  const { wait, ...latencyUs } = latency;
+  const repeats = rounds.map(repeatResult);
+  const durationMs = sum(rounds, ({ round }) => windowMs(round));
+  const shown =
+    rounds.find((_, at) => repeats[at].violations > 0) ??
+    rounds.find(({ round }) => round.course?.outages.some(({ silentServers }) => silentServers.length > 0)) ??
+    rounds[0];
+  const combined = combineRounds(rounds.map(({ round }) => round));
+  const faults = rounds.flatMap(({ round }) => round.history.faults);
+  // An attempt that ended with an error of the lock can have failed for any reason.
+  const known = (count: number): number | null => (count === 0 && counters.errors > 0 ? null : count);
+  return {
+    strategy: strategy.label,
+    design: strategy.name,
+    options: strategy.options,
+    backend: strategy.backend,
+    client: strategy.client,
+    clientOptions: rounds[0]?.round.clientOptions ?? {},
+    topology: strategy.topology,
+    retry: strategy.retry,
+    nodes: strategy.topology.kind === 'none' ? 0 : strategy.topology.nodes + strategy.topology.replicas,
+    persistence,
+    durability,
+    isolate: plan.isolate,
+    holder: plan.holder,
+    workers: plan.workers,
+    contenders: plan.workers * plan.contenders,
+    keys: plan.keys,
+    keyChoice: plan.keyChoice,
+    load: {
+      shape: plan.load,
+      targetHz: plan.rateHz,
+      achievedHz: plan.rateHz === null ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs,
+      ...(plan.rampToHz === undefined ? {} : { rampToHz: plan.rampToHz }),
+    },
+    workload: plan.workload,
+    resource: plan.resource,
+    fencing: strategy.fencing,
+    latencyMs: plan.latencyMs,
+    ttlMs: plan.ttlMs,
+    holdMs: plan.holdMs,
+    thinkMs: plan.thinkMs,
+    waitMs: plan.waitMs,
+    operations: plan.operations,
+    durationMs,
+    ...combined,
+    ...(hasNoRate({ grants: combined.grants, repeats, faults }) ? { throughputHz: null, handoffHz: null } : {}),
+    unknown: known(counters.unknown),
+    tries: counters.tries,
+    grantsInWindow: sum(rounds, ({ round }) => round.grantsInWindow),
+    refused: { busy: known(counters.busy), tooLate: known(counters.tooLate), unreachable: known(counters.unreachable) },
+    cancelled: counters.cancelled,
+    errors: sumErrors(rounds),
+    nodeFailures: mergeNodeFailures([
+      ...rounds.map(({ round }) => round.nodeFailures),
+      // An error that a server answered is worth knowing in each part of the run.
+      [...(free?.windows ?? []).map(({ result }) => result), ...late.map(({ round }) => round)].flatMap(
+        ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
+      ),
+    ]),
+    claims: strategy.claims,
+    unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
+    fairness: fairness(rounds),
+    waitUs: wait,
+    latencyUs,
+    backlog: {
+      peak: Math.max(0, ...rounds.map(({ round }) => round.backlog.peak)),
+      dropped: sum(rounds, ({ round }) => round.backlog.dropped),
+    },
+    resources: combineResources(rounds.map(({ round }) => round.resources)),
+    verdicts: combineVerdicts(judged.map(({ verdicts }) => verdicts)),
+    detectionPower,
+    faults,
+    trials: plan.trials
+      ? { count: rounds.length, violated: repeats.filter(({ violations }) => violations > 0).length }
+      : null,
+    harm:
+      harm === null
+        ? null
+        : harmOf(
+            harm,
+            sum(rounds, (one) => one.harm),
+          ),
+    refusedOperations: sum(rounds, (one) => one.refusedOperations),
+    orphans: {
+      count: sum(rounds, ({ round }) => round.orphans.count),
+      longestMs: Math.max(0, ...rounds.map(({ round }) => round.orphans.longestMs)),
+    },
+    unheld: mostUnheld(rounds),
+    incidents: [
+      ...freeIncidents,
+      ...rounds.flatMap(({ round }) =>
+        round.incidents.map((text) => (rounds.length > 1 ? `round ${round.round}: ${text}` : text)),
+      ),
+    ],
+    series: shown?.round.series ?? [],
+    ...(shown?.round.course === undefined ? {} : { course: shown.round.course }),
+    ...(faults.length === 0 ? joinedSeries(rounds.map(({ round }) => round.series)) : {}),
+    seriesRound: shown?.round.round ?? 1,
+    repeats,
+    freeKey,
+    lateHolders: late.length === 0 ? null : lateHoldersOf(late, planFor(plan, 'late', strategy).ttlMs),
+    thresholds: [],
+  };
+}
+
+/**
+ * Returns whether a measurement shows something about the lock. In the measurement `late`, some locks or their
+ * servers answer only with errors, because they do not accept its TTL.
+ */
+export function isJudged({
+  measurement,
+  history: { counters },
+  nodeFailures,
+}: Pick<Round, 'measurement' | 'nodeFailures'> & {
+  readonly history: { readonly counters: Pick<Counters, 'grants' | 'errors'> };
+}): boolean {
+  return measurement !== 'late' || counters.grants > 0 || (counters.errors === 0 && nodeFailures.every(isUnanswered));
+}
+
+/** Locks that take turns have many short measurements. */
+const leastPoints = 5;
+const mostJoinedPoints = 120;
+
+function joinedSeries(all: readonly Round['series'][]): Pick<RunResult, 'joinedSeries'> {
+  if (all.length < 2 || all.some(({ length }) => length >= leastPoints) || all.flat().length > mostJoinedPoints)
+    return {};
+  let endMs = 0;
+  return {
+    joinedSeries: all.flatMap((series) => {
+      const startMs = endMs;
+      endMs += series.at(-1)?.tMs ?? 0;
+      return series.map(({ tMs, violationMs, ...point }) => ({
+        ...point,
+        tMs: startMs + tMs,
+        violationMs: violationMs === null ? null : startMs + violationMs,
+      }));
+    }),
+  };
+}
+
+function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult['lateHolders'] {
+  const grants = sum(rounds, ({ round }) => round.history.counters.grants);
+  const refusal = rounds.flatMap(({ round }) => round.nodeFailures).find(({ message }) => message !== undefined);
+  const error =
+    refusal === undefined
+      ? rounds.flatMap(({ round }) => round.incidents).at(-1)
+      : `the server answered ${refusal.message}`;
+  return grants > 0 || error === undefined ? { grants, ttlMs } : { grants, ttlMs, error };
+}
+
+/** Returns a warning if lockbench was stopped, but not for so long that the run is not valid. */
+function standstillNote(freeKey: FreeKey | null): string[] {
+  const { standstillMs = 0 } = freeKey ?? {};
+  if (standstillMs === 0 || standstillEvidence(standstillMs) !== null) return [];
+  return [
+    `lockbench itself was stopped for ${formatMs(standstillMs)} while it measured free locks, so their rate is too low`,
+  ];
+}
+
+function summariseFreeKeys({ windows, histograms, standstillMs }: UncontendedResults): FreeKey {
+  const total = (of: (window: WindowResult) => number): number =>
+    windows.reduce((count, { result }) => count + of(result), 0);
+  const grants = total((window) => window.grants);
+  const ratesHz = windows.map(({ result }) => (result.locks * 1000) / result.windowMs);
+  const throughputHz = median(ratesHz);
+  const perGrant = (what: 'commands' | 'roundTrips'): number | null =>
+    sentPerGrant(
+      windows.map(({ result }) => result[what]),
+      grants,
+    );
+  return {
+    throughputHz: throughputHz === 0 && grants > 0 ? null : throughputHz,
+    acquireUs: summariseLatency(histograms.service),
+    releaseUs: summariseLatency(histograms.release),
+    grants,
+    failed: total(({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
+    commandsPerGrant: perGrant('commands'),
+    roundTripsPerGrant: perGrant('roundTrips'),
+    windows: windows.map(({ generation, result }, at) => ({
+      generation,
+      throughputHz: ratesHz[at],
+      acquireP50Us: result.acquireP50Us,
+    })),
+    ...(standstillMs === 0 ? {} : { standstillMs }),
+  };
+}
+
+function mostUnheld(rounds: readonly JudgedRound[]): RunResult['unheld'] {
+  return rounds.map(({ round }) => round.unheld).reduce((a, b) => ((b?.ms ?? 0) > (a?.ms ?? 0) ? b : a), null);
+}
+
+function harmOf({ one, many, costOnly }: Harm, count: number): RunResult['harm'] {
+  return { words: count === 1 ? one : many, count, costOnly };
+}
+
+function repeatResult(one: JudgedRound): RepeatResult {
+  const { throughputHz, handoffHz } = combineRounds([one.round]);
+  return {
+    round: one.round.round,
+    throughputHz: throughputHz!,
+    handoffHz: handoffHz!,
+    waitUs: summariseLatency(one.histograms.wait),
+    acquireUs: summariseLatency(one.histograms.acquire),
+    violations: violationsOf(one),
+  };
+}
+
+/**
+ * Fairness is calculated for each measurement separately. An average over all measurements would hide that a client got
+ * no lock in one of them.
+ */
+function fairness(rounds: readonly JudgedRound[]): RunResult['fairness'] {
+  const indices = rounds.flatMap(({ round }) => jainIndex(round.grantsOf) ?? []);
+  return {
+    jain: indices.length > 0 ? median(indices) : null,
+    starved: indices.length === 0 ? null : Math.max(0, ...rounds.map(({ round }) => starvedCount(round.grantsOf))),
+    grantsOf: rounds.flatMap(({ round }) => round.grantsOf),
+    waitUsOf: rounds.flatMap(({ round }) => round.waitUsOf ?? round.grantsOf.map(() => null)),
+  };
+}
+
+const nothingMeasured: Resources = {
+  limitedBy: 'unknown',
+  generatorUsPerCycle: null,
+  serverUsPerCycle: null,
+  machineBusyRatio: null,
+  runQueueWaitRatio: null,
+  eventLoopUtilisation: null,
+  eventLoopDelayUsP99: null,
+  pacerCpuRatio: null,
+};
+
+/** Returns the usual resources: a short slowdown in one of several measurements does not change them. */
+function combineResources(rounds: readonly Resources[]): Resources {
+  const mid = (field: Exclude<keyof Resources, 'limitedBy'>): number | null => {
+    const known = rounds.flatMap((one) => one[field] ?? []);
+    return known.length > 0 ? median(known) : null;
+  };
+  if (rounds.length === 0) return nothingMeasured;
+  const order = ['generator', 'server', 'machine', 'lock', 'unknown'] as const;
+  return {
+    limitedBy:
+      order.find((candidate) => 2 * rounds.filter((one) => one.limitedBy === candidate).length >= rounds.length) ??
+      'lock',
+    generatorUsPerCycle: mid('generatorUsPerCycle'),
+    serverUsPerCycle: mid('serverUsPerCycle'),
+    machineBusyRatio: mid('machineBusyRatio'),
+    runQueueWaitRatio: mid('runQueueWaitRatio'),
+    eventLoopUtilisation: mid('eventLoopUtilisation'),
+    eventLoopDelayUsP99: mid('eventLoopDelayUsP99'),
+    pacerCpuRatio: mid('pacerCpuRatio'),
+  };
+}
+
+function sumErrors(rounds: readonly JudgedRound[]): Record<string, number> {
+  const errors: Record<string, number> = {};
+  for (const { round } of rounds)
+    for (const [code, count] of Object.entries(round.errors)) errors[code] = (errors[code] ?? 0) + count;
+  return errors;
+}
+
+function sum(rounds: readonly JudgedRound[], of: (one: JudgedRound) => number): number {
+  return rounds.reduce((total, one) => total + of(one), 0);
+}

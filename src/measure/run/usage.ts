@@ -1,0 +1,138 @@
+/** Measures the CPU time of servers and workers, and decides which of them limited the throughput. */
+import type { Resources } from '../../contract/index.js';
+import { machineTimes, processTimes, type ScheduleTimes } from '../../base/thread-times.js';
+import type { WorkerReport } from '../worker/protocol.js';
+
+/** A thread that uses more than 85 % of a CPU core counts as fully loaded. */
+const fullCore = 0.85;
+const fullMachine = 0.95;
+
+/** CPU times of a server process. If the server is restarted, it gets a new `pid`, and its times start from 0 again. */
+interface ServerTimes extends ScheduleTimes {
+  readonly pid: number;
+}
+
+export interface UsageSample {
+  readonly servers: readonly (ServerTimes | null)[];
+  readonly machine: ReturnType<typeof machineTimes>;
+}
+
+/**
+ * Reads the CPU times of the servers and of the machine. `families` contains the process ids of each server: first its
+ * main process, and then its child processes.
+ */
+export function sampleUsage(families: readonly (readonly number[])[]): UsageSample {
+  return { servers: families.map(timesOf), machine: machineTimes() };
+}
+
+function timesOf([pid, ...children]: readonly number[]): ServerTimes | null {
+  const own = pid === undefined ? null : processTimes(pid);
+  if (pid === undefined || own === null) return null;
+  const all = [own, ...children.flatMap((child) => processTimes(child) ?? [])];
+  const sum = (of: (times: ScheduleTimes) => number): number => all.reduce((total, one) => total + of(one), 0);
+  return { pid, cpuNs: sum(({ cpuNs }) => cpuNs), queuedNs: sum(({ queuedNs }) => queuedNs) };
+}
+
+/**
+ * Returns the CPU time that a server used between two samples. Returns null if a sample is missing or the server was
+ * restarted.
+ */
+function between(before: ServerTimes | null, after: ServerTimes | null): ScheduleTimes | null {
+  if (before === null || after === null || before.pid !== after.pid) return null;
+  return { cpuNs: Math.max(0, after.cpuNs - before.cpuNs), queuedNs: Math.max(0, after.queuedNs - before.queuedNs) };
+}
+
+export interface UsageInput {
+  readonly begin: UsageSample;
+  readonly end: UsageSample;
+  readonly windowMs: number;
+  readonly grants: number;
+  readonly reports: readonly WorkerReport[];
+  /**
+   * CPU time of each server in ms. Only used for servers in containers or on other machines, which report this time
+   * themselves.
+   */
+  readonly serverCpuMs: readonly number[];
+}
+
+export function resourcesUsed({ begin, end, windowMs, grants, reports, serverCpuMs }: UsageInput): Resources {
+  const passed = end.servers.map((times, i) => between(begin.servers[i], times));
+  const serversMs = passed.map((times, i) =>
+    times !== null ? times.cpuNs / 1e6 : end.servers[i] === null ? (serverCpuMs[i] ?? NaN) : NaN,
+  );
+  const workerCpuMs = reports.map((report) => (report.cpuNs === null ? NaN : report.cpuNs / 1e6));
+  const pacerCpuMs = reports.flatMap(({ pacerCpuNs }) => (pacerCpuNs === null ? [] : pacerCpuNs / 1e6));
+  const queuedMs = [
+    ...passed.map((times) => (times === null ? NaN : times.queuedNs / 1e6)),
+    ...reports.map((report) => (report.queuedNs === null ? NaN : report.queuedNs / 1e6)),
+  ];
+  const busy = machineBusyRatio(begin, end);
+  const utilisation = reports.length > 0 ? Math.max(...reports.map((report) => report.eventLoopUtilisation)) : null;
+  const delays = reports.flatMap((report) => report.eventLoopDelayUsP99 ?? []);
+  const perGrant = (totalMs: number | null): number | null =>
+    totalMs === null || grants === 0 ? null : (totalMs * 1000) / grants;
+  return {
+    limitedBy: limitedBy(largestShare(workerCpuMs, windowMs), utilisation, largestShare(serversMs, windowMs), busy),
+    generatorUsPerCycle: perGrant(sumKnown([...workerCpuMs, ...pacerCpuMs])),
+    serverUsPerCycle: perGrant(sumKnown(serversMs)),
+    machineBusyRatio: busy,
+    runQueueWaitRatio: atMostOne(largestShare(queuedMs, windowMs)),
+    eventLoopUtilisation: utilisation,
+    eventLoopDelayUsP99: delays.length > 0 ? Math.max(...delays) : null,
+    pacerCpuRatio: pacerCpuMs.length > 0 && windowMs > 0 ? sumOf(pacerCpuMs) / windowMs : null,
+  };
+}
+
+function machineBusyRatio({ machine: before }: UsageSample, { machine: after }: UsageSample): number | null {
+  return before === null || after === null || after.total <= before.total
+    ? null
+    : (after.busy - before.busy) / (after.total - before.total);
+}
+
+/** Returns the limit of a part of a measurement. `utilisation`: the highest share of this time in which a worker was busy. */
+export function limitBetween(
+  begin: UsageSample,
+  end: UsageSample,
+  ms: number,
+  utilisation: number,
+): Resources['limitedBy'] {
+  const serversMs = end.servers.map((times, i) => (between(begin.servers[i], times)?.cpuNs ?? NaN) / 1e6);
+  return limitedBy(null, utilisation, largestShare(serversMs, ms), machineBusyRatio(begin, end));
+}
+
+function limitedBy(
+  generator: number | null,
+  utilisation: number | null,
+  server: number | null,
+  machine: number | null,
+): Resources['limitedBy'] {
+  if ((generator ?? 0) > fullCore) return 'generator';
+  if ((server ?? 0) > fullCore) return 'server';
+  if ((machine ?? 0) > fullMachine) return 'machine';
+  // On a busy machine, a worker can get less than a full CPU core. If its event loop has no free time, the worker still
+  // limits the throughput.
+  if ((utilisation ?? 0) > fullCore) return 'generator';
+  return generator === null && utilisation === null ? 'unknown' : 'lock';
+}
+
+/**
+ * Limits the value to 1. It can be larger if several threads wait at the same time, because their waiting times are
+ * added.
+ */
+function atMostOne(ratio: number | null): number | null {
+  return ratio === null ? null : Math.min(1, ratio);
+}
+
+function sumKnown(values: readonly number[]): number | null {
+  return values.length > 0 && values.every((value) => !Number.isNaN(value)) ? sumOf(values) : null;
+}
+
+function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0);
+}
+
+/** Returns the largest value divided by `windowMs`, or null if no value is known. */
+function largestShare(valuesMs: readonly number[], windowMs: number): number | null {
+  const known = valuesMs.filter((value) => !Number.isNaN(value));
+  return known.length > 0 && windowMs > 0 ? Math.max(...known) / windowMs : null;
+}

@@ -1,0 +1,131 @@
+import type { NodeFailure } from '../../contract/index.js';
+import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
+import { mergedHistogram, quantileNs } from '../record/histogram.js';
+import { mergeHistograms, type Histograms } from '../record/round.js';
+import { controlIndex, controlOf, liveIndex, windowIndex, workerColumns } from '../record/shared.js';
+import type { WorkerReport } from '../worker/protocol.js';
+import type { MeasuredRound } from './measure.js';
+
+/**
+ * Results of one window. `locks` and `acquireP50Us` contain only the measured time. All other numbers also
+ * include the time before and after it, such as the warm-up.
+ */
+export interface WindowResult {
+  readonly windowMs: number;
+  readonly locks: number;
+  /** Median time to get a lock, in microseconds, including retries. Null if unknown. */
+  readonly acquireP50Us: number | null;
+  /** Median time to get and release a lock, in microseconds. Null if unknown. Missing in results of older versions. */
+  readonly cycleP50Us?: number | null;
+  readonly grants: number;
+  /** Number of acquires that ended without a lock, because the lock was busy or the wait was cancelled. */
+  readonly refused: number;
+  readonly errors: Readonly<Record<string, number>>;
+  readonly nodeFailures: readonly NodeFailure[];
+  /** Null if the commands of this lock were not counted. The same applies to `roundTrips`. */
+  readonly commands: number | null;
+  readonly roundTrips: number | null;
+  /** Number of times that two clients held the same lock at the same time. */
+  readonly violations: number;
+  /** Number of release requests that did not finish in time. */
+  readonly unsettled: number;
+  /** Longest delay of the event loop of a worker. Null if unknown. Missing in results of older versions. */
+  readonly loopDelayMs?: number | null;
+  /** Longest time for which a worker waited for a CPU core. Null if unknown. Missing in results of older versions. */
+  readonly queuedMs?: number | null;
+}
+
+/** A window is disturbed if lockbench was stopped for at least this time, and for this share of the window. */
+const leastStandstillMs = 250;
+const standstillShare = 0.1;
+
+export interface MeasuredWindow {
+  /**
+   * Time in ms for which lockbench was stopped, for example because the machine was suspended. 0 if this was too short
+   * to change the result.
+   */
+  readonly standstillMs: number;
+  readonly result: WindowResult;
+  readonly histograms: Histograms;
+  /** Time to get and release a lock. */
+  readonly cycles: Float64Array;
+}
+
+export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
+  const { reports } = measured;
+  const columns = shared.workers.map(workerColumns);
+  const { window, words } = controlOf(shared);
+  const { grants, busy, cancelled, unreachable, tooLate } = sumCounters(columns.map(({ all }) => all));
+  const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
+  const cycles = mergedHistogram(columns.map((worker) => worker.cycles));
+  const total = (of: (report: WorkerReport) => number): number => reports.reduce((sum, report) => sum + of(report), 0);
+  const result: WindowResult = {
+    windowMs: (window[windowIndex.closeNs] - window[windowIndex.openNs]) / 1e6,
+    locks: columns.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),
+    acquireP50Us: medianUs(histograms.wait),
+    cycleP50Us: medianUs(cycles),
+    grants,
+    refused: busy + cancelled,
+    errors: {
+      ...mergeErrors(reports),
+      ...(unreachable > 0 ? { unreachable } : {}),
+      ...(tooLate > 0 ? { tooLate } : {}),
+    },
+    nodeFailures: mergeNodeFailures(reports.map(({ nodeFailures }) => nodeFailures)),
+    commands: sumOfSent(
+      reports.map(({ commands }) => commands),
+      grants,
+    ),
+    roundTrips: sumOfSent(
+      reports.map(({ roundTrips }) => roundTrips),
+      grants,
+    ),
+    violations: words[controlIndex.doubleGrants],
+    unsettled: total(({ unsettled }) => unsettled),
+    loopDelayMs: largest(reports.flatMap(({ eventLoopDelayMsMax }) => eventLoopDelayMsMax ?? [])),
+    queuedMs: largest(reports.flatMap(({ queuedNs }) => (queuedNs === null ? [] : queuedNs / 1e6))),
+  };
+  const isDisturbed = measured.standstillMs > Math.max(leastStandstillMs, result.windowMs * standstillShare);
+  return { result, histograms, cycles, standstillMs: isDisturbed ? measured.standstillMs : 0 };
+}
+
+function largest(values: readonly number[]): number | null {
+  return values.length === 0 ? null : Math.max(...values);
+}
+
+function medianUs(histogram: Float64Array): number | null {
+  const ns = quantileNs(histogram, 0.5);
+  return ns === null ? null : ns / 1000;
+}
+
+export function mergeErrors(reports: readonly WorkerReport[]): Record<string, number> {
+  const merged: Record<string, number> = {};
+  for (const { errors } of reports)
+    for (const [code, count] of Object.entries(errors)) merged[code] = (merged[code] ?? 0) + count;
+  return merged;
+}
+
+/**
+ * Results of the windows in which each client uses its own lock, so that no client has to wait for another one. Disturbed
+ * windows are left out if there are others.
+ */
+export class UncontendedResults {
+  windows: { readonly generation: number; readonly result: WindowResult }[] = [];
+  histograms: Histograms = mergeHistograms([]);
+  readonly incidents: string[] = [];
+  /** Longest time in ms for which lockbench was stopped, if all windows were disturbed. Otherwise 0. */
+  standstillMs = 0;
+
+  add(generation: number, { result, histograms, standstillMs }: MeasuredWindow, incidents: readonly string[]): void {
+    const isFirst = this.windows.length === 0;
+    if (standstillMs > 0 && !isFirst && this.standstillMs === 0) return;
+    if (standstillMs === 0 && this.standstillMs > 0) {
+      this.windows = [];
+      this.histograms = mergeHistograms([]);
+    }
+    this.standstillMs = standstillMs === 0 ? 0 : Math.max(standstillMs, this.standstillMs);
+    this.windows.push({ generation, result });
+    this.incidents.push(...incidents);
+    this.histograms = mergeHistograms([this.histograms, histograms]);
+  }
+}

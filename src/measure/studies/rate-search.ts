@@ -1,0 +1,120 @@
+/**
+ * Searches for the highest arrival rate at which locks meet their thresholds (`--rate max`). Doubles the rate until a
+ * lock fails, and then tries rates between the last two. Locks are measured together as long as they need the same rate.
+ */
+import { exitCodes, mostSeriousExitCode, type Plan, type Result, type RunResult } from '../../contract/index.js';
+import { invalidity } from '../metrics/run-validity.js';
+import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
+
+/** The first rate of the search, in requests per second. Ten seconds give enough requests for a p99. */
+export const firstHz = 200;
+/** Other programs may need the user's own servers, so the search begins more carefully there. */
+const firstOwnHz = 25;
+const lowestHz = 1;
+const highestHz = 1_000_000;
+/** The search ends if the rate that fails is at most 10 % higher than the rate that is met. */
+const precision = 1.1;
+
+export interface RatedRun {
+  readonly rateHz: number;
+  readonly run: RunResult;
+  readonly result: Result;
+}
+
+/** The results of one lock that limit the search. Each field is null if there is no such run yet. */
+export interface RateRange {
+  /** The highest rate that meets all thresholds. */
+  readonly met: RatedRun | null;
+  /** The lowest rate that does not meet them. */
+  readonly missed: RatedRun | null;
+  /** The highest rate with too few requests to decide, for example because a p99 needs 1,000 of them. */
+  readonly undecided: RatedRun | null;
+}
+
+export function rateRangeOf(runs: readonly StudyRun[], strategy: string): RateRange {
+  const rated = runs
+    .flatMap(({ settings, result }) =>
+      (result?.runs ?? [])
+        .filter((run) => run.strategy === strategy)
+        .map((run): RatedRun => ({ rateHz: Number(settings['rate']), run, result: result! })),
+    )
+    .sort((a, b) => a.rateHz - b.rateHz);
+  const isMissed = ({ run, result }: RatedRun): boolean =>
+    result.partial || invalidity(run).length > 0 || run.thresholds.some(({ ok, observed }) => !ok && observed !== null);
+  const isUndecided = (one: RatedRun): boolean => !isMissed(one) && one.run.thresholds.some(({ ok }) => !ok);
+  return {
+    met: rated.findLast((one) => !isMissed(one) && !isUndecided(one)) ?? null,
+    missed: rated.find(isMissed) ?? null,
+    undecided: rated.findLast(isUndecided) ?? null,
+  };
+}
+
+/** Returns the next rate to measure, or null if the search is complete. */
+function nextRate(range: RateRange, plan: Plan): number | null {
+  const lowHz = lowEnd(range);
+  const highHz = range.missed?.rateHz ?? null;
+  if (highHz === null)
+    return lowHz === 0 ? (usesOwnServers(plan) ? firstOwnHz : firstHz) : 2 * lowHz <= highestHz ? 2 * lowHz : null;
+  if (lowHz === 0) return highHz > lowestHz ? Math.max(lowestHz, rounded(highHz / 2)) : null;
+  return highHz / lowHz <= precision ? null : rounded(Math.sqrt(lowHz * highHz));
+}
+
+function rounded(rateHz: number): number {
+  return Number(rateHz.toPrecision(2));
+}
+
+function lowEnd({ met, undecided }: RateRange): number {
+  return Math.max(met?.rateHz ?? 0, undecided?.rateHz ?? 0);
+}
+
+/** Returns the number of runs until the search is complete. Returns null if no rate is known that is too high. */
+function runsLeft(range: RateRange): number | null {
+  const lowHz = lowEnd(range);
+  if (range.missed === null || lowHz === 0) return null;
+  return Math.ceil(Math.log2(Math.max(1, Math.log(range.missed.rateHz / lowHz) / Math.log(precision))));
+}
+
+/** `plan` contains the thresholds and all locks. Its rate is ignored. */
+export function rateSearch(id: string, plan: Plan): PlannedStudy {
+  const labels = plan.strategies.map(({ label }) => label);
+  return {
+    id,
+    seed: plan.seed,
+    name: 'rate-max',
+    thresholds: plan.thresholds.map(({ text }) => text),
+    next(finished: FinishedRuns) {
+      const runs = [...finished.values()];
+      // A run without a result says nothing about the rate. The next one would fail for the same reason.
+      if (runs.some(({ result }) => result === null)) return null;
+      const open = labels
+        .map((label) => ({ label, range: rateRangeOf(runs, label) }))
+        .filter(({ range }) => nextRate(range, plan) !== null);
+      if (open.length === 0) return null;
+      const rateHz = nextRate(open[0].range, plan)!;
+      const wanted = open
+        .filter(({ range }) => rateHz > lowEnd(range) && rateHz < (range.missed?.rateHz ?? Infinity))
+        .map(({ label }) => label);
+      const left = open.map(({ range }) => runsLeft(range));
+      return {
+        settings: { rate: String(rateHz) },
+        plan: { ...plan, rateHz, strategies: plan.strategies.filter(({ label }) => wanted.includes(label)) },
+        later: left.includes(null) ? null : left.reduce((sum: number, count) => sum + count!, 0) - 1,
+      };
+    },
+    content(finished: FinishedRuns): Pick<Study, 'options' | 'runs'> {
+      const runs = [...finished.values()].sort((a, b) => Number(a.settings['rate']) - Number(b.settings['rate']));
+      return { options: [{ name: 'rate', values: runs.map(({ settings }) => settings['rate']) }], runs };
+    },
+    exitCode(runs: readonly StudyRun[]) {
+      // The search expects that some rates are too high, so these runs are no failures.
+      const expected: readonly number[] = [exitCodes.threshold, exitCodes.invalid];
+      const isFound = labels.every((label) => rateRangeOf(runs, label).met !== null);
+      return mostSeriousExitCode([
+        isFound ? exitCodes.ok : exitCodes.threshold,
+        ...runs.flatMap(({ result, exitCode }) =>
+          exitCode === null || (result !== null && expected.includes(exitCode)) ? [] : exitCode,
+        ),
+      ]);
+    },
+  };
+}

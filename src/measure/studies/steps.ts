@@ -1,0 +1,70 @@
+/**
+ * Runs many measurements, such as the runs of a study or the tests of a scorecard. Each result is kept as soon as it is
+ * complete, so that the same command can continue after an interruption.
+ */
+import { nowMs, yieldTurn } from '../../base/clock.js';
+import { silent, type Observer } from '../../base/observer.js';
+
+export interface Step<T> {
+  readonly title: string;
+  /** Number of all steps, including those that were finished before. Null if this is not known yet. */
+  readonly total: number | null;
+  /** Expected duration in ms, which is used until the first steps have ended. Null if it is unknown. */
+  readonly expectedMs: number | null;
+  run(observer: Observer): Promise<T>;
+  /** Receives the result. Not called if the step was interrupted. */
+  keep(result: T): void;
+}
+
+const minuteMs = 60_000;
+
+/**
+ * Each lane runs one step after another. All lanes run at the same time, and several of them can take their steps from
+ * the same iterator. `finished` is the number of steps that were finished before, and that are not in the lanes.
+ */
+export async function runSteps<T>(
+  lanes: readonly Iterable<Step<T>>[],
+  { finished, observer, signal }: { finished: number; observer: Observer; signal: AbortSignal },
+): Promise<void> {
+  const startMs = nowMs();
+  const notes = new Set<string>();
+  let begun = finished;
+  let ended = 0;
+  const begin = ({ title, total, expectedMs }: Step<T>): Observer => {
+    begun += 1;
+    // With several lanes, the first steps that end are the short ones.
+    const stepMs = ended >= lanes.length ? (nowMs() - startMs) / ended : expectedMs;
+    const leftMs = total === null || stepMs === null ? null : (total - finished - ended) * stepMs;
+    const position = total === null ? `run ${begun}` : `${begun} of ${total}`;
+    observer.phase(`${position}: ${title}${leftMs === null ? '' : `, about ${Math.ceil(leftMs / minuteMs)} min left`}`);
+    return {
+      ...silent,
+      tick(tick) {
+        const elapsedMs = nowMs() - startMs;
+        const isKnown = tick.totalMs !== null && leftMs !== null;
+        const totalMs = isKnown ? elapsedMs + tick.totalMs - tick.elapsedMs + leftMs - stepMs! : null;
+        observer.tick({ ...tick, label: `${position}: ${tick.label}`, elapsedMs, totalMs });
+      },
+      // Many steps have the same warnings. Show each one only once.
+      note(text) {
+        if (!notes.has(text)) observer.note(text);
+        notes.add(text);
+      },
+    };
+  };
+  const runLane = async (steps: Iterable<Step<T>>): Promise<void> => {
+    for (const step of steps) {
+      if (signal.aborted) return;
+      try {
+        const result = await step.run(begin(step));
+        if (!signal.aborted) step.keep(result);
+      } catch (error) {
+        // Ctrl-C also ends child processes, such as servers. Their errors can be noticed before the signal itself.
+        await yieldTurn();
+        if (!signal.aborted) throw error;
+      }
+      ended += 1;
+    }
+  };
+  await Promise.all(lanes.map(runLane));
+}

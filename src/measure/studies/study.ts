@@ -1,0 +1,227 @@
+/**
+ * Runs a study: several benchmarks with different options. A `PlannedStudy` decides which one is next. The results are
+ * saved after each benchmark, so that an interrupted study can be continued.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  errorCodes,
+  exitCodes,
+  LockbenchError,
+  mostSeriousExitCode,
+  type Plan,
+  type Result,
+  type Settings,
+  type VariedOption,
+} from '../../contract/index.js';
+import { withEarlierNames, withoutEarlierVerdicts } from '../../base/earlier-names.js';
+import type { Observer } from '../../base/observer.js';
+import { seededRandom, shuffled } from '../../base/random.js';
+import { readTextFile } from '../../base/small-file.js';
+import { RunStore } from '../record/run-folder.js';
+import { runBenchmark, type RunOptions } from '../run/benchmark.js';
+import { lockTestsOf } from '../run/own-locks.js';
+import { expectedMs } from '../run/run-clock.js';
+import { runSteps, type Step } from './steps.js';
+
+export interface StudyRun {
+  readonly settings: Settings;
+  /** Null if this combination was not measured. */
+  readonly result: Result | null;
+  /** Exit code of this run. Null if the run was not finished. */
+  readonly exitCode: number | null;
+  /** Explains why there is no result. Otherwise empty. */
+  readonly why: string;
+}
+
+/** The content of study.json. */
+export interface Study {
+  readonly schemaVersion: 1;
+  readonly startedAt: string;
+  readonly seed: number;
+  /** Identifies the options of the study. An interrupted study is continued only with the same options. */
+  readonly id: string;
+  /** True if some runs are not finished. */
+  readonly partial: boolean;
+  readonly exitCode: number;
+  readonly folder: string;
+  readonly options: readonly VariedOption[];
+  readonly runs: readonly StudyRun[];
+  /**
+   * Set if the study searches for the highest rate (`--rate max`) that meets these thresholds. Missing in other studies.
+   */
+  readonly thresholds?: readonly string[];
+}
+
+/** The finished runs of a study. The keys are the settings, as in `settingsText`. */
+export type FinishedRuns = ReadonlyMap<string, StudyRun>;
+
+export interface StudyStep {
+  readonly settings: Settings;
+  readonly plan: Plan;
+  /** Number of runs that follow. Null if this is not known yet. */
+  readonly later: number | null;
+}
+
+export interface PlannedStudy extends Pick<Study, 'id' | 'seed' | 'thresholds'> {
+  /** Part of the name of the results folder. */
+  readonly name: string;
+  /** Returns the next run. Returns null if the study is complete. */
+  next(finished: FinishedRuns): StudyStep | null;
+  /** Returns the varied options and all known runs, including runs that are not finished. */
+  content(finished: FinishedRuns): Pick<Study, 'options' | 'runs'>;
+  exitCode(runs: readonly StudyRun[]): number;
+}
+
+export const studyFile = 'study.json';
+
+/** Parses the content of study.json. */
+export function parseStudy(text: string): Study {
+  return mapResults(JSON.parse(text) as Study, withoutEarlierVerdicts);
+}
+
+export function mapResults(study: Study, convert: (result: Result) => Result): Study {
+  const runs = study.runs.map((run) => ({ ...run, result: run.result === null ? null : convert(run.result) }));
+  return { ...study, runs };
+}
+
+/** Returns the newest study in the folder `out` that has this ID and was interrupted. Returns null if there is none. */
+export function findUnfinished(out: string, id: string): Study | null {
+  if (!existsSync(out)) return null;
+  for (const name of readdirSync(out).sort().reverse()) {
+    const file = join(out, name, studyFile);
+    if (!existsSync(file)) continue;
+    try {
+      const study = parseStudy(readTextFile(file));
+      if (study.id === id && study.partial) return { ...study, folder: join(out, name) };
+    } catch {
+      // The program was killed while it wrote this file. The study cannot be continued.
+    }
+  }
+  return null;
+}
+
+export function usesOwnServers({ external }: Plan): boolean {
+  return Object.keys(external).length > 0;
+}
+
+/** Returns a study that measures each of the runs once. On the user's own servers, the load grows. Otherwise, the order is random. */
+export function allRuns(
+  { id, seed, options }: Pick<Study, 'id' | 'seed' | 'options'>,
+  runs: readonly Omit<StudyStep, 'later'>[],
+): PlannedStudy {
+  const random = shuffled(runs, seededRandom(seed, 'order of the study'));
+  const loadOf = ({ rateHz, workers, contenders, thinkMs, holdMs }: Plan): number =>
+    rateHz ?? (1000 * workers * contenders) / Math.max(0.1, thinkMs + holdMs);
+  const order = runs.some(({ plan }) => usesOwnServers(plan))
+    ? random.toSorted((a, b) => loadOf(a.plan) - loadOf(b.plan))
+    : random;
+  return {
+    id,
+    seed,
+    name: options.map(({ name }) => name).join('-'),
+    next: (finished) => {
+      const [next, ...later] = order.filter(({ settings }) => !finished.has(settingsText(settings)));
+      return next === undefined ? null : { ...next, later: later.length };
+    },
+    content: (finished) => ({
+      options,
+      runs: runs.map(({ settings }): StudyRun => {
+        const notMeasured = { settings, result: null, exitCode: null, why: 'the study was interrupted' };
+        return finished.get(settingsText(settings)) ?? notMeasured;
+      }),
+    }),
+    exitCode: (all) => mostSeriousExitCode(all.flatMap((run) => run.exitCode ?? [])),
+  };
+}
+
+/** `unfinished` is an interrupted study with the same options. Its finished runs are not repeated. */
+export async function runStudy(
+  planned: PlannedStudy,
+  unfinished: Study | null,
+  {
+    out,
+    observer,
+    signal,
+    external,
+    machines,
+    interruptedExitCode,
+    startedAt,
+  }: Required<Omit<RunOptions, 'lockTests'>> & { readonly startedAt: Date },
+): Promise<Study> {
+  const { id, seed, thresholds } = planned;
+  const store =
+    unfinished === null
+      ? RunStore.named(out, `study-${planned.name}-${seed}`, startedAt, observer.note)
+      : RunStore.open(unfinished.folder, observer.note);
+  const finished = new Map<string, StudyRun>();
+  for (const run of unfinished?.runs ?? []) if (run.result !== null) finished.set(settingsText(run.settings), run);
+  const study = (exitCode?: number): Study => {
+    const { options, runs } = planned.content(finished);
+    const codes = [planned.exitCode(runs), ...(store.isAsRequested ? [] : [exitCodes.environment])];
+    return {
+      schemaVersion: 1,
+      startedAt: unfinished?.startedAt ?? startedAt.toISOString(),
+      seed,
+      id,
+      partial: planned.next(finished) !== null,
+      exitCode: exitCode ?? mostSeriousExitCode(codes),
+      folder: store.where,
+      options,
+      runs,
+      ...(thresholds === undefined ? {} : { thresholds }),
+    };
+  };
+  let failure: LockbenchError | null = null;
+  const measure = async ({ settings, plan }: StudyStep, runObserver: Observer): Promise<StudyRun> => {
+    try {
+      const result = await runBenchmark(plan, {
+        out: store.where,
+        observer: runObserver,
+        signal,
+        external,
+        machines,
+        interruptedExitCode,
+        lockTests: lockTestsOf([...finished.values()].flatMap((run) => run.result?.runs ?? [])),
+      });
+      return { settings, result, exitCode: result.exitCode, why: '' };
+    } catch (error) {
+      if (signal.aborted || !(error instanceof LockbenchError)) throw error;
+      // An error of one run, such as a lock that needs more servers, must not stop the others.
+      failure ??= error;
+      return { settings, result: null, exitCode: errorCodes[error.code], why: error.message };
+    }
+  };
+  function* steps(): Generator<Step<StudyRun>> {
+    for (;;) {
+      const step = planned.next(finished);
+      if (step === null) return;
+      const title = settingsText(step.settings);
+      yield {
+        title,
+        total: step.later === null ? null : finished.size + 1 + step.later,
+        expectedMs: expectedMs(step.plan),
+        run: (runObserver) => measure(step, runObserver),
+        keep(run) {
+          finished.set(title, run);
+          store.writeJson(studyFile, mapResults(study(), withEarlierNames));
+        },
+      };
+    }
+  }
+  await runSteps([steps()], { finished: finished.size, observer, signal });
+  if (failure !== null && [...finished.values()].every(({ result }) => result === null)) {
+    store.discard();
+    throw failure;
+  }
+  const ended = study(signal.aborted ? interruptedExitCode() : undefined);
+  store.writeJson(studyFile, mapResults(ended, withEarlierNames));
+  return ended;
+}
+
+/** Returns the options as on the command line, such as `--contenders 16 --ttl 2s`. */
+export function settingsText(settings: Settings): string {
+  return Object.entries(settings)
+    .map(([name, value]) => `--${name} ${value}`)
+    .join(' ');
+}

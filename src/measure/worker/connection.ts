@@ -1,0 +1,206 @@
+/**
+ * Connects a worker to the servers. The connections stay open for all measurements of a run. Opening and closing a lock
+ * strategy has a time limit, because a faulty strategy may never return.
+ */
+import {
+  LockbenchError,
+  type BackendClients,
+  type LockSession,
+  type LockStrategy,
+  type NodeFailure,
+  type PortName,
+} from '../../contract/index.js';
+import { openBackend, type BackendClient } from '../../backends/open-client.js';
+import { delay, backgroundDelay, nowMs } from '../../base/clock.js';
+import { documentPath } from '../../base/documents.js';
+import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { publishedPackage } from '../../base/packages.js';
+import { loadStrategy } from '../../base/plugins.js';
+import { checkOpenFiles } from '../../base/system-errors.js';
+import { placeIn, replaceExit } from '../../base/user-code/user-code.js';
+import { nodeFailuresSince } from '../record/counters.js';
+import { logInto } from './lock-log.js';
+import { LockTraffic } from './lock-traffic.js';
+import { TraceRecorder } from './trace-recorder.js';
+import type { WorkerReport, WorkerTask } from './protocol.js';
+import { realEnv } from './worker-context.js';
+import { inRealTime, withClientClock } from './client-clock-session.js';
+
+const connectTimeoutMs = 1000;
+/** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
+const readyWaitMs = 5000;
+/** Time for `open`, beside the time for loading a user's lock file. */
+const connectLimitMs = 5000;
+/** Time limit for unlock commands that are still unfinished when the run ends. */
+const settleLimitMs = 2000;
+const settleStepMs = 50;
+const closeLimitMs = 1000;
+const justBrokenMs = 1000;
+
+type Usage = Pick<WorkerReport, 'commands' | 'roundTrips' | 'nodeFailures' | 'backlog'>;
+
+export interface Connection {
+  readonly session: LockSession;
+  /** Records the commands that the lock strategy sends to Redis. Null in runs without faults. */
+  readonly recorder: TraceRecorder | null;
+  readonly clientOptions: Readonly<Record<string, unknown>>;
+  /** Returns whether an error means that a command of a published lock library failed. */
+  isFailedCommand(error: unknown): boolean;
+  /** Returns whether a connection of a user's lock has broken a moment ago. */
+  hasJustBroken(): boolean;
+  meter(): () => Usage;
+  /**
+   * Waits until all locks are released on the servers, up to a time limit. Returns the number of releases that are
+   * still unfinished. `waiting` returns the number of unfinished calls that are no releases, but wait for a lock.
+   */
+  settle(waiting: () => number): Promise<number>;
+  close(): Promise<void>;
+}
+
+/** `loaded`: the lock design. Default: loads it */
+export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<Connection> {
+  const { plan, strategy, endpoints, index, traceFile } = task;
+  const design = loaded ?? (await loadStrategy(strategy));
+  const clientName = `${plan.keyPrefix}w${index}`;
+  const opened = await openBackend(strategy, endpoints, {
+    connectTimeoutMs,
+    readyWaitMs,
+    clientName,
+    scripts: design.scripts ?? [],
+  });
+  checkOpenFiles();
+  const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
+  if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
+  if (design.isModule === true) watchLockFile(task);
+  // Faults find the PostgreSQL sessions of a worker by this name.
+  if (design.isModule === true && strategy.backend === 'postgres') process.env['PGAPPNAME'] = clientName;
+  const traffic = design.isModule === true ? new LockTraffic(endpoints, strategy.backend) : null;
+  const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
+  const session = await openSession(design, task, recordedClient(opened, recorder));
+  let brokenMs = -Infinity;
+  if (traffic !== null)
+    traffic.onBreak = () => {
+      brokenMs = nowMs();
+      // lockbench does not know which lock belongs to which connection.
+      if (strategy.claims.lease === 'session') session.loseLocks?.();
+    };
+  return {
+    session,
+    recorder,
+    clientOptions: clientOptionsOf(task, opened, design, session),
+    isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
+    hasJustBroken: () => nowMs() < brokenMs + justBrokenMs,
+    meter() {
+      const meter = traffic ?? opened.meter;
+      const { commands, roundTrips } = meter;
+      const before = { commands, roundTrips, failures: failures(), dropped: session.backlog().dropped };
+      return () => {
+        const { pending, peak, dropped } = session.backlog();
+        // The commands of a program, a thread or a native add-on cannot be seen.
+        const isUnseen = session.hasOwnConnections === true && (traffic?.commands ?? 0) === 0;
+        const counted = (what: 'commands' | 'roundTrips'): number | null =>
+          isUnseen ? null : meter[what] - before[what];
+        return {
+          commands: counted('commands'),
+          roundTrips: counted('roundTrips'),
+          nodeFailures: nodeFailuresSince(before.failures, failures()),
+          backlog: { pending, peak, dropped: dropped - before.dropped },
+        };
+      };
+    },
+    async settle(waiting) {
+      const untilMs = nowMs() + settleLimitMs;
+      for (;;) {
+        const leftMs = untilMs - nowMs();
+        await Promise.race([session.quiesce(), delay(Math.max(0, leftMs))]);
+        const pending = Math.max(0, session.backlog().pending - waiting());
+        if (pending === 0 || leftMs <= 0) return pending;
+        await delay(settleStepMs);
+      }
+    },
+    async close() {
+      await Promise.race([session.close().then(() => opened.close()), delay(closeLimitMs)]);
+    },
+  };
+}
+
+function watchLockFile({ logFile }: WorkerTask): void {
+  if (logFile !== null) logInto(logFile);
+  // The lock could catch the error that `process.exit` throws now.
+  replaceExit((call) =>
+    process.nextTick(() => {
+      const place = placeIn(call);
+      throw new Error(`${call.message}${place === null ? '' : ` in ${place.file}:${place.line}`}`);
+    }),
+  );
+}
+
+/**
+ * Calls the `open` function of a lock strategy. If the function fails or takes too long, the error message contains the
+ * name of the strategy.
+ */
+async function openSession(
+  design: LockStrategy,
+  task: WorkerTask,
+  client: BackendClients[PortName],
+): Promise<LockSession> {
+  const { label, options } = task.strategy;
+  const openError = (what: string, cause?: unknown): LockbenchError =>
+    new LockbenchError(
+      'BAD_PLUGIN',
+      `the function open() of the strategy ${label} ${what}`,
+      'This function must connect to the servers and return a session.',
+      {
+        cause,
+      },
+    );
+  const openLimitMs = connectLimitMs + (design.isModule === true ? loadLimitMs() : 0);
+  const timeout = backgroundDelay(openLimitMs).then(() => {
+    throw openError(`did not return within ${openLimitMs / 1000} s`);
+  });
+  try {
+    const env = realEnv(task);
+    if (!task.hasClientClock) return await Promise.race([design.open(client, env, options), timeout]);
+    return inRealTime(await Promise.race([design.open(client, withClientClock(env), options), timeout]));
+  } catch (error) {
+    if (error instanceof LockbenchError) throw error;
+    throw openError(`failed: ${error instanceof Error ? `${error.name}: ${error.message}` : String(error)}`, error);
+  }
+}
+
+/**
+ * Returns a client that also records all commands. Without a recorder, or if the servers do not use Redis, returns the
+ * original client.
+ */
+function recordedClient(opened: BackendClient, recorder: TraceRecorder | null): BackendClients[PortName] {
+  return recorder !== null && opened.name === 'redis' ? recorder.wrap(opened.client) : opened.client;
+}
+
+function clientOptionsOf(
+  { endpoints, strategy }: WorkerTask,
+  { options }: BackendClient,
+  { library }: LockStrategy,
+  session: LockSession,
+): Readonly<Record<string, unknown>> {
+  // The timeout of a command is an option of the lock strategy, not of the client library.
+  const commandTimeoutMs = strategy.options.nodeTimeout ?? strategy.options.timeout ?? null;
+  if (endpoints.length === 0) return {};
+  return session.clientOptions ?? { ...options, ...publishedPackage(library), connectTimeoutMs, commandTimeoutMs };
+}
+
+async function checkStrategy(design: LockStrategy, task: WorkerTask, client: BackendClients[PortName]): Promise<void> {
+  try {
+    await design.check?.(client, realEnv(task), task.plan.keyPrefix);
+  } catch (error) {
+    if (error instanceof LockbenchError) throw error;
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new LockbenchError(
+      'BAD_PLUGIN',
+      `lockbench tested the strategy ${task.strategy.label} before the run, and this test failed: ${reason}`,
+      `The file ${documentPath('own-lock.md')} describes what your lock must do.`,
+      {
+        cause: error,
+      },
+    );
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * Records the latencies and results of one client. This code must be fast, because it runs during the measurement.
+ * After a change, check its speed with `npm run bench:micro`.
+ */
+import { rowFlags, type AcquireOutcome, type Grant } from '../../contract/index.js';
+import { nowNs } from '../../base/clock.js';
+import type { ConflictDetector } from '../record/cell.js';
+import type { Row } from '../record/chunks.js';
+import { at } from '../record/counters.js';
+import { recordNs } from '../record/histogram.js';
+import { liveIndex, type WorkerColumns } from '../record/shared.js';
+import type { WaitLog } from '../record/waits.js';
+import type { WorkerContext } from './worker-context.js';
+import type { ReleaseKind, Tally } from './tally.js';
+
+/**
+ * A strategy reports the time at which it got the lock. If this time is more than 100 ms ago, it is ignored, because
+ * the clock of the strategy is probably wrong.
+ */
+const deliveryLimitMs = 100;
+
+export interface LogTargets {
+  readonly cells: ConflictDetector;
+  readonly columns: WorkerColumns;
+  readonly tally: Tally;
+  readonly waits: WaitLog;
+  readonly writer: WorkerContext['writer'];
+}
+
+type Stage = 'outside' | 'acquiring' | 'inside' | 'releasing';
+
+export class ContenderLog {
+  /** Time at which the client got its current lock, in ns. Infinity if the client holds no lock. */
+  openNs = Infinity;
+  freeNs = nowNs();
+  /** Whether the current operation was scheduled to start during the measurement. */
+  measured = false;
+  readonly row: Row = {
+    enterNs: 0,
+    leaveNs: 0,
+    validUntilNs: 0,
+    sendDelayNs: 0,
+    acquireNs: 0,
+    releaseNs: 0,
+    key: 0,
+    contender: 0,
+    flags: 0,
+  };
+  #stage: Stage = 'outside';
+  #intendedNs = 0;
+  #startNs = 0;
+  #leftNs = 0;
+  /** Time of the resource minus the time of this client, in ns. -Infinity if the lease ended before the client entered. */
+  #aheadNs = 0;
+  #grant: Grant | null = null;
+
+  constructor(
+    private readonly targets: LogTargets,
+    private readonly id: number,
+    private readonly open: boolean,
+    private readonly guarded: boolean,
+    /** Whether the resource confirms when the client enters and leaves. */
+    private readonly confirmed = false,
+  ) {
+    this.row.contender = id;
+  }
+
+  begins(key: number, intendedNs: number): void {
+    const { tally, columns } = this.targets;
+    const { row, open } = this;
+    const startNs = nowNs();
+    this.#startNs = startNs;
+    // Without a fixed schedule, the wait for the lock begins now. The planned time would be wrong, because timers can
+    // be late.
+    this.#intendedNs = open ? intendedNs : startNs;
+    const measured = (this.measured = tally.inWindow(this.#intendedNs));
+    row.key = key;
+    row.flags = measured ? rowFlags.measured : 0;
+    row.sendDelayNs = startNs - this.#intendedNs;
+    this.#stage = 'acquiring';
+    tally.count(at.attempts, measured);
+    if (tally.inWindow(startNs)) columns.live[liveIndex.startedInWindow] += 1;
+    if (measured) columns.live[liveIndex.pending] += 1;
+  }
+
+  /** Records the answer to a lock request. Returns the current time, in ns. */
+  answered(outcome: AcquireOutcome): number {
+    const { tally, columns } = this.targets;
+    const { row, measured } = this;
+    const endNs = nowNs();
+    if (measured) columns.live[liveIndex.pending] -= 1;
+    tally.count(at.tries, measured, outcome.tries);
+    this.#recordAcquire(endNs, outcome.kind === 'granted');
+    row.acquireNs = endNs - this.#startNs;
+    if (outcome.kind === 'granted') {
+      const { roundMs, queued } = outcome;
+      if (measured && roundMs !== null && queued !== true) recordNs(columns.histograms.acquire, roundMs * 1e6);
+      if (isLate(outcome, endNs / 1e6)) row.flags |= rowFlags.lateGrant;
+      this.#recordEntry(outcome.grant, endNs);
+    } else {
+      this.#recordFailure(outcome, endNs);
+      this.#stage = 'outside';
+      this.freeNs = endNs;
+    }
+    return endNs;
+  }
+
+  threw(error: unknown): void {
+    const { tally, columns } = this.targets;
+    const endNs = nowNs();
+    if (this.measured) columns.live[liveIndex.pending] -= 1;
+    tally.error(error, at.errors, this.measured);
+    // Record the duration although the request failed, because the client has waited for the lock.
+    this.#recordAcquire(endNs, false);
+    this.#stage = 'outside';
+    this.freeNs = endNs;
+  }
+
+  /**
+   * Records that the client stops working with the lock. Returns the current time, in ns. `untilMs`: time at which the
+   * lease ends or was lost.
+   */
+  leaves(grant: Grant, untilMs: number): number {
+    const { row } = this;
+    const leaveNs = nowNs();
+    row.validUntilNs = grant.validUntilMs * 1e6;
+    this.targets.cells.leave(row.key, this.id);
+    row.leaveNs = this.guarded ? Math.max(row.enterNs, Math.min(leaveNs, untilMs * 1e6)) : leaveNs;
+    this.#leftNs = leaveNs;
+    this.#stage = 'releasing';
+    return leaveNs;
+  }
+
+  /**
+   * Replaces the time of the grant by the time of the resource, which is the same clock for all clients. `sentNs`: when
+   * this client told the resource that it enters.
+   */
+  entryConfirmed(atNs: number, sentNs: number, { validUntilMs }: Grant): void {
+    const { row } = this;
+    row.enterNs = this.openNs = atNs;
+    this.#aheadNs = nowNs() < validUntilMs * 1e6 ? atNs - sentNs : -Infinity;
+    row.flags |= rowFlags.leftLate;
+  }
+
+  leaveConfirmed(atNs: number, { validUntilMs }: Grant): void {
+    const { row } = this;
+    this.#leftNs = nowNs();
+    const validUntilNs = validUntilMs * 1e6;
+    if (this.#leftNs < validUntilNs) row.flags &= ~rowFlags.leftLate;
+    row.validUntilNs = this.#aheadNs === -Infinity ? row.enterNs : Math.max(row.enterNs, validUntilNs + this.#aheadNs);
+    row.leaveNs = this.guarded ? Math.min(atNs, row.validUntilNs) : atNs;
+  }
+
+  releaseEnded(kind: ReleaseKind): void {
+    const { columns, writer } = this.targets;
+    const { row } = this;
+    if (kind !== 'released') row.flags |= kind === 'lost' ? rowFlags.releaseLost : rowFlags.releaseUnknown;
+    this.freeNs = nowNs();
+    row.releaseNs = this.freeNs - this.#leftNs;
+    if (this.measured) {
+      recordNs(columns.histograms.release, row.releaseNs);
+      recordNs(columns.cycles, row.acquireNs + row.releaseNs);
+    }
+    this.#stage = 'outside';
+    writer.add(row);
+    this.openNs = Infinity;
+  }
+
+  get isAcquiring(): boolean {
+    return this.#stage === 'acquiring';
+  }
+
+  /**
+   * Records the current operation as unfinished. Call this method before the process is killed, or if the strategy does
+   * not answer.
+   */
+  abandon(): void {
+    const { tally, writer } = this.targets;
+    const { row } = this;
+    const endNs = nowNs();
+    switch (this.#stage) {
+      case 'outside':
+        return;
+      case 'acquiring':
+        row.acquireNs = endNs - this.#startNs;
+        this.#recordAcquire(endNs, false);
+        this.#recordUnknown(endNs);
+        return;
+      case 'inside':
+        row.validUntilNs = this.#grant!.validUntilMs * 1e6;
+        row.leaveNs = Math.max(row.enterNs, this.guarded ? Math.min(endNs, row.validUntilNs) : endNs);
+        row.releaseNs = 0;
+        row.flags |= rowFlags.open;
+        if (this.confirmed) {
+          // The resource did not confirm all times of this client, so they cannot be compared with those of others.
+          row.flags |= rowFlags.leftLate;
+          row.validUntilNs = row.enterNs;
+        }
+        writer.add(row);
+        return;
+      case 'releasing':
+        row.releaseNs = Math.max(0, endNs - row.leaveNs);
+        row.flags |= rowFlags.releaseUnknown;
+        tally.count(at.releaseUnknown, this.measured);
+        writer.add(row);
+    }
+  }
+
+  #recordAcquire(endNs: number, granted: boolean): void {
+    const { tally, waits } = this.targets;
+    tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
+    waits.attempt(this.id, this.row.key, this.#startNs, endNs, granted);
+  }
+
+  #recordEntry(grant: Grant, enterNs: number): void {
+    const { cells, tally } = this.targets;
+    const { row } = this;
+    row.enterNs = enterNs;
+    this.#grant = grant;
+    this.openNs = enterNs;
+    this.#stage = 'inside';
+    cells.enter(row.key, this.id, grant.validUntilMs * 1e6);
+    tally.granted(this.id, enterNs, this.measured);
+  }
+
+  #recordFailure(outcome: Exclude<AcquireOutcome, { kind: 'granted' }>, endNs: number): void {
+    const { tally } = this.targets;
+    if (outcome.kind === 'unknown') {
+      const { code, cause } = outcome.failure;
+      if (cause !== undefined) return tally.error(cause, at.errors, this.measured);
+      tally.failed(code);
+      this.#recordUnknown(endNs);
+    } else tally.count(outcome.kind === 'cancelled' ? at.cancelled : refusals[outcome.why], this.measured);
+  }
+
+  #recordUnknown(endNs: number): void {
+    const { row } = this;
+    this.targets.tally.count(at.unknown, this.measured);
+    row.enterNs = row.leaveNs = row.validUntilNs = endNs;
+    row.releaseNs = 0;
+    row.flags |= rowFlags.unknown;
+    this.#stage = 'outside';
+    this.targets.writer.add(row);
+  }
+}
+
+const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreachable } as const;
+
+/**
+ * Returns whether the lease had already expired when the client got the lock. `decidedMs`: time at which the strategy
+ * last checked that the lease was valid.
+ */
+function isLate({ grant, decidedMs }: Extract<AcquireOutcome, { kind: 'granted' }>, enterMs: number): boolean {
+  if (decidedMs === undefined || enterMs - decidedMs > deliveryLimitMs) return grant.validUntilMs <= enterMs;
+  return grant.validUntilMs <= decidedMs;
+}

@@ -1,0 +1,269 @@
+/**
+ * A contender is a client that asks for the lock again and again. Only the method `run` uses `await`, because each
+ * additional promise would slow down the measured operations.
+ */
+import {
+  rowFlags,
+  type AcquireOutcome,
+  type Grant,
+  type Resource,
+  type SectionContext,
+  type Arrivals,
+} from '../../contract/index.js';
+import { nowMs, nowNs, after, yieldTurn, sleep } from '../../base/clock.js';
+import { keepAlive } from '../../base/keep-alive.js';
+import type { Row } from '../record/chunks.js';
+import { at } from '../record/counters.js';
+import { recordNs } from '../record/histogram.js';
+import { liveIndex, windowIndex } from '../record/shared.js';
+import { LeaseGuard } from './guard.js';
+import { ContenderLog } from './contender-log.js';
+import type { ContenderResource, WorkerContext } from './worker-context.js';
+import type { ReleaseKind } from './tally.js';
+
+interface Schedule {
+  readonly arrivals: Arrivals;
+  /** Whether operations start at planned times, even if the lock is too slow for them (open loop). */
+  readonly open: boolean;
+  /** Waits until a time on the monotonic clock, in ms. Resolves earlier if the run ends. */
+  until(ms: number): Promise<void>;
+}
+
+interface Section extends Holding {
+  readonly guard: LeaseGuard;
+  /**
+   * Stops extending the lease, and returns whether the lease was extended at least once. Null in runs without
+   * extensions.
+   */
+  readonly stopExtending: (() => Promise<boolean>) | null;
+}
+
+export class Contender {
+  readonly #log: ContenderLog;
+  readonly #resource: ContenderResource;
+  readonly #visit: SectionContext;
+  readonly #guarded: boolean;
+  #grants = 0;
+  /** True after the last record of this client. Its call to the lock can still return later. */
+  #isAbandoned = false;
+
+  constructor(
+    private readonly context: WorkerContext,
+    private readonly id: number,
+    private readonly schedule: Schedule,
+    private readonly nextKey: () => number,
+  ) {
+    this.#guarded = context.plan.holder === 'guarded';
+    this.#log = new ContenderLog(context, id, schedule.open, this.#guarded, context.resource.visit !== null);
+    this.#resource = context.resource.use(id);
+    const { holdMs, warmupMs } = context.plan;
+    this.#visit = { holdMs, nowMs, startMs: context.control.window[windowIndex.openNs] / 1e6 - warmupMs };
+  }
+
+  /** Time at which the client got its current lock, in ns. Infinity if the client holds no lock. */
+  get openNs(): number {
+    return this.#log.openNs;
+  }
+
+  async run(): Promise<void> {
+    const { context, schedule } = this;
+    const { session, workload, tally, expectedUpdates, triggers, ending, cancel } = context;
+    const { ttlMs, lateEvery } = context.plan;
+    const { visit } = context.resource;
+    const log = this.#log;
+    while (!ending.cancelled) {
+      const freeMs = log.freeNs / 1e6;
+      const intendedMs = schedule.arrivals.nextMs(freeMs);
+      if (intendedMs > freeMs) await schedule.until(intendedMs);
+      context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
+      if (ending.cancelled) {
+        if (schedule.open) this.#recordMissed(intendedMs * 1e6);
+        return;
+      }
+      let outcome: AcquireOutcome;
+      try {
+        outcome = await this.#acquire(intendedMs * 1e6);
+      } catch (error) {
+        if (this.#isAbandoned) return;
+        log.threw(error);
+        if (triggers.active) triggers.ended('acquire', this.id, 'error');
+        // Let other tasks run first. Otherwise, a strategy that always fails immediately would block the event loop.
+        await yieldTurn();
+        continue;
+      }
+      if (this.#isAbandoned) return outcome.kind === 'granted' ? this.#giveBack(outcome.grant) : undefined;
+      const section = this.#handleOutcome(outcome);
+      if (section === null) {
+        // Let other tasks run first. Otherwise, a strategy that always refuses the lock immediately would block the
+        // event loop.
+        await yieldTurn();
+        continue;
+      }
+      const pause = triggers.active ? triggers.granted(section, section.guard) : null;
+      if (pause !== null) await pause;
+      if (visit !== null) {
+        const sentNs = nowNs();
+        log.entryConfirmed(await visit(), sentNs, section.grant);
+      }
+      // If the lock never expires, `validUntilMs` is Infinity. Use the normal duration of a lease instead.
+      const endMs = Math.min(section.grant.validUntilMs, nowMs() + ttlMs);
+      const releasesLate = lateEvery !== null && (this.#grants + this.id) % lateEvery === 0;
+      if (releasesLate) section.guard.keepUntil(endMs);
+      try {
+        const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
+        // Do not write `believed[key] += await ...`. Such a line would read the count before the wait, and updates by
+        // other clients would be lost.
+        expectedUpdates[section.key] += updates;
+      } catch (error) {
+        tally.error(error, null, log.measured);
+      }
+      if (section.stopExtending !== null && (await section.stopExtending())) log.row.flags |= rowFlags.extended;
+      if (this.#isAbandoned) return this.#giveBack(section.grant);
+      this.#leave(section);
+      if (visit !== null) log.leaveConfirmed(await visit(), section.grant);
+      if (releasesLate) await sleep(endMs + ttlMs / 2 - nowMs(), cancel);
+      let kind: ReleaseKind = 'error';
+      try {
+        const released = await session.release(section.grant);
+        if (this.#isAbandoned) return;
+        kind = tally.released(released, log.measured);
+      } catch (error) {
+        if (this.#isAbandoned) return;
+        tally.error(error, at.releaseErrors, log.measured);
+      }
+      this.#recordRelease(section, kind);
+    }
+  }
+
+  get isWaiting(): boolean {
+    return this.#log.isAcquiring;
+  }
+
+  /** Records the current operation as unfinished. Nothing is recorded after this call. */
+  abandon(): void {
+    this.#isAbandoned = true;
+    this.#log.abandon();
+  }
+
+  /** Records that the client gave up waiting, although its call to the lock goes on. Nothing is recorded after this call. */
+  giveUp(): void {
+    this.#isAbandoned = true;
+    this.#log.answered({ kind: 'cancelled', tries: 1 });
+  }
+
+  /** Releases the lock of an abandoned client, because a lock that extends its own lease would otherwise stay for ever. */
+  async #giveBack(grant: Grant): Promise<void> {
+    try {
+      await this.context.session.release(grant);
+    } catch {
+      // The results of this client are complete, so the error cannot be recorded.
+    }
+  }
+
+  #acquire(intendedNs: number): Promise<AcquireOutcome> {
+    const { session, request, nameOf, triggers } = this.context;
+    const key = this.nextKey();
+    this.#log.begins(key, intendedNs);
+    const outcome = session.acquire(nameOf(key), request);
+    if (triggers.active) triggers.sent('acquire-sent', { contender: this.id, key, grant: null });
+    return outcome;
+  }
+
+  /** Returns the new critical section, or null if the lock was not granted. */
+  #handleOutcome(outcome: AcquireOutcome): Section | null {
+    const { triggers } = this.context;
+    if (triggers.active) triggers.ended('acquire', this.id, outcome.kind === 'refused' ? outcome.why : outcome.kind);
+    const endNs = this.#log.answered(outcome);
+    return outcome.kind === 'granted' ? this.#enter(outcome.grant, endNs) : null;
+  }
+
+  #enter(grant: Grant, enterNs: number): Section {
+    const { plan, recorder, cancel } = this.context;
+    const { row, measured } = this.#log;
+    const { key } = row;
+    if (recorder !== null) recorder.step(enterNs, String(key), grant.token, 'granted');
+    const holding: Holding = { contender: this.id, key, grant, measured, row };
+    const stopExtending = plan.extendEveryMs === null ? null : keepExtending(this.context, holding, plan.extendEveryMs);
+    const guard = new LeaseGuard(grant, this.#guarded, stopExtending !== null, cancel);
+    return { contender: this.id, key, grant, measured, row, guard, stopExtending };
+  }
+
+  #resourceFor(section: Section): Resource {
+    const { triggers } = this.context;
+    const resource = this.#resource.section(section.key, this.#grants, section.grant.fence);
+    this.#grants += 1;
+    return triggers.active ? triggers.watch(resource, section) : resource;
+  }
+
+  #leave({ guard, grant, key, row }: Section): void {
+    const { recorder } = this.context;
+    guard.close();
+    if (guard.lostMs !== Infinity) row.flags |= rowFlags.lossTold;
+    const leaveNs = this.#log.leaves(grant, guard.untilMs);
+    if (recorder !== null) recorder.step(leaveNs, String(key), grant.token, 'leaves');
+  }
+
+  #recordRelease({ grant, key }: Section, kind: ReleaseKind): void {
+    const { triggers, recorder } = this.context;
+    if (recorder !== null) recorder.step(nowNs(), String(key), grant.token, releaseWords[kind]);
+    if (triggers.active) triggers.ended('grant', this.id, kind);
+    this.#log.releaseEnded(kind);
+  }
+
+  #recordMissed(intendedNs: number): void {
+    const { tally } = this.context;
+    if (nowNs() > intendedNs && tally.inWindow(intendedNs)) tally.missed(intendedNs);
+  }
+}
+
+const releaseWords: Readonly<Record<ReleaseKind, string>> = {
+  released: 'released',
+  lost: 'release: lost',
+  unknown: 'release: unknown',
+  error: 'release: error',
+};
+
+interface Holding {
+  readonly contender: number;
+  readonly key: number;
+  readonly grant: Grant;
+  readonly measured: boolean;
+  readonly row: Row;
+}
+
+function keepExtending(context: WorkerContext, holding: Holding, everyMs: number): () => Promise<boolean> {
+  const { session, plan, cells, columns, tally, triggers, recorder, maxExtensions } = context;
+  const { contender, key, grant, measured, row } = holding;
+  const { ttlMs } = plan;
+  return keepAlive(
+    session,
+    grant,
+    { ttlMs, everyMs, maxExtensions },
+    { nowMs, after },
+    {
+      onSent: () => {
+        if (triggers.active) triggers.sent('extend-sent', holding);
+      },
+      onExtendResult: (outcome, tookMs) => {
+        if (measured) recordNs(columns.histograms.extend, tookMs * 1e6);
+        tally.count(outcome?.kind === 'extended' ? at.extended : at.extendFailed, measured);
+        if (outcome?.kind === 'extended') cells.extend(key, contender, outcome.validUntilMs * 1e6);
+        if (outcome?.kind === 'lost') row.flags |= rowFlags.lost;
+        recorder?.step(nowNs(), String(key), grant.token, extensionWords[outcome?.kind ?? 'error']);
+      },
+      onLeaseExpired: () => {
+        row.flags |= rowFlags.lost;
+        recorder?.step(nowNs(), String(key), grant.token, 'lease over');
+      },
+      onError: (error) => tally.error(error, null, measured),
+    },
+  );
+}
+
+const extensionWords = {
+  extended: 'extended',
+  lost: 'extension: lost',
+  unknown: 'extension: unknown',
+  refused: 'extension: refused',
+  error: 'extension: error',
+} as const;

@@ -1,0 +1,15 @@
+/**
+ * Closed loop: each client waits until its operation has ended, pauses, and then starts the next operation. A slow lock
+ * therefore gets fewer requests.
+ */
+import type { LoadShape } from '../../../contract/index.js';
+
+export default {
+  name: 'closed',
+  help: 'each client releases the lock, pauses, and asks for it again; --think sets the average pause',
+  open: false,
+  arrivals: ({ thinkMs, random }) => ({
+    nextMs: (freeMs) => freeMs + thinkMs * (0.5 + random()),
+    missed: () => [],
+  }),
+} satisfies LoadShape;

@@ -1,0 +1,160 @@
+import type {
+  Backlog,
+  ContenderAction,
+  ErrorData,
+  FaultEvent,
+  Measurement,
+  NodeFailure,
+  Plan,
+  StrategyPlan,
+  Wait,
+} from '../../contract/index.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import type { Frame } from '../record/frame.js';
+import type { SharedBuffers } from '../record/shared.js';
+import type { ResourceAddress } from '../workloads/resource/frames.js';
+
+/** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
+export interface WorkerPlugins {
+  readonly strategy: Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology' | 'backend' | 'library' | 'client'>;
+  readonly load: string;
+  readonly workload: string;
+}
+
+export interface WorkerTask {
+  readonly index: number;
+  readonly plan: Plan;
+  readonly strategy: StrategyPlan;
+  readonly endpoints: readonly NodeEndpoint[];
+  readonly shared: SharedBuffers;
+  /** File for the recorded lock operations. Null if they are not recorded. */
+  readonly historyFile: string | null;
+  /** Address of the process that keeps the protected data. Null if there is no such process. */
+  readonly resource: ResourceAddress | null;
+  /** File for the recorded commands and answers of the servers. Null if they are not recorded. */
+  readonly traceFile: string | null;
+  /** File for the output of a user's lock. Null on another machine, where the output goes to standard error. */
+  readonly logFile: string | null;
+  /** True if a fault changes the speed of the clocks that the lock uses. */
+  readonly hasClientClock: boolean;
+  /** `measurement` and `round` are part of the random seed, so that each round uses different random numbers. */
+  readonly measurement: Measurement['name'];
+  readonly round: number;
+}
+
+export type ProcessTask = Omit<WorkerTask, 'shared'>;
+
+export type WindowNs = readonly [openNs: number, closeNs: number];
+
+export type ToWorker<Task = WorkerTask> =
+  | { readonly kind: 'task'; readonly task: Task }
+  /** Tells the worker that there are no more tasks. The worker then closes its connections and ends. */
+  | { readonly kind: 'end' }
+  | { readonly kind: 'go'; readonly windowNs: WindowNs }
+  /**
+   * Tells the worker that the start or end of the measurement has changed. Worker threads ignore this message, because
+   * they read both times from shared memory.
+   */
+  | { readonly kind: 'window'; readonly windowNs: WindowNs }
+  /** Tells the clients to start no new operations and to stop waiting for the lock. */
+  | { readonly kind: 'stop' }
+  | {
+      readonly kind: 'arm';
+      readonly id: number;
+      readonly event: FaultEvent;
+      readonly nth: number;
+      readonly action: ContenderAction;
+    }
+  /** Cancels a planned fault. The worker answers 'disarmed', unless the fault has already happened. */
+  | { readonly kind: 'disarm'; readonly id: number }
+  | { readonly kind: 'let-go'; readonly id: number }
+  | { readonly kind: 'step-wall-clock'; readonly id: number; readonly byMs: number }
+  | { readonly kind: 'set-clock-rate'; readonly id: number; readonly rate: number };
+
+export interface FaultTarget {
+  readonly contender: number;
+  /** Name of the client. For example, "w0.3" is client 3 of worker 0. */
+  readonly name: string;
+  readonly key: string;
+  readonly token: string | null;
+  readonly validUntilMs: number | null;
+  readonly atMs: number;
+}
+
+export type FromWorker =
+  | { readonly kind: 'ready'; readonly clientOptions: Readonly<Record<string, unknown>> }
+  | { readonly kind: 'failed'; readonly error: ErrorData }
+  | { readonly kind: 'frame'; readonly frame: Frame }
+  | { readonly kind: 'done'; readonly report: WorkerReport; readonly figures: Frame | null }
+  | { readonly kind: 'caught'; readonly id: number; readonly hit: FaultTarget }
+  | { readonly kind: 'disarmed'; readonly id: number }
+  | { readonly kind: 'over'; readonly id: number; readonly stoodStillMs: number; readonly outcome: string }
+  /** Last message of a worker process before it is killed. Lockbench kills workers on purpose, to test the lock. */
+  | {
+      readonly kind: 'crashed';
+      readonly id: number;
+      readonly hit: FaultTarget;
+      readonly report: WorkerReport;
+      readonly figures: Frame | null;
+    }
+  | { readonly kind: 'stepped'; readonly id: number; readonly movedMs: number };
+
+export interface WorkerReport {
+  readonly errors: Readonly<Record<string, number>>;
+  readonly backlog: Backlog;
+  /** Null if the lock has its own connections, whose commands are not counted. The same applies to `roundTrips`. */
+  readonly commands: number | null;
+  readonly roundTrips: number | null;
+  /** Number of updates of the protected data that the clients counted as successful, for each lock. */
+  readonly expectedUpdates: readonly number[];
+  readonly waits: readonly Wait[];
+  readonly eventLoopUtilisation: number;
+  readonly eventLoopDelayUsP99: number | null;
+  readonly eventLoopDelayMsMax: number | null;
+  readonly kept: readonly Uint8Array[];
+  /** Error message if the recorded data could not be written to a file, otherwise null. */
+  readonly trouble: string | null;
+  readonly droppedRows: number;
+  /** The longest time for which the worker was paused, for example by the operating system. */
+  readonly standstillMs: number;
+  /** CPU time of this thread during the measurement. Null if the system does not report the CPU time. */
+  readonly cpuNs: number | null;
+  /** Time for which this thread waited for a CPU core during the measurement. */
+  readonly queuedNs: number | null;
+  /**
+   * CPU time of the pacer thread, which tells the worker when to start an operation. Null if the run has no pacer
+   * thread.
+   */
+  readonly pacerCpuNs: number | null;
+  /** Number of releases that did not finish within their time limit. */
+  readonly unsettled: number;
+  /** Number of clients that still waited for a lock that cannot be cancelled when the worker stopped waiting for them. */
+  readonly stillWaiting: number;
+  readonly nodeFailures: readonly NodeFailure[];
+  readonly errorSamples: readonly string[];
+}
+
+/**
+ * Connects a worker to the main thread. Worker threads and worker processes have different implementations of this
+ * interface.
+ */
+export interface Port {
+  send(message: FromWorker): void;
+  /** Sends synchronously, so that the message arrives even if the process is killed immediately afterwards. */
+  sendNow(message: FromWorker): void;
+  /**
+   * Returns the current counters of a worker process. Returns null in a worker thread, because its counters are in
+   * shared memory.
+   */
+  currentCounters(): Frame | null;
+  /** Blocks the whole worker for the given time, to simulate a long garbage collection. */
+  block(ms: number): void;
+  /** Kills the process of the worker. Null in a worker thread, because a single thread cannot be killed. */
+  readonly killProcess: (() => never) | null;
+}
+
+const neverChanged = new Int32Array(new SharedArrayBuffer(4));
+
+export function blockThread(ms: number): void {
+  Atomics.wait(neverChanged, 0, 0, ms);
+}

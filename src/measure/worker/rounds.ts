@@ -1,0 +1,81 @@
+import { guardConnections } from '../../base/user-code/other-servers.js';
+import { loadPlugin, loadStrategy } from '../../base/plugins.js';
+import { loadBackend } from '../../backends/open-client.js';
+import { shortenClientWarnings } from './client-warnings.js';
+import { printError } from './lock-log.js';
+import { connect, type Connection } from './connection.js';
+import type { Contender } from './contender.js';
+import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
+import { WorkerRound } from './work.js';
+
+export class RoundRunner {
+  #connecting: Promise<Connection> | null = null;
+  #connection: Connection | null = null;
+  #work: WorkerRound | null = null;
+  readonly #waiting = new Set<Contender>();
+  #task: WorkerTask | null = null;
+
+  constructor(
+    private readonly onError: (error: unknown) => void,
+    private readonly endWorker: () => void,
+  ) {}
+
+  begin(task: WorkerTask, port: Port): void {
+    this.#task = task;
+    this.#connecting ??= this.#connect(task);
+    this.#work = new WorkerRound(task, port, this.#waiting);
+    this.#work.run(this.#connecting).catch(this.onError);
+  }
+
+  tell(message: Exclude<ToWorker, { kind: 'task' }>): void {
+    if (message.kind === 'end') void this.#end();
+    else this.#work?.tell(message);
+  }
+
+  /**
+   * Returns whether the worker goes on after an error that nobody has handled. A client of PostgreSQL throws such an error
+   * if its connection breaks. The report says so, but the records of this worker are still needed.
+   */
+  survives(error: unknown): boolean {
+    if (this.#task?.strategy.backend !== 'postgres' || this.#connection?.hasJustBroken() !== true) return false;
+    this.#work?.notHandled(error instanceof Error ? error : new Error(String(error)), false);
+    return true;
+  }
+
+  async #connect(task: WorkerTask): Promise<Connection> {
+    if (task.strategy.file !== null) shortenClientWarnings();
+    if (task.strategy.env !== undefined) this.#guard(task);
+    const connection = await connect(task);
+    // Without a listener, Node would end this worker, and the run would say nothing about the lock.
+    process.on('unhandledRejection', (error) => {
+      if (!connection.isFailedCommand(error)) throw error;
+      this.#work?.notHandled(error as Error, true);
+    });
+    this.#connection = connection;
+    return connection;
+  }
+
+  #guard({ strategy }: WorkerTask): void {
+    guardConnections({
+      lock: strategy,
+      topology: strategy.topology,
+      named: () => [...this.#task!.endpoints, ...(this.#task!.resource === null ? [] : [this.#task!.resource])],
+      announce: printError,
+      refuse: this.onError,
+    });
+  }
+
+  async #end(): Promise<void> {
+    await this.#connecting?.then((connection) => connection.close()).catch(() => {});
+    this.endWorker();
+  }
+}
+
+export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {
+  await Promise.allSettled([
+    loadBackend(strategy),
+    loadStrategy(strategy),
+    loadPlugin('load shape', load),
+    loadPlugin('workload', workload),
+  ]);
+}

@@ -1,0 +1,166 @@
+/**
+ * Starts workers as threads or processes. To save time, workers start at the same time as the servers, and get their
+ * tasks later.
+ */
+import { Worker } from 'node:worker_threads';
+import { hideSecrets } from '../../base/passwords.js';
+import type { Plan } from '../../contract/index.js';
+import { Child, semiSpaceMb } from '../../base/child-process.js';
+import { backgroundDelay } from '../../base/clock.js';
+import { FrameSink } from '../record/frame.js';
+import { controlOf, workerColumns } from '../record/shared.js';
+import type { WorkerPlugins, FromWorker, ProcessTask, ToWorker, WorkerTask } from './protocol.js';
+
+/** Time for a worker to close its connections and to end. After that, the worker is killed. */
+const endLimitMs = 1500;
+
+/** `machines`: where the workers run. Null if they run on this machine. */
+export function startWorkers(
+  { workers, isolate, load, workload }: Pick<Plan, 'workers' | 'isolate' | 'load' | 'workload'>,
+  strategy: WorkerPlugins['strategy'],
+  machines: ProcessPlaces | null = null,
+): readonly StartedWorker[] {
+  const plugins: WorkerPlugins = { strategy, load, workload };
+  return Array.from({ length: workers }, (_, index) => {
+    if (machines !== null) return startProcess(plugins, (listener) => machines.startProcess(index, workers, listener));
+    // A user's lock may need any environment variable.
+    const variables = strategy.file === null ? {} : process.env;
+    return isolate === 'thread'
+      ? startThread(plugins)
+      : startProcess(plugins, (listener) => startLocalProcess(listener, variables));
+  });
+}
+
+export async function endWorkers(startedWorkers: readonly StartedWorker[]): Promise<void> {
+  await Promise.all(startedWorkers.map((startedWorker) => startedWorker.end()));
+}
+
+export async function killWorkers(startedWorkers: readonly StartedWorker[]): Promise<void> {
+  await Promise.all(startedWorkers.map((startedWorker) => startedWorker.kill()));
+}
+
+function startThread(plugins: WorkerPlugins): StartedWorker {
+  const worker = new Worker(new URL('./thread-entry.js', import.meta.url), {
+    workerData: plugins,
+    // In V8, the memory for new objects consists of three semi-spaces. The limit is therefore three times the size of a
+    // semi-space.
+    resourceLimits: { maxYoungGenerationSizeMb: 3 * semiSpaceMb },
+    stdout: true,
+  });
+  // Write the output of workers to standard error, because standard output is for the report. `pipe()` is not used,
+  // because it would add listeners to process.stderr for each worker.
+  worker.stdout.on('data', (bytes: Buffer) => process.stderr.write(bytes));
+  const ended = new Promise<string>((resolve) => {
+    worker.on('error', (error: Error) => resolve(hideSecrets(`${error.name}: ${error.message}`)));
+    worker.on('exit', (code) => resolve(`the thread ended with exit code ${code}`));
+  });
+  const kill = async (): Promise<void> => {
+    await worker.terminate();
+  };
+  const tell = (message: ToWorker): void => worker.postMessage(message);
+  let receive: (message: FromWorker) => void = () => {};
+  worker.on('message', (message: FromWorker) => receive(message));
+  return {
+    kill,
+    end: () => endWorker(tell, ended, kill),
+    assignTask(task, events) {
+      receive = (message) => events.onMessage(message);
+      void ended.then((reason) => events.onEnd(reason));
+      tell({ kind: 'task', task });
+      return { tell, kill, countersNs: () => Infinity };
+    },
+  };
+}
+
+/** Starts a process that runs a worker. `env`: additional environment variables. */
+export function startLocalProcess(listener: (message: FromWorker) => void, env: NodeJS.ProcessEnv = {}): WorkerProcess {
+  return new Child<ToProcess, FromWorker>(new URL('./process-entry.js', import.meta.url), listener, {
+    extraEnv: env,
+    isBusy: true,
+  });
+}
+
+/**
+ * Starts a worker process. The process sends its counters in messages, and this function copies them into shared
+ * memory.
+ */
+function startProcess(
+  plugins: WorkerPlugins,
+  start: (listener: (message: FromWorker) => void) => WorkerProcess,
+): StartedWorker {
+  let receive: (message: FromWorker) => void = () => {};
+  const child = start((message) => receive(message));
+  child.send(plugins);
+  const kill = (): Promise<void> => child.kill();
+  return {
+    kill,
+    end: () => endWorker((message) => child.send(message), child.ended, kill),
+    assignTask({ shared, ...task }, events) {
+      const counters = new FrameSink(workerColumns(shared.workers[task.index]), controlOf(shared));
+      receive = (message) => {
+        if (message.kind === 'frame') return counters.put(message.frame);
+        if ((message.kind === 'done' || message.kind === 'crashed') && message.figures !== null)
+          counters.put(message.figures);
+        events.onMessage(message);
+      };
+      void child.ended.then((reason) => events.onEnd(reason));
+      child.send({ kind: 'task', task });
+      return { tell: (message) => child.send(message), kill, countersNs: () => counters.atNs };
+    },
+  };
+}
+
+/**
+ * Asks a worker to end, and kills it after a time limit. Otherwise, a faulty lock strategy could keep the worker
+ * running forever.
+ */
+async function endWorker(
+  tell: (message: { readonly kind: 'end' }) => void,
+  ended: Promise<unknown>,
+  kill: () => Promise<void>,
+): Promise<void> {
+  tell({ kind: 'end' });
+  await Promise.race([ended, backgroundDelay(endLimitMs)]);
+  await kill();
+}
+
+/** Input of a worker process: first the paths of its plug-ins, and then messages. */
+export type ToProcess = WorkerPlugins | ToWorker<ProcessTask>;
+
+/** A worker process on this or on another machine. */
+export interface WorkerProcess {
+  /** Resolves with the reason when the process has ended or its machine is lost. */
+  readonly ended: Promise<string>;
+  send(message: ToProcess): void;
+  kill(): Promise<void>;
+}
+
+/** Other machines that can run worker processes. */
+export interface ProcessPlaces {
+  /** Starts the process of worker `index` of `workers`. */
+  startProcess(index: number, workers: number, listener: (message: FromWorker) => void): WorkerProcess;
+}
+
+export interface StartedWorker {
+  /** Gives the worker its next task. Call this method only when the previous task has ended. */
+  assignTask(task: WorkerTask, events: WorkerEvents): WorkerHandle;
+  /** Asks the worker to close its connections and to end. Kills the worker if this takes too long. */
+  end(): Promise<void>;
+  kill(): Promise<void>;
+}
+
+export interface WorkerHandle {
+  tell(message: ToWorker): void;
+  kill(): Promise<void>;
+  /**
+   * Time of the latest counters that the worker has sent, in ns. Infinity for a worker thread, because its counters are
+   * always up to date.
+   */
+  countersNs(): number;
+}
+
+interface WorkerEvents {
+  onMessage(message: FromWorker): void;
+  /** Called after the last message of the worker. `reason` matters only if the worker ended unexpectedly. */
+  onEnd(reason: string): void;
+}

@@ -1,0 +1,125 @@
+import { hideSecrets } from '../../base/passwords.js';
+import type { Plan, ReleaseOutcome } from '../../contract/index.js';
+import { nowNs } from '../../base/clock.js';
+import { at } from '../record/counters.js';
+import { recordNs } from '../record/histogram.js';
+import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
+
+/** Result of a release. `error` means that the lock strategy threw an error. */
+export type ReleaseKind = ReleaseOutcome['kind'] | 'error';
+
+export class Tally {
+  readonly errors: Record<string, number> = {};
+  readonly errorSamples = new Map<string, string>();
+
+  constructor(
+    private readonly plan: Pick<Plan, 'contenders' | 'operations'>,
+    private readonly columns: WorkerColumns,
+    private readonly control: Control,
+  ) {}
+
+  inWindow(ns: number): boolean {
+    const { window } = this.control;
+    return ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs];
+  }
+
+  /**
+   * Returns whether a client waited for the lock during the whole measurement. These waits must be counted, because
+   * they are the longest ones.
+   */
+  waitedThrough(intendedNs: number, endNs: number): boolean {
+    const { window } = this.control;
+    return intendedNs < window[windowIndex.openNs] && endNs >= window[windowIndex.closeNs];
+  }
+
+  count(counter: number, measured: boolean, by = 1): void {
+    this.columns.all[counter] += by;
+    if (measured) this.columns.measured[counter] += by;
+  }
+
+  acquireEnded(
+    contender: number,
+    intendedNs: number,
+    startNs: number,
+    endNs: number,
+    measured: boolean,
+    open: boolean,
+  ): void {
+    const { histograms, requestsOf, waitNsOf } = this.columns;
+    if (measured) {
+      recordNs(histograms.service, endNs - startNs);
+      recordNs(histograms.response, endNs - intendedNs);
+      if (open) recordNs(histograms.sendDelay, startNs - intendedNs);
+    }
+    if (!measured && !this.waitedThrough(intendedNs, endNs)) return;
+    recordNs(histograms.wait, endNs - intendedNs);
+    const client = contender % this.plan.contenders;
+    requestsOf[client] += 1;
+    waitNsOf[client] += endNs - intendedNs;
+  }
+
+  granted(contender: number, enterNs: number, measured: boolean): void {
+    const { plan, columns, control } = this;
+    this.count(at.grants, measured);
+    if (!this.inWindow(enterNs)) return;
+    columns.live[liveIndex.grantsInWindow] += 1;
+    columns.grantsOf[contender % plan.contenders] += 1;
+    if (plan.operations !== null && Atomics.sub(control.words, controlIndex.grantsLeft, 1) === 1) {
+      control.window[windowIndex.closeNs] = enterNs;
+    }
+  }
+
+  released(outcome: ReleaseOutcome, measured: boolean): ReleaseOutcome['kind'] {
+    const { kind } = outcome;
+    if (kind === 'unknown') {
+      const { code, cause } = outcome.failure;
+      if (cause === undefined) this.failed(code);
+      else this.error(cause, null, measured);
+    }
+    this.count(kind === 'released' ? at.released : kind === 'lost' ? at.releaseLost : at.releaseUnknown, measured);
+    return kind;
+  }
+
+  /** Records a scheduled operation that never started, because all clients were busy until the end of the run. */
+  missed(intendedNs: number): void {
+    for (const counters of [this.columns.all, this.columns.measured]) {
+      counters[at.attempts] += 1;
+      counters[at.cancelled] += 1;
+    }
+    const { wait, response, sendDelay } = this.columns.histograms;
+    for (const histogram of [wait, response, sendDelay]) recordNs(histogram, nowNs() - intendedNs);
+  }
+
+  error(error: unknown, counter: number | null, measured: boolean): void {
+    if (counter !== null) this.count(counter, measured);
+    const name = error instanceof Error ? error.name : 'Error';
+    this.failed(name);
+    if (this.errorSamples.has(name)) return;
+    const message = error instanceof Error ? `${name}: ${error.message}` : String(error);
+    this.errorSamples.set(name, `the strategy threw ${hideSecrets(message)}`);
+  }
+
+  notHandled({ message }: Error, isRejection: boolean): void {
+    const text = hideSecrets(message);
+    this.errorSamples.set(
+      'not handled',
+      isRejection
+        ? `a command failed, and the library does not handle this error (${text}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`
+        : `a connection broke, and the lock does not handle this error (${text}). This would end your program. Listen for "error" on the pool and on each client`,
+    );
+  }
+
+  /** Records clients that hang. Their call to the lock strategy had not returned `afterMs` after the end of the run. */
+  hung(contenders: number, afterMs: number): void {
+    for (let i = 0; i < contenders; i += 1) this.failed('HUNG');
+    const who = contenders === 1 ? 'a client' : `${contenders} clients`;
+    this.errorSamples.set(
+      'HUNG',
+      `${who} could not finish, because a call to the strategy did not return within ${afterMs / 1000} s after the end of the run`,
+    );
+  }
+
+  failed(code: string): void {
+    this.errors[code] = (this.errors[code] ?? 0) + 1;
+  }
+}

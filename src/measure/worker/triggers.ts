@@ -1,0 +1,222 @@
+/**
+ * Triggers planned faults at an event, for example when a client gets a lock. While no fault is planned, clients only
+ * check `active`, so they are not slowed down.
+ */
+import type { ContenderAction, FaultEvent, Grant, Resource } from '../../contract/index.js';
+import { nowMs, nowNs } from '../../base/clock.js';
+import { afterTurnEnd } from '../../base/event-loop-turn.js';
+import type { LeaseGuard } from './guard.js';
+import type { TraceRecorder } from './trace-recorder.js';
+import type { Port, FaultTarget, ToWorker, WorkerTask } from './protocol.js';
+
+type ArmMessage = Extract<ToWorker, { kind: 'arm' }>;
+
+interface ArmedFault extends ArmMessage {
+  /** Number of events until the planned fault happens. 1 means that the next event triggers the fault. */
+  left: number;
+}
+
+export interface Subject {
+  readonly contender: number;
+  readonly key: number;
+  /** The lock that the client holds. Null while the client is waiting for the lock. */
+  readonly grant: Grant | null;
+  /** Token that the client has sent to request the lock. Null if the token is not known. */
+  readonly asked?: string | null;
+}
+
+export interface FaultActions {
+  /** Pauses this worker. */
+  block(ms: number): void;
+  /** Simulates a crash: saves all records, and then kills this process. */
+  crash(id: number, hit: FaultTarget): void;
+}
+
+interface FiredFault {
+  readonly id: number;
+  readonly contender: number;
+  /**
+   * When the fault is over. `acquire`: when the client stops waiting for the lock. `grant`: when the client has
+   * released the lock.
+   */
+  readonly ends: 'acquire' | 'grant';
+  /** How long the fault paused the client, in ms. Null until the pause has ended. */
+  stoodStillMs: number | null;
+  outcome: string | null;
+  readonly guard: LeaseGuard | null;
+}
+
+export class Triggers {
+  active = false;
+  #armed: ArmedFault[] = [];
+  #fired: FiredFault[] = [];
+
+  constructor(
+    private readonly worker: Pick<WorkerTask, 'index' | 'plan' | 'strategy'>,
+    private readonly port: Pick<Port, 'sendNow'>,
+    private readonly recorder: TraceRecorder | null,
+    private readonly actions: FaultActions,
+  ) {}
+
+  arm(message: ArmMessage): void {
+    this.#armed.push({ ...message, left: message.nth });
+    this.active = true;
+  }
+
+  /** Cancels a planned fault. Does nothing if the fault has already happened. */
+  disarm(id: number): void {
+    const armed = this.#armed.find((one) => one.id === id);
+    if (armed === undefined) return;
+    this.#armed = this.#armed.filter((one) => one !== armed);
+    this.port.sendNow({ kind: 'disarmed', id });
+    this.#updateActive();
+  }
+
+  letGo(id: number): void {
+    this.#fired.find((fired) => fired.id === id)?.guard?.letGo();
+  }
+
+  disarmAll(): void {
+    for (const { id } of this.#armed) this.disarm(id);
+  }
+
+  /** Triggers the faults that must happen after a client has sent a command and before it reads the answer. */
+  sent(event: 'acquire-sent' | 'extend-sent', subject: Subject): void {
+    for (const armed of this.#takeMatching(event)) {
+      const fired = this.#addFired(armed.id, subject, event === 'acquire-sent' ? 'acquire' : 'grant', null);
+      // Read the token of the latest command now. Later, the latest command may be from another client.
+      const asked = this.recorder?.latestToken(String(subject.key)) ?? null;
+      const fire = (): void => this.#fire(armed, { ...subject, asked }, fired);
+      if (sendsAtOnce(this.worker.strategy)) queueMicrotask(() => process.nextTick(fire));
+      else afterTurnEnd(fire);
+    }
+  }
+
+  /**
+   * Triggers the faults that are planned for the moment at which a client gets a lock. Returns a promise if a fault
+   * pauses the client, otherwise null.
+   */
+  granted(subject: Subject, guard: LeaseGuard): Promise<void> | null {
+    return this.#fireAll(this.#takeMatching('granted'), subject, guard);
+  }
+
+  /** Returns a resource that works like the given one, but first triggers planned faults when a client writes to it. */
+  watch(resource: Resource, subject: Subject): Resource {
+    return {
+      read: (item) => resource.read(item),
+      write: (item, value) => {
+        const pause = this.#fireAll(this.#takeMatching('checked'), subject, null);
+        return pause === null ? resource.write(item, value) : pause.then(() => resource.write(item, value));
+      },
+    };
+  }
+
+  ended(what: FiredFault['ends'], contender: number, outcome: string): void {
+    for (const fired of this.#fired) {
+      if (fired.contender !== contender || fired.ends !== what || fired.outcome !== null) continue;
+      fired.outcome = outcome;
+      this.#reportIfOver(fired);
+    }
+  }
+
+  /**
+   * Triggers the given faults. If a fault pauses the whole worker, the pause begins after the current turn of the event
+   * loop. Other clients that have just got a lock can then start their work first.
+   */
+  #fireAll(matching: readonly ArmedFault[], subject: Subject, guard: LeaseGuard | null): Promise<void> | null {
+    let pause: Promise<void> | null = null;
+    for (const armed of matching) {
+      const fired = this.#addFired(armed.id, subject, 'grant', guard);
+      const fire = (): void => this.#fire(armed, subject, fired, guard);
+      if (armed.action.kind !== 'stand-still') fire();
+      else pause = new Promise((resolve) => afterTurnEnd(() => resolve(fire())));
+    }
+    return pause;
+  }
+
+  #takeMatching(event: FaultEvent): ArmedFault[] {
+    const matching: ArmedFault[] = [];
+    for (const armed of this.#armed) {
+      if (armed.event !== event) continue;
+      armed.left -= 1;
+      if (armed.left === 0) matching.push(armed);
+    }
+    if (matching.length > 0) this.#armed = this.#armed.filter((armed) => armed.left > 0);
+    return matching;
+  }
+
+  #addFired(id: number, { contender }: Subject, ends: FiredFault['ends'], guard: LeaseGuard | null): FiredFault {
+    const fired: FiredFault = { id, contender, ends, stoodStillMs: null, outcome: null, guard };
+    this.#fired.push(fired);
+    return fired;
+  }
+
+  #fire({ id, action }: ArmedFault, subject: Subject, fired: FiredFault, guard: LeaseGuard | null = null): void {
+    const hit = this.#describe(subject);
+    this.port.sendNow({ kind: 'caught', id, hit });
+    this.#trace(hit, traceWords[action.kind]);
+    fired.stoodStillMs = this.#act(id, action, hit, guard);
+    if (action.kind === 'stand-still') this.#trace(hit, 'continues');
+    this.#reportIfOver(fired);
+  }
+
+  #act(id: number, action: ContenderAction, hit: FaultTarget, guard: LeaseGuard | null): number {
+    const startNs = nowNs();
+    switch (action.kind) {
+      case 'stand-still':
+        this.actions.block(action.ms);
+        return (nowNs() - startNs) / 1e6;
+      case 'crash':
+        this.actions.crash(id, hit);
+        return 0;
+      case 'keep-inside': {
+        const now = nowMs();
+        const leaseMs = Math.min(action.mostMs, Math.max(0, hit.validUntilMs! - now));
+        guard?.keepUntil(now + action.share * leaseMs);
+        return 0;
+      }
+    }
+  }
+
+  #describe({ contender, key, grant, asked = null }: Subject): FaultTarget {
+    const { index, plan } = this.worker;
+    return {
+      contender,
+      name: `w${index}.${contender % plan.contenders}`,
+      key: String(key),
+      token: grant?.token ?? asked,
+      validUntilMs: grant?.validUntilMs ?? null,
+      atMs: nowMs(),
+    };
+  }
+
+  #trace({ key, token }: FaultTarget, what: string): void {
+    this.recorder?.step(nowNs(), key, token ?? '', what);
+  }
+
+  #reportIfOver(fired: FiredFault): void {
+    const { id, stoodStillMs, outcome } = fired;
+    if (stoodStillMs === null || outcome === null) return;
+    this.#fired = this.#fired.filter((one) => one !== fired);
+    this.port.sendNow({ kind: 'over', id, stoodStillMs, outcome });
+    this.#updateActive();
+  }
+
+  #updateActive(): void {
+    this.active = this.#armed.length > 0 || this.#fired.length > 0;
+  }
+}
+
+const traceWords: Readonly<Record<ContenderAction['kind'], string>> = {
+  'stand-still': 'is paused',
+  crash: 'is killed',
+  'keep-inside': 'must keep the lock for this test',
+};
+
+/**
+ * Returns whether the lock sends its commands at once. Most locks collect them until the end of the turn of the event
+ * loop. Published libraries with ioredis do not, and the answers could already be there at the end of the turn.
+ */
+function sendsAtOnce({ client, options: { profile } }: WorkerTask['strategy']): boolean {
+  return client === 'ioredis' && (profile === 'tuned' || profile === 'default');
+}

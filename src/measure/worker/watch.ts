@@ -1,0 +1,104 @@
+/** Measures how busy this thread is, because a busy worker can distort the results. */
+import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { after, nowMs, nowNs } from '../../base/clock.js';
+import { threadTimes } from '../../base/thread-times.js';
+import { windowIndex } from '../record/shared.js';
+import type { WorkerReport } from './protocol.js';
+
+/**
+ * Resolution of Node's event loop monitor. The monitor adds this value to each delay, so it has to be subtracted from
+ * the results.
+ */
+const resolutionMs = 10;
+const checkEveryMs = 20;
+const checksPerReport = 5;
+/**
+ * If a timer is late, the worker was either busy or paused. It was paused if it used the CPU for less than half of the
+ * time.
+ */
+const busyShare = 0.5;
+/** The 99th percentile of the event loop delay is reported only if at least this many delays were recorded. */
+const minDelays = 100;
+
+export type ThreadUsage = Pick<
+  WorkerReport,
+  | 'eventLoopUtilisation'
+  | 'eventLoopDelayUsP99'
+  | 'eventLoopDelayMsMax'
+  | 'cpuNs'
+  | 'queuedNs'
+  | 'pacerCpuNs'
+  | 'standstillMs'
+>;
+
+interface Sample {
+  readonly loop: ReturnType<typeof performance.eventLoopUtilization>;
+  readonly times: ReturnType<typeof threadTimes>;
+  readonly pacerTimes: ReturnType<typeof threadTimes>;
+}
+
+/**
+ * Measures how busy this thread is, until the returned function is called. `pacerThread`: id of the thread that starts
+ * operations on time. Null if the run has no such thread. `onBusy` gets the time in ms in which the event loop was busy so far,
+ * ten times per second.
+ */
+export function watchThread(
+  window: Float64Array,
+  pacerThread: number | null,
+  onBusy: (ms: number) => void,
+): () => ThreadUsage {
+  const sample = (): Sample => ({
+    loop: performance.eventLoopUtilization(),
+    times: threadTimes(),
+    pacerTimes: pacerThread === null ? null : threadTimes(pacerThread),
+  });
+  const delays = monitorEventLoopDelay({ resolution: resolutionMs });
+  let begin = sample();
+  let opened = false;
+  let end: Sample | null = null;
+  let stopChecking = (): void => {};
+  let lastCheck = { atMs: nowMs(), cpuMs: cpuMs() };
+  let standstillMs = 0;
+  let checks = 0;
+  const check = (): void => {
+    const now = nowNs();
+    const last = lastCheck;
+    lastCheck = { atMs: now / 1e6, cpuMs: cpuMs() };
+    const passedMs = lastCheck.atMs - last.atMs;
+    if (lastCheck.cpuMs - last.cpuMs < busyShare * passedMs)
+      standstillMs = Math.max(standstillMs, passedMs - checkEveryMs);
+    if (checks++ % checksPerReport === 0) onBusy(performance.eventLoopUtilization().active);
+    if (!opened && now >= window[windowIndex.openNs]) {
+      opened = true;
+      begin = sample();
+      delays.enable();
+    }
+    if (now >= window[windowIndex.closeNs]) end = sample();
+    else stopChecking = after(checkEveryMs, check);
+  };
+  check();
+  return () => {
+    stopChecking();
+    end ??= sample();
+    delays.disable();
+    const p99Us = delays.count < minDelays ? null : Math.max(0, delays.percentile(99) / 1000 - resolutionMs * 1000);
+    return {
+      eventLoopUtilisation: performance.eventLoopUtilization(end.loop, begin.loop).utilization,
+      eventLoopDelayUsP99: p99Us,
+      eventLoopDelayMsMax: delays.count === 0 ? null : Math.max(0, delays.max / 1e6 - resolutionMs),
+      standstillMs,
+      cpuNs: difference(begin.times?.cpuNs, end.times?.cpuNs),
+      queuedNs: difference(begin.times?.queuedNs, end.times?.queuedNs),
+      pacerCpuNs: difference(begin.pacerTimes?.cpuNs, end.pacerTimes?.cpuNs),
+    };
+  };
+}
+
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+function difference(beginNs: number | undefined, endNs: number | undefined): number | null {
+  return beginNs === undefined || endNs === undefined ? null : endNs - beginNs;
+}

@@ -1,0 +1,236 @@
+import type { Cancel, LoadShape } from '../../contract/index.js';
+import { CancelSource } from '../../base/cancel.js';
+import { backgroundDelay, nowMs, nowNs, sleepAbout } from '../../base/clock.js';
+import { errorData } from '../../contract/errors.js';
+import { loadPlugin } from '../../base/plugins.js';
+import { setClientClockRate, stepWallClock } from '../../base/client-clock.js';
+import type { WriterEnd } from '../record/history-writer.js';
+import { liveIndex, windowIndex } from '../record/shared.js';
+import type { Connection } from './connection.js';
+import { Contender } from './contender.js';
+import { keyChooser } from './keys.js';
+import { Pacer } from './pacer.js';
+import type { Port, FaultTarget, ToWorker, WorkerReport, WorkerTask } from './protocol.js';
+import { openResource, loadSpec, openWorkerContext, randomOf, type WorkerContext } from './worker-context.js';
+import type { Tally } from './tally.js';
+import { Triggers } from './triggers.js';
+import { watchThread, type ThreadUsage } from './watch.js';
+
+/**
+ * After the end of the run, calls to the lock strategy have this much time to return. After that, they are reported as
+ * hung.
+ */
+const hungLimitMs = 6000;
+
+export class WorkerRound {
+  readonly #started = new CancelSource();
+  readonly #ending = new CancelSource();
+  readonly #cancel = new CancelSource();
+  readonly #contenders: Contender[] = [];
+  #stillWaiting = 0;
+  #pacer: Pacer | null = null;
+  #takeThreadUsage: (() => ThreadUsage) | null = null;
+  #context: WorkerContext | null = null;
+  #takeUsage: ReturnType<Connection['meter']> | null = null;
+
+  constructor(
+    private readonly task: WorkerTask,
+    private readonly port: Port,
+    /** Clients of this round and of earlier ones that gave up, but whose call to the lock has not returned. */
+    private readonly waiting = new Set<Contender>(),
+  ) {}
+
+  tell(message: Exclude<ToWorker, { kind: 'task' | 'end' }>): void {
+    const triggers = this.#context?.triggers;
+    switch (message.kind) {
+      case 'go':
+        this.#started.cancel();
+        return;
+      case 'stop':
+        triggers?.disarmAll();
+        this.#ending.cancel();
+        this.#cancel.cancel();
+        return;
+      case 'arm':
+        triggers?.arm(message);
+        return;
+      case 'disarm':
+        triggers?.disarm(message.id);
+        return;
+      case 'let-go':
+        triggers?.letGo(message.id);
+        return;
+      case 'step-wall-clock':
+        this.port.send({ kind: 'stepped', id: message.id, movedMs: stepWallClock(message.byMs) });
+        return;
+      case 'set-clock-rate':
+        this.port.send({ kind: 'stepped', id: message.id, movedMs: setClientClockRate(message.rate) });
+    }
+  }
+
+  /** Records that the lock library ignored the failure of one of its commands. */
+  notHandled(error: Error, isRejection: boolean): void {
+    this.#context?.tally.notHandled(error, isRejection);
+  }
+
+  async run(connecting: Promise<Connection>): Promise<void> {
+    const { task, port } = this;
+    const { plan } = task;
+    const connection = await connecting;
+    const { session, recorder } = connection;
+    this.#takeUsage = connection.meter();
+    const shape = await loadPlugin<LoadShape>('load shape', plan.load);
+    const context = await openWorkerContext(
+      task,
+      {
+        session,
+        resource: await openResource(task, (error) => this.#lost(error)),
+        triggers: new Triggers(task, port, recorder, {
+          block: (ms) => this.#block(ms),
+          crash: (id, hit) => this.#crash(id, hit),
+        }),
+        recorder,
+        ending: this.#ending,
+        cancel: this.#cancel,
+      },
+      () => this.#contenders.reduce((ns, contender) => Math.min(ns, contender.openNs), nowNs()),
+    );
+    this.#context = context;
+    if (shape.open) this.#pacer = await Pacer.open(plan.contenders, this.#ending, (error) => this.#lost(error));
+    port.send({ kind: 'ready', clientOptions: connection.clientOptions });
+    await new Promise<void>((resolve) => this.#started.onCancel(resolve));
+
+    const missed = await this.#contend(context, shape);
+    const threadUsage = this.#takeThreadUsage!();
+    const [openNs, closeNs] = [context.control.window[windowIndex.openNs], context.control.window[windowIndex.closeNs]];
+    for (const missedMs of missed(closeNs / 1e6)) if (missedMs * 1e6 >= openNs) context.tally.missed(missedMs * 1e6);
+    const { backlog } = this.#takeUsage();
+    const unsettled = await connection.settle(() => this.waiting.size);
+    const report = { ...this.#report(context), ...threadUsage, backlog, unsettled };
+    context.resource.close();
+    await this.#pacer?.close();
+    const end = await context.writer.close();
+    port.send({
+      kind: 'done',
+      report: { ...report, ...end, ...this.#saveTrace(end) },
+      figures: port.currentCounters(),
+    });
+  }
+
+  /**
+   * Stops this worker, because an important connection or thread was lost. The main thread discards the results of this
+   * worker, because they are incomplete.
+   */
+  #lost(error: Error): void {
+    this.port.send({ kind: 'failed', error: errorData(error) });
+    this.#ending.cancel();
+    this.#cancel.cancel();
+  }
+
+  /**
+   * Runs all clients until the run ends. Returns a function that lists the planned operations that no client has
+   * started, by their start times in ms.
+   */
+  async #contend(context: WorkerContext, shape: LoadShape): Promise<(untilMs: number) => readonly number[]> {
+    const { task } = this;
+    const { plan, index } = task;
+    const startMs = nowMs();
+    const oneSchedule = shape.open ? shape.arrivals(loadSpec(task, startMs, 'arrivals')) : null;
+    const until = this.#pacer === null ? byTimers(context.ending) : (ms: number) => this.#pacer!.until(ms);
+    for (let i = 0; i < plan.contenders; i += 1) {
+      const arrivals = oneSchedule ?? shape.arrivals(loadSpec(task, startMs, `arrivals ${i}`));
+      const id = index * plan.contenders + i;
+      const nextKey = keyChooser(plan.keyChoice, plan.keys, id, randomOf(task, `keys ${i}`));
+      this.#contenders.push(new Contender(context, id, { arrivals, open: shape.open, until }, nextKey));
+    }
+    this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null, (busyMs) => {
+      const { live } = context.columns;
+      live[liveIndex.busyMs] = busyMs;
+      live[liveIndex.failedCommands] = this.#takeUsage!().nodeFailures.reduce((sum, { count }) => sum + count, 0);
+    });
+    await this.#waitForContenders(context.tally);
+    return (untilMs) => oneSchedule?.missed(untilMs) ?? [];
+  }
+
+  /** Waits until all clients have ended, up to a time limit. A faulty strategy may never answer some clients. */
+  async #waitForContenders(tally: Tally): Promise<void> {
+    const unfinished = new Set(this.#contenders);
+    const all = Promise.all(
+      this.#contenders.map((contender) =>
+        contender.run().finally(() => {
+          unfinished.delete(contender);
+          this.waiting.delete(contender);
+        }),
+      ),
+    );
+    const timeLimit = new Promise<void>((resolve) =>
+      this.#cancel.onCancel(() => void backgroundDelay(hungLimitMs).then(resolve)),
+    );
+    await Promise.race([all, timeLimit]);
+    // A lock that waits by itself cannot be cancelled, so its waiting clients do not hang.
+    const waitsByItself = this.task.strategy.claims.honoursWaitTime === false;
+    const hung = [...unfinished].filter(({ isWaiting }) => !(waitsByItself && isWaiting));
+    if (hung.length > 0) tally.hung(hung.length, hungLimitMs);
+    for (const contender of unfinished) {
+      if (hung.includes(contender)) contender.abandon();
+      else {
+        contender.giveUp();
+        this.waiting.add(contender);
+        this.#stillWaiting += 1;
+      }
+    }
+  }
+
+  #report(context: WorkerContext): Pick<WorkerReport, Exclude<keyof WorkerReport, FinalFields>> {
+    return {
+      ...this.#takeUsage!(),
+      stillWaiting: this.#stillWaiting,
+      errors: context.tally.errors,
+      expectedUpdates: context.expectedUpdates,
+      waits: context.waits.list(),
+      errorSamples: [...context.tally.errorSamples.values()],
+    };
+  }
+
+  /** Pauses this thread, together with the processes that the lock runs in. */
+  #block(ms: number): void {
+    const { session } = this.#context!;
+    session.signalProcesses?.('SIGSTOP');
+    try {
+      this.port.block(ms);
+    } finally {
+      session.signalProcesses?.('SIGCONT');
+    }
+  }
+
+  /**
+   * Saves all records, and then kills this process. Uses only synchronous calls, so that everything is saved before the
+   * process ends.
+   */
+  #crash(id: number, hit: FaultTarget): void {
+    const { port } = this;
+    const context = this.#context!;
+    context.session.signalProcesses?.('SIGKILL');
+    const threadUsage = this.#takeThreadUsage!();
+    for (const contender of this.#contenders) contender.abandon();
+    const end = context.writer.closeNow();
+    const report = { ...this.#report(context), ...threadUsage, unsettled: 0, ...end, ...this.#saveTrace(end) };
+    port.sendNow({ kind: 'crashed', id, hit, report, figures: port.currentCounters() });
+    port.killProcess!();
+  }
+
+  #saveTrace({ trouble }: WriterEnd): Pick<WriterEnd, 'trouble'> {
+    const { traceFile } = this.task;
+    return { trouble: trouble ?? (traceFile === null ? null : this.#context!.recorder!.write(traceFile)) };
+  }
+}
+
+/**
+ * Returns a function that waits until a given time. It uses timers of Node.js, which are accurate enough for the pauses
+ * between operations.
+ */
+function byTimers(ending: Cancel): (ms: number) => Promise<void> {
+  return (ms) => sleepAbout(Math.max(0, ms - nowMs()), ending);
+}
+
+type FinalFields = keyof ThreadUsage | keyof WriterEnd | 'unsettled';

@@ -1,0 +1,177 @@
+/** The data that all clients of one worker share. */
+import type {
+  AcquireRequest,
+  Cancel,
+  LockSession,
+  Plan,
+  StrategyEnv,
+  LoadSpec,
+  Workload,
+  LockbenchError,
+  Resource,
+} from '../../contract/index.js';
+import { after, nowMs, sleep } from '../../base/clock.js';
+import { loadPlugin } from '../../base/plugins.js';
+import { wantedHz } from '../../base/ramp.js';
+import { seededRandom, tokenSource, type Random } from '../../base/random.js';
+import { retryPolicy } from '../../base/retry.js';
+import { ConflictDetector } from '../record/cell.js';
+import { HistoryWriter, type WriterEnd } from '../record/history-writer.js';
+import { controlOf, windowIndex, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
+import { WaitLog } from '../record/waits.js';
+import type { TraceRecorder } from './trace-recorder.js';
+import { keyNames } from './keys.js';
+import type { WorkerTask } from './protocol.js';
+import { Tally } from './tally.js';
+import type { Triggers } from './triggers.js';
+import { MemoryResource } from '../workloads/resource/memory.js';
+import { connectResource } from '../workloads/resource/client.js';
+
+export interface WorkerContext {
+  readonly plan: Plan;
+  readonly nameOf: (key: number) => string;
+  readonly request: AcquireRequest;
+  readonly session: LockSession;
+  readonly workload: Workload;
+  readonly resource: WorkerResource;
+  readonly cells: ConflictDetector;
+  readonly columns: WorkerColumns;
+  readonly control: Control;
+  readonly tally: Tally;
+  readonly waits: WaitLog;
+  readonly writer: Pick<HistoryWriter, 'add' | 'close' | 'closeNow'>;
+  readonly triggers: Triggers;
+  /** Records the commands that the lock strategy sends to Redis. Null in runs without faults. */
+  readonly recorder: TraceRecorder | null;
+  /** Number of updates of the protected data that the clients counted as successful, for each lock. */
+  readonly expectedUpdates: number[];
+  /** Maximum number of times that a client extends the same lease. Infinity if the lock strategy counts by itself. */
+  readonly maxExtensions: number;
+  /** Signals that the run ends. Clients then start no new operations. */
+  readonly ending: Cancel;
+  /** Signals that clients must stop waiting for the lock, and end their work inside the lock early. */
+  readonly cancel: Cancel;
+}
+
+type Parts = Pick<WorkerContext, 'session' | 'resource' | 'triggers' | 'recorder' | 'ending' | 'cancel'>;
+
+export async function openWorkerContext(
+  task: WorkerTask,
+  parts: Parts,
+  lowestOpenNs: () => number,
+): Promise<WorkerContext> {
+  const { plan, shared, index } = task;
+  const { ttlMs, waitMs } = plan;
+  const columns = workerColumns(shared.workers[index]);
+  const control = controlOf(shared);
+  const { session, resource, triggers, recorder, ending, cancel } = parts;
+  // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
+  return {
+    plan,
+    session,
+    resource,
+    triggers,
+    recorder,
+    ending,
+    cancel,
+    nameOf: keyNames(plan.keyPrefix),
+    request: { ttlMs, waitMs, cancel },
+    workload: await loadPlugin<Workload>('workload', plan.workload),
+    cells: new ConflictDetector(shared, plan.holder === 'guarded'),
+    columns,
+    control,
+    tally: new Tally(plan, columns, control),
+    waits: new WaitLog(),
+    writer: task.historyFile === null ? noHistory : await HistoryWriter.open(task.historyFile, index, lowestOpenNs),
+    maxExtensions: typeof task.strategy.options['maxExtensions'] === 'number' ? Infinity : plan.maxExtensions,
+    expectedUpdates: Array.from({ length: plan.keys }, () => 0),
+  };
+}
+
+const nothingWritten: WriterEnd = { kept: [], trouble: null, droppedRows: 0 };
+const noHistory: WorkerContext['writer'] = {
+  add: () => {},
+  close: () => Promise.resolve(nothingWritten),
+  closeNow: () => nothingWritten,
+};
+
+/**
+ * Returns a random number generator. Each purpose has its own generator, so a change in one purpose does not affect the
+ * random numbers of the others.
+ */
+export function randomOf({ plan, strategy, measurement, round, index }: WorkerTask, purpose: string): Random {
+  return seededRandom(plan.seed, `${strategy.label}, ${measurement} ${round}, worker ${index}, ${purpose}`);
+}
+
+export function loadSpec(task: WorkerTask, startMs: number, purpose: string): LoadSpec {
+  const { plan, shared } = task;
+  const { rateHz, thinkMs, workers } = plan;
+  const spec = { rateHz, thinkMs, workers, workerIndex: task.index, startMs, random: randomOf(task, purpose) };
+  if (plan.rampToHz === undefined) return spec;
+  const openMs = controlOf(shared).window[windowIndex.openNs] / 1e6;
+  return { ...spec, rampHz: (atMs) => wantedHz(plan, atMs - openMs, atMs - openMs)! };
+}
+
+export function realEnv(task: WorkerTask): StrategyEnv {
+  const { leaseKey, claims } = task.strategy;
+  return {
+    nowMs,
+    after,
+    sleep,
+    random: randomOf(task, 'strategy'),
+    token: tokenSource(),
+    retry: retryPolicy(task.strategy.retry),
+    clients: task.plan.contenders,
+    keyPrefix: task.plan.keyPrefix,
+    ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey }),
+  };
+}
+
+/**
+ * Gives one client access to the data that the lock protects. The data is in shared memory or in a separate process.
+ */
+export interface ContenderResource {
+  /** Returns the data that the lock with this key protects. `grant`: how many times this client got a lock before. */
+  section(key: number, grant: number, fence: bigint | undefined): Resource;
+}
+
+export interface WorkerResource {
+  use(contender: number): ContenderResource;
+  /**
+   * Reports that a holder begins or stops to use the lock. Returns the time at which the resource received this
+   * message, in ns. Null if all workers run on this machine, because they can then compare their own clocks.
+   */
+  readonly visit: (() => Promise<number>) | null;
+  /** Closes the connection to the protected data. Call this method when all clients have ended. */
+  close(): void;
+}
+
+/**
+ * Opens the data that the lock protects. `onLost`: called if the connection to this data is lost. The records of this
+ * worker are then incomplete.
+ */
+export async function openResource(
+  { plan, resource, shared }: WorkerTask,
+  onLost: (error: LockbenchError) => void,
+): Promise<WorkerResource> {
+  if (resource === null) {
+    const cells = new Int32Array(shared.resource);
+    return { use: () => memoryUse(cells), visit: null, close: () => {} };
+  }
+  const client = await connectResource(resource, onLost);
+  return {
+    use: (contender) => client.use(contender),
+    visit: plan.machines === undefined ? null : () => client.visit(),
+    close: () => client.close(),
+  };
+}
+
+function memoryUse(cells: Int32Array): ContenderResource {
+  const resource = new MemoryResource(cells);
+  return {
+    section(key) {
+      resource.key = key;
+      return resource;
+    },
+  };
+}

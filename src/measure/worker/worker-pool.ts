@@ -1,0 +1,183 @@
+import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { hideSecrets } from '../../base/passwords.js';
+import { LockbenchError } from '../../contract/index.js';
+import { delay, backgroundDelay } from '../../base/clock.js';
+import { fromErrorData } from '../../contract/errors.js';
+import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
+import type { WorkerHandle, StartedWorker } from './start-workers.js';
+
+/** Time for workers to connect, beside the time for loading a user's file. */
+const connectLimitMs = 15_000;
+/** Time limit for workers to finish their last operations and to send their reports. */
+const stopLimitMs = 10_000;
+/** Like `stopLimitMs`, for workers on other machines, because they also send their records. */
+const remoteStopLimitMs = 120_000;
+/**
+ * Time limit for a worker process to send its counters. The limit is short, because a fault may have paused the
+ * process.
+ */
+const countersLimitMs = 250;
+
+interface RunningWorker {
+  readonly task: WorkerTask;
+  readonly member: WorkerHandle;
+  readonly ready: Promise<Readonly<Record<string, unknown>>>;
+  /** Resolves with the report of the worker, or with a text that says why there is no report. */
+  readonly done: Promise<WorkerReport | string>;
+  finished: boolean;
+  lose(reason: string): void;
+}
+
+/** Called for each message of a worker. The message is null when the worker has ended. */
+export type WorkerListener = (worker: number, message: FromWorker | null) => void;
+
+export class WorkerPool {
+  readonly #workers: readonly RunningWorker[];
+  readonly #listeners = new Set<WorkerListener>();
+  #isReady = false;
+  /** The error of a worker whose lock has connected to a server that it may not use. It ends the whole run. */
+  #refusal: LockbenchError | null = null;
+
+  constructor(
+    readonly tasks: readonly WorkerTask[],
+    startedWorkers: readonly StartedWorker[],
+    /** Called if a worker is lost. `planned`: whether lockbench killed the worker on purpose, to test the lock. */
+    private readonly onIncident: (text: string, planned?: boolean) => void,
+  ) {
+    this.#workers = tasks.map((task, i) => this.#start(task, startedWorkers[i]));
+  }
+
+  /**
+   * Resolves when all workers are connected to the servers. Returns the options of the client library in the first
+   * worker.
+   */
+  async ready(): Promise<Readonly<Record<string, unknown>>> {
+    const readyLimitMs = connectLimitMs + (this.tasks[0].strategy.file === null ? 0 : loadLimitMs());
+    const timeout = backgroundDelay(readyLimitMs).then(() => {
+      throw new LockbenchError(
+        'WORKER_LOST',
+        `the workers did not connect to the servers within ${readyLimitMs / 1000} s`,
+        'The machine may be overloaded. Use fewer workers, such as --workers 2.',
+      );
+    });
+    const [options] = await Promise.race([Promise.all(this.#workers.map((running) => running.ready)), timeout]);
+    this.#isReady = true;
+    return options;
+  }
+
+  go(windowNs: WindowNs): void {
+    this.#sendToAll({ kind: 'go', windowNs });
+  }
+
+  /** Tells the workers that the start or end of the measurement has changed. */
+  updateWindow(windowNs: WindowNs): void {
+    this.#sendToAll({ kind: 'window', windowNs });
+  }
+
+  works(worker: number): boolean {
+    return !this.#workers[worker].finished;
+  }
+
+  get allWorkersEnded(): boolean {
+    return this.#workers.every((running) => running.finished);
+  }
+
+  /** Returns whether the counters in shared memory include everything that the workers did until `atNs`. */
+  hasCountersUpTo(atNs: number): boolean {
+    return this.#workers.every((running) => running.finished || running.member.countersNs() >= atNs);
+  }
+
+  async waitForCounters(atNs: number): Promise<void> {
+    for (let waitedMs = 0; waitedMs < countersLimitMs && !this.hasCountersUpTo(atNs); waitedMs += 1) await delay(1);
+  }
+
+  tell(worker: number, message: ToWorker): void {
+    if (this.works(worker)) this.#workers[worker].member.tell(message);
+  }
+
+  listen(listener: WorkerListener): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Stops all workers, and returns their reports. If a report is missing, the array contains a text with the reason
+   * instead.
+   */
+  async stop(): Promise<(WorkerReport | string)[]> {
+    this.#sendToAll({ kind: 'stop' });
+    const limitMs = this.tasks[0].plan.machines === undefined ? stopLimitMs : remoteStopLimitMs;
+    const reports = await Promise.all(
+      this.#workers.map(async (running) => {
+        const timeout = backgroundDelay(limitMs).then(() => {
+          const reason = `the worker did not stop within ${limitMs / 1000} s, because a call to the strategy (acquire, release or quiesce) did not return`;
+          if (!running.finished) void running.member.kill();
+          running.lose(reason);
+          return reason;
+        });
+        return Promise.race([running.done, timeout]);
+      }),
+    );
+    if (this.#refusal !== null) throw this.#refusal;
+    return reports;
+  }
+
+  async killWorkers(): Promise<void> {
+    await Promise.all(this.#workers.map((running) => running.member.kill()));
+  }
+
+  #sendToAll(message: ToWorker): void {
+    for (const worker of this.#workers.keys()) this.tell(worker, message);
+  }
+
+  #start(task: WorkerTask, startedWorker: StartedWorker): RunningWorker {
+    let onReady!: (options: Readonly<Record<string, unknown>>) => void;
+    let onFailed!: (error: Error) => void;
+    let onDone!: (report: WorkerReport | string) => void;
+    const finish = (report: WorkerReport | string): void => {
+      running.finished = true;
+      onDone(report);
+      for (const listener of this.#listeners) listener(task.index, null);
+    };
+    const lose = (reason: string): void => {
+      if (running.finished) return;
+      onFailed(new LockbenchError('WORKER_LOST', `worker ${task.index} failed: ${reason}`));
+      finish(reason);
+      // Before that, `ready` throws this error, so an incident would report it twice.
+      if (this.#isReady) this.onIncident(`worker ${task.index} failed: ${reason}`);
+    };
+    const onMessage = (message: FromWorker): void => {
+      if (running.finished) return;
+      for (const listener of this.#listeners) listener(task.index, message);
+      switch (message.kind) {
+        case 'ready':
+          onReady(message.clientOptions);
+          return;
+        case 'done':
+          finish(message.report);
+          return;
+        case 'crashed':
+          finish(message.report);
+          this.onIncident(
+            `lockbench killed worker ${task.index} while its client ${message.hit.name} held the lock on key ${message.hit.key}`,
+            true,
+          );
+          return;
+        case 'failed':
+          onFailed(fromErrorData(message.error));
+          if (message.error.code === 'OTHER_SERVER') this.#refusal ??= fromErrorData(message.error);
+          lose(hideSecrets(message.error.message));
+      }
+    };
+    const running: RunningWorker = {
+      task,
+      member: startedWorker.assignTask(task, { onMessage, onEnd: lose }),
+      ready: new Promise((resolve, reject) => ([onReady, onFailed] = [resolve, reject])),
+      done: new Promise((resolve) => (onDone = resolve)),
+      finished: false,
+      lose,
+    };
+    running.ready.catch(() => {});
+    return running;
+  }
+}

@@ -1,0 +1,81 @@
+import { resolve as absolute } from 'node:path';
+import { LockbenchError, type Fencing } from '../../../contract/index.js';
+import { RequestChild } from '../../../base/child-process.js';
+import type { ResourceAddress } from './frames.js';
+
+const startMs = 10_000;
+/** Time limit for the process to close its connections and to write its log. */
+const endMs = 10_000;
+
+export type ResourceRequest =
+  | {
+      readonly kind: 'open';
+      /** Folder for the log of operations. Null if they are not recorded. */
+      readonly folder: string | null;
+      readonly fencing: Fencing;
+      /** Address of this machine for workers on other machines. Null if there are none. */
+      readonly publicHost: string | null;
+    }
+  | { readonly kind: 'end' };
+
+export type ResourceAnswer =
+  | { readonly kind: 'ready'; readonly address: ResourceAddress }
+  | { readonly kind: 'ended'; readonly operations: number; readonly trouble: string | null };
+
+export interface ResourceEnd {
+  readonly operations: number;
+  /** Error messages if the log could not be written. Empty if there was no error. */
+  readonly lost: readonly string[];
+}
+
+export interface ResourceProcess {
+  readonly address: ResourceAddress;
+  readonly pid: number;
+  /** Ends the process after it has written its log to disk. Call this method when all workers have ended. */
+  stop(): Promise<ResourceEnd>;
+}
+
+/**
+ * Starts the process that keeps the protected data. `onLost`: called if the process ends before `stop` was called.
+ * `publicHost`: address of this machine for workers on other machines. Null if there are none.
+ */
+export async function startResource(
+  folder: string | null,
+  fencing: Fencing,
+  onLost: (text: string) => void,
+  publicHost: string | null = null,
+): Promise<ResourceProcess> {
+  const lostError = (reason: string): LockbenchError =>
+    new LockbenchError(
+      'WORKER_LOST',
+      `the lockbench process that stores the test data failed: ${reason}`,
+      'The machine may be overloaded. Run the test again.',
+    );
+  const child = new RequestChild<ResourceRequest, ResourceAnswer>(
+    'the resource',
+    new URL('./server-main.js', import.meta.url),
+    { lostError, isBusy: true },
+  );
+  let stopping: Promise<ResourceEnd> | null = null;
+  const stop = async (): Promise<ResourceEnd> => {
+    try {
+      const { operations, trouble } = await child.ask({ kind: 'end' }, endMs, 'ended');
+      return { operations, lost: trouble === null ? [] : [trouble] };
+    } catch (error) {
+      return { operations: 0, lost: [(error as Error).message] };
+    } finally {
+      await child.kill();
+    }
+  };
+  const request = { kind: 'open', folder: folder === null ? null : absolute(folder), fencing, publicHost } as const;
+  try {
+    const { address } = await child.ask(request, startMs, 'ready');
+    void child.ended.then((reason) => {
+      if (stopping === null) onLost(lostError(reason).message);
+    });
+    return { address, pid: child.pid, stop: () => (stopping ??= stop()) };
+  } catch (error) {
+    await child.kill();
+    throw error;
+  }
+}

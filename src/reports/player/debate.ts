@@ -1,0 +1,249 @@
+/// <reference lib="dom" />
+/** The page "Charge the customer twice": five rounds, and then everything is free to combine. */
+import { choiceKey, type DebateChoice, type DebateStories, type DebateStory } from '../../contract/debate.js';
+import { create, createButton } from './dom.js';
+import { ScenePlayer } from './player.js';
+
+type Lever = 'lock' | 'worker' | 'server' | 'bank';
+type State = Readonly<Record<Lever, string>>;
+
+interface LeverTexts {
+  readonly title: string;
+  readonly options: Readonly<Record<string, string>>;
+  /** The reason why an option of this lever may be disabled. */
+  readonly missing?: string;
+}
+
+const levers: Readonly<Record<Lever, LeverTexts>> = {
+  lock: {
+    title: 'The lock',
+    options: { redlock: 'on five servers (Redlock)', single: 'on one server', failover: 'on a server with a replica' },
+  },
+  worker: {
+    title: 'Worker A',
+    options: {
+      none: 'works normally',
+      'before-charge': 'stands still before it charges',
+      'before-answer': 'stands still while the servers answer',
+    },
+  },
+  server: {
+    title: 'One server',
+    options: {
+      none: 'works normally',
+      clock: 'has a clock that jumps',
+      restart: 'fails, and comes back empty at once',
+      away: 'fails, and comes back empty a second later',
+      replica: 'fails, and its replica takes over',
+    },
+    missing: 'it has no replica',
+  },
+  bank: {
+    title: 'The bank',
+    options: { all: 'accepts every charge', tokens: 'refuses lower numbers' },
+    missing: 'a replica could forget them',
+  },
+};
+
+interface Round {
+  readonly task: string;
+  readonly lever: Lever;
+  /** The story before, and the one that this round is about. */
+  readonly options: readonly [string, string];
+  readonly state: Partial<State>;
+}
+
+const rounds: readonly Round[] = [
+  {
+    task: 'Can you make the customer pay twice? Every program stands still for a moment sometimes, for example to clean up its memory. Let this happen to worker A at a bad time.',
+    lever: 'worker',
+    options: ['none', 'before-charge'],
+    state: {},
+  },
+  {
+    task: 'Now save the customer. Each lock can come with a number that is higher than the last one, and the bank can remember the highest number that it has seen.',
+    lever: 'bank',
+    options: ['all', 'tokens'],
+    state: { worker: 'before-charge' },
+  },
+  {
+    task: 'The bank accepts everything again. What happens if worker A stands still a little earlier, while it waits for the answers of the servers?',
+    lever: 'worker',
+    options: ['before-charge', 'before-answer'],
+    state: {},
+  },
+  {
+    task: 'Both workers are fine now. But worker A can reach only three of the five servers, which is just enough. What happens if one of the three forgets the lock?',
+    lever: 'server',
+    options: ['none', 'restart'],
+    state: {},
+  },
+  {
+    task: 'Servers do fail. Find a safe way to bring this one back.',
+    lever: 'server',
+    options: ['restart', 'away'],
+    state: {},
+  },
+];
+
+const first: State = { lock: 'redlock', worker: 'none', server: 'none', bank: 'all' };
+const stories = JSON.parse(find('#stories').textContent) as DebateStories;
+const stage = new ScenePlayer(find('#stage'), showMoment);
+const bill = find('#bill');
+const end = find('#end');
+
+/** The options that the user has selected. Some of them may not exist with the selected lock. */
+let wanted = first;
+/** Index of the round. After the last one, everything is free. */
+let round = 0;
+
+function find(selector: string): HTMLElement {
+  return document.querySelector<HTMLElement>(selector)!;
+}
+
+function storyOf({ lock, worker, server, bank }: State): DebateStory | undefined {
+  return stories[choiceKey({ lock, worker, server, checksTokens: bank === 'tokens' } as DebateChoice)];
+}
+
+/** Returns what people have chosen, without what does not exist with this lock, such as a replica. */
+function currentState(): State {
+  const candidates = [wanted, { ...wanted, bank: 'all' }, { ...wanted, server: 'none' }];
+  return candidates.find((one) => storyOf(one) !== undefined) ?? { ...wanted, server: 'none', bank: 'all' };
+}
+
+function choose(lever: Lever, value: string): void {
+  wanted = { ...wanted, [lever]: value };
+  if (lever === 'lock') drawTask();
+  play(null);
+  // On phones, the choices and the drawing do not fit on one screen.
+  find('.stage').scrollIntoView({ block: 'nearest' });
+}
+
+function leverOf(lever: Lever, values: readonly string[]): HTMLElement {
+  const { title, options, missing } = levers[lever];
+  const state = currentState();
+  const choices = create('div');
+  for (const value of values) {
+    const isMissing = lever !== 'lock' && storyOf({ ...state, [lever]: value }) === undefined;
+    const input = Object.assign(document.createElement('input'), { type: 'radio', name: lever, value });
+    input.checked = state[lever] === value;
+    input.disabled = isMissing;
+    input.addEventListener('change', () => choose(lever, value));
+    const label = create('label');
+    label.append(input, create('span', `${options[value]}${isMissing ? ` (${missing})` : ''}`));
+    choices.append(label);
+  }
+  const set = create('fieldset');
+  set.append(create('legend', title), choices);
+  return set;
+}
+
+function drawTask(): void {
+  const current = rounds[round];
+  const focused = (document.activeElement as HTMLInputElement | null)?.name;
+  find('#task').textContent =
+    current?.task ??
+    'Now combine what you like. Every lock fails somewhere. The bank can save the customer, as long as nobody forgets the numbers.';
+  find('#levers').replaceChildren(
+    ...(current === undefined
+      ? (Object.keys(levers) as Lever[]).map((lever) => leverOf(lever, Object.keys(levers[lever].options)))
+      : [leverOf(current.lever, current.options)]),
+  );
+  if (focused) find(`input[name=${focused}]:checked`).focus();
+  for (const [at, button] of [...find('#rounds').children].entries())
+    button.setAttribute('aria-current', at === round ? 'step' : 'false');
+}
+
+function begin(next: number): void {
+  round = next;
+  const current = rounds[round];
+  if (current !== undefined) wanted = { ...first, ...current.state, [current.lever]: current.options[0] };
+  drawTask();
+  play(round === 0 ? null : Infinity);
+}
+
+/** `step`: the sentence at which the story stands still. Null to play it. */
+function play(step: number | null): void {
+  stage.show(storyOf(currentState())!.scene, step);
+  remember();
+}
+
+/** Keeps the story in the address, so that people can share it. */
+function remember(): void {
+  const place = new URLSearchParams({ round: String(round + 1), ...currentState() });
+  if (!stage.isPlaying && !stage.hasEnded) place.set('at', String(stage.step + 1));
+  history.replaceState(null, '', `#${place}`);
+}
+
+function showMoment(player: ScenePlayer): void {
+  const story = storyOf(currentState())!;
+  const { marks, endMs, steps } = story.scene;
+  const untilMs = player.hasEnded ? endMs : steps[player.step]!.atMs;
+  const charges = marks.filter(({ text, atMs }) => text.startsWith('$') && atMs <= untilMs);
+  const paid = charges.reduce((sum, { text }) => sum + Number(text.slice(1)), 0);
+  bill.className = paid === 0 ? '' : charges.length > 1 ? 'bad' : 'good';
+  find('#bill b').textContent = `$${paid}`;
+  end.classList.toggle('on', player.hasEnded);
+  end.inert = !player.hasEnded;
+  if (player.hasEnded) showEnd(story);
+  if (!player.isPlaying) remember();
+}
+
+function showEnd(story: DebateStory): void {
+  const key = JSON.stringify([round, currentState()]);
+  // Otherwise a screen reader would read it again.
+  if (end.dataset['key'] === key) return;
+  end.dataset['key'] = key;
+  const result = `The customer pays ${story.paid > 20 ? 'twice' : 'once'}.`;
+  const current = rounds[round];
+  if (current !== undefined && wanted[current.lever] === current.options[0]) {
+    const [, next] = current.options;
+    const { title, options } = levers[current.lever];
+    const label = `${title} ${options[next]}`;
+    end.replaceChildren(
+      create('h2', result),
+      create('p', 'Now change one thing:'),
+      createButton(label, () => find(`input[value=${next}]`).click()),
+    );
+    return;
+  }
+  end.replaceChildren(create('h2', `${result} ${story.verdict.title}.`), ...verdictOf(story));
+  if (current === undefined) return;
+  const label = round + 1 < rounds.length ? `Next: round ${round + 2}` : 'Now try everything';
+  end.append(
+    createButton(label, () => {
+      begin(round + 1);
+      find('#rounds').scrollIntoView();
+      find('#levers input:checked').focus({ preventScroll: true });
+    }),
+  );
+}
+
+function verdictOf({ verdict: { reason, source, command } }: DebateStory): readonly HTMLElement[] {
+  const text = create('p', `${reason} `);
+  if (source !== null)
+    text.append(Object.assign(document.createElement('a'), { href: source.url, textContent: source.name }));
+  const repeat = create('p', 'See it on real servers, in a terminal: ');
+  // A line ends only between two words, so that people can read and copy the options.
+  const code = create('code');
+  for (const word of `npx lockbench ${command}`.split(' ')) code.append(create('span', word, 'option'), ' ');
+  repeat.append(code);
+  return [text, repeat];
+}
+
+/** Opens the story that the address names, or the first round. */
+function open(): void {
+  const asked = new URLSearchParams(location.hash.slice(1));
+  const named = { ...first, ...Object.fromEntries([...asked].filter(([name]) => name in levers)) };
+  const number = Number(asked.get('round'));
+  if (!(number >= 1 && number <= rounds.length + 1) || storyOf(named) === undefined) return begin(0);
+  round = number - 1;
+  wanted = named;
+  drawTask();
+  play(asked.has('at') ? Number(asked.get('at')) - 1 : Infinity);
+}
+
+for (const at of [...rounds, null].keys())
+  find('#rounds').append(createButton(at < rounds.length ? `Round ${at + 1}` : 'Free play', () => begin(at)));
+window.addEventListener('hashchange', open);
+open();

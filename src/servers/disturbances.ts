@@ -1,0 +1,87 @@
+/**
+ * Detects restarts and deleted keys on servers that lockbench did not start. Both can break any lock, so the lock
+ * design is not to blame. During a run, lockbench checks a test key on each server four times per second.
+ */
+import { delay, nowMs } from '../base/clock.js';
+import { once } from '../base/once.js';
+import { witnessSuffix } from '../base/run-keys.js';
+import { isForbidden, type Admin, type Disturbances, type ChangeDetector } from './admin-commands.js';
+import type { Fleet, Member } from './fleet.js';
+
+const intervalMs = 250;
+/** If a server does not answer for this time in ms, the report mentions it. Shorter delays are normal. */
+const minSilenceMs = 1_000;
+
+export const noDisturbances: Disturbances = { changes: [], doubts: [] };
+
+/**
+ * Starts to check the servers for restarts and deleted keys. The returned function stops the checks and returns what
+ * they have found.
+ */
+export async function watchDisturbances(fleet: Fleet, keyPrefix: string): Promise<() => Promise<Disturbances>> {
+  const masters = fleet.members.filter(({ kind }) => kind === 'master');
+  const observers = await Promise.all(
+    masters.map(async (member) => {
+      const admin = (): Promise<Admin> => fleet.admin(member);
+      // If the test key cannot be written, this server is not checked. If a permission is missing, the lock design
+      // reports the error when it writes its own keys.
+      const witness = await fleet.adminCommands
+        .openChangeDetector(keyPrefix.replace(/:?$/, witnessSuffix), admin)
+        .catch(() => null);
+      return witness === null ? [] : [new ServerObserver(member, witness)];
+    }),
+  );
+  return once(async () => {
+    const found = await Promise.all(observers.flat().map((observer) => observer.end()));
+    // Deletes the test keys only now, because all servers of a cluster look at the same key.
+    await Promise.allSettled(observers.flat().map(({ witness }) => witness.remove()));
+    return { changes: found.flatMap(({ changes }) => changes), doubts: found.flatMap(({ doubts }) => doubts) };
+  });
+}
+
+class ServerObserver {
+  readonly #found = { changes: new Set<string>(), doubts: new Set<string>() };
+  readonly #looking: Promise<void>;
+  #answeredMs = nowMs();
+  #silentMs = 0;
+  #ending = false;
+
+  constructor(
+    private readonly member: Member,
+    readonly witness: ChangeDetector,
+  ) {
+    this.#looking = this.#lookRepeatedly();
+  }
+
+  async end(): Promise<Disturbances> {
+    this.#ending = true;
+    await this.#looking;
+    await this.#look(true);
+    const silence =
+      this.#silentMs < minSilenceMs
+        ? []
+        : [`${this.member.name} did not answer for ${(this.#silentMs / 1000).toFixed(1)} s`];
+    return { changes: [...this.#found.changes], doubts: [...silence, ...this.#found.doubts] };
+  }
+
+  async #lookRepeatedly(): Promise<void> {
+    while (!this.#ending) {
+      await this.#look(false);
+      await delay(intervalMs);
+    }
+  }
+
+  async #look(isLast: boolean): Promise<void> {
+    const askedMs = nowMs();
+    try {
+      const found = await this.witness.look(isLast);
+      if (found !== null) this.#found[found.kind].add(found.describe(this.member.name));
+      this.#silentMs = Math.max(this.#silentMs, nowMs() - askedMs);
+      this.#answeredMs = nowMs();
+    } catch (error) {
+      // A server that refuses a command is not silent.
+      if (isForbidden(error)) this.#answeredMs = nowMs();
+      this.#silentMs = Math.max(this.#silentMs, nowMs() - this.#answeredMs);
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import { isIP } from 'node:net';
+import type { Endpoint } from '../contract/index.js';
+
+/**
+ * Address, user name and password of a server. Do not add passwords to other types, because other types may be written
+ * to the report or to logs.
+ */
+export interface NodeEndpoint extends Endpoint {
+  readonly username?: string;
+  readonly password?: string;
+  /** Name of the database. Used only by PostgreSQL. */
+  readonly database?: string;
+  /** When to use TLS. Used only by PostgreSQL. Default: only if `tls` is true */
+  readonly sslMode?: SslMode;
+  /**
+   * True if the server is a connection pooler that lets several clients use one session in turn, such as PgBouncer with
+   * transaction pooling. Clients must not change such a session. Used only by PostgreSQL. Default: false
+   */
+  readonly sharesSessions?: boolean;
+  /** Table of the strategy `postgres-lease`. Used only by PostgreSQL. Default: lockbench_lease */
+  readonly leaseTable?: string;
+  /**
+   * The Redis sentinels that monitor this primary. Clients ask them for the current address, because a failover makes
+   * another server the primary.
+   */
+  readonly sentinel?: SentinelRole;
+}
+
+export interface SentinelRole {
+  readonly masterName: string;
+  readonly sentinels: readonly NodeEndpoint[];
+  /**
+   * Maps each address that a sentinel may report to the index of the server. This is needed because sentinels and
+   * lockbench may use different addresses for the same server.
+   */
+  readonly addresses: readonly ServerAddress[];
+}
+
+export interface ServerAddress {
+  readonly host: string;
+  readonly port: number;
+  readonly node: number;
+}
+
+/** Values of `sslmode` in the address of a PostgreSQL server. They mean the same as for `psql`. */
+export const sslModes = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
+export type SslMode = (typeof sslModes)[number];
+
+/**
+ * Returns the TLS option that tells the server which host name the client uses. Empty for an IP address, because TLS
+ * allows only names there.
+ */
+export function serverNameOption(host: string): { readonly servername?: string } {
+  return isIP(host) === 0 ? { servername: host } : {};
+}

@@ -1,0 +1,103 @@
+/**
+ * Starts the guardian, a small process that stops the servers and removes temporary files if lockbench is killed.
+ * lockbench sends the process IDs of the servers through a pipe. When the pipe closes, the guardian cleans up.
+ */
+import { spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { fileURLToPath } from 'node:url';
+import { after } from '../base/clock.js';
+import { checkPipes } from '../base/system-errors.js';
+import { systemTempFolder } from '../base/temp-folder.js';
+import { startTimeOf } from './process-identity.js';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { canReach, giveToServerUser, serverUser } from './server-user.js';
+
+export interface Guardian {
+  /**
+   * Tells the guardian to kill the process `pid` when lockbench ends. `folder` is the working directory of the process.
+   */
+  watch(pid: number, folder: string): void;
+  /**
+   * Tells the guardian that the process `pid` has ended. The operating system may later give the same ID to another
+   * process, which the guardian must not kill.
+   */
+  forget(pid: number): void;
+  /** Ends the guardian process, and waits until it has removed the temporary folder. */
+  close(): Promise<void>;
+}
+
+/** A message to the guardian process, sent as one line of JSON. `watch` and `forget` are process IDs. */
+export type GuardianLine =
+  { readonly watch: number; readonly startTime: string; readonly folder: string } | { readonly forget: number };
+
+const closeLimitMs = 2_000;
+
+/**
+ * Starts the guardian process, which removes `folder` when lockbench ends. Calls `onLost` if the guardian ends before
+ * lockbench.
+ */
+export function openGuardian(folder: string, onLost: () => void = () => {}): Guardian {
+  const main = fileURLToPath(new URL('./guardian-main.js', import.meta.url));
+  const child = spawn(process.execPath, [main, folder], {
+    cwd: '/',
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+    env: { PATH: process.env['PATH'] },
+  });
+  checkPipes(child);
+  const ended = new Promise<void>((resolve) => {
+    child.once('exit', () => resolve());
+    child.once('error', () => resolve());
+  });
+  let closing = false;
+  void ended.then(() => {
+    if (!closing) onLost();
+  });
+  const pipe = child.stdin as Socket;
+  // Ignores write errors. They mean that the guardian has ended, but lockbench can also clean up without it.
+  pipe.on('error', () => {});
+  child.unref();
+  pipe.unref();
+
+  // A short message is written to the pipe immediately. The guardian therefore gets it even if lockbench is killed
+  // directly afterwards.
+  const send = (line: GuardianLine): void => void pipe.write(`${JSON.stringify(line)}\n`);
+  return {
+    watch(pid, processFolder) {
+      const startTime = startTimeOf(pid);
+      if (startTime !== null) send({ watch: pid, startTime, folder: processFolder });
+    },
+    forget(pid) {
+      send({ forget: pid });
+    },
+    async close() {
+      closing = true;
+      child.ref();
+      pipe.end();
+      const stopTimer = after(closeLimitMs, () => child.kill('SIGKILL'));
+      await ended;
+      stopTimer();
+    },
+  };
+}
+
+export const runFolderPrefix = 'lockbench-';
+
+/** Folder for temporary files if the user who runs the servers cannot access the folder in TMPDIR. */
+const publicTempFolder = '/tmp';
+
+export function makeRunFolder(): string {
+  const user = serverUser();
+  const wanted = systemTempFolder();
+  // Programs may be copied to the folder for the other user. Their search paths cannot contain the delimiter.
+  const isUsable = user === null || (canReach(wanted, user) && !wanted.includes(delimiter));
+  const base = isUsable ? wanted : realpathSync.native(publicTempFolder);
+  const folder = mkdtempSync(join(base, runFolderPrefix));
+  giveToServerUser(folder);
+  return folder;
+}
+
+export function removeRunFolder(folder: string): void {
+  rmSync(folder, { recursive: true, force: true });
+}

@@ -1,0 +1,215 @@
+import type { ClockFile } from './preload/clock.js';
+import type { NodeEndpoint, SentinelRole } from './endpoint.js';
+import {
+  type Environment,
+  type Topology,
+  LockbenchError,
+  type FaultServer,
+  type Reply,
+  type ServerLease,
+} from '../contract/index.js';
+import type { RelayPeers } from './backend-servers.js';
+import type { Disturbances } from './admin-commands.js';
+import { noDisturbances } from './disturbances.js';
+import type { Fleet, Member } from './fleet.js';
+import { leaseFor } from './lease-rules.js';
+import type { ShimNeeds } from './preload/preload.js';
+import { nowMs, wallClock } from '../base/clock.js';
+
+export interface ServerNeeds extends ShimNeeds {
+  /** Default: the servers of a cluster connect to each other directly. */
+  readonly relayPeers?: RelayPeers;
+}
+
+export interface ServerHost {
+  readonly kind: 'process' | 'container' | 'external';
+  /**
+   * Starts the servers of a topology, such as a primary with two replicas, or connects to external servers. Some faults
+   * need an additional library in the server process, for example to change its clock. `needs` lists these libraries.
+   */
+  provision(topology: Topology, needs?: ServerNeeds): Promise<RunningServers>;
+  /** Stops all servers that lockbench has started, and removes their temporary files. May be called twice. */
+  close(): Promise<void>;
+}
+
+export interface RunningServers {
+  /**
+   * Addresses of the servers, without sentinels. If the servers are a primary and its replicas, the primary comes
+   * first.
+   */
+  readonly endpoints: readonly NodeEndpoint[];
+  readonly servers: Environment['servers'];
+  /**
+   * Used by faults, for example to kill a server. There is one control for each address in `endpoints`, in the same
+   * order.
+   */
+  readonly controls: readonly ServerControl[];
+  readonly sentinels: readonly ServerControl[];
+  /** Process ID of each server. Null if the server runs in a container, or if lockbench did not start it. */
+  readonly pids: readonly (number | null)[];
+  /**
+   * For each server, its process ID and the IDs of its child processes. The inner lists are empty for containers and
+   * external servers.
+   */
+  readonly families: readonly (readonly number[])[];
+  /** Returns the CPU time in ms that each server has used since its start. NaN if a server does not report it. */
+  cpuMs(): Promise<readonly number[]>;
+  leaseFor(ttlMs: number): ServerLease;
+  /** Calls `listener` when a server stops unexpectedly. Returns a function that removes the listener. */
+  onIncident(listener: (text: string) => void): () => void;
+  /**
+   * Returns the keys that this run has left on the servers. With `under`, returns only keys that have this text after
+   * the prefix of the run. Rejects with NO_PERMISSION if an external server does not allow the search.
+   */
+  keysLeft(under?: string): Promise<readonly string[]>;
+  /**
+   * Returns restarts and changes by other users that lockbench has detected on external servers. Also stops the
+   * detection.
+   */
+  disturbances(): Promise<Disturbances>;
+  unreachable(): Promise<readonly string[]>;
+  /** Like `unreachable`, but for use during a measurement. */
+  silent(): Promise<readonly string[]>;
+  /** Returns the index of the server that leads the cluster. Null if there is no leader, or if no server answers. */
+  leader(): Promise<number | null>;
+  removeKeys(): Promise<void>;
+  /**
+   * Stops the servers that lockbench has started. On external servers, only deletes the keys of this run. May be called
+   * twice.
+   */
+  stop(): Promise<void>;
+}
+
+export interface Watch {
+  readonly fleet: Fleet;
+  readonly controls: readonly ServerControl[];
+  readonly role: SentinelRole;
+}
+
+/**
+ * Creates the object through which a run uses its servers. `stop` must stop the servers, or delete the keys of this run
+ * if the servers are external.
+ */
+export async function runningServersOf(
+  fleet: Fleet,
+  stop: () => Promise<void>,
+  controls: readonly ServerControl[] = fleet.members.map((member, i) => remoteControl(fleet, member, i)),
+  watch: Watch | null = null,
+  disturbances: RunningServers['disturbances'] = () => Promise.resolve(noDisturbances),
+): Promise<RunningServers> {
+  const [servers, leaseRules] = await Promise.all([fleet.facts(), fleet.leaseRules()]);
+  let stopping: Promise<void> | null = null;
+  return {
+    endpoints: fleet.members.map(({ endpoint }, i) =>
+      i === 0 && watch !== null ? { ...endpoint, sentinel: watch.role } : endpoint,
+    ),
+    servers,
+    controls,
+    sentinels: watch?.controls ?? [],
+    get pids() {
+      return controls.map((control) => control.pid);
+    },
+    get families() {
+      return controls.map((control) => control.family());
+    },
+    cpuMs: () => fleet.cpuMs(),
+    leaseFor: (ttlMs) => leaseFor(ttlMs, leaseRules),
+    onIncident(listener) {
+      const removeListeners = [fleet.onIncident(listener), watch?.fleet.onIncident(listener)];
+      return () => removeListeners.forEach((stop) => stop?.());
+    },
+    keysLeft: (under) => fleet.keysLeft(under),
+    disturbances,
+    unreachable: () => fleet.unreachable(),
+    silent: () => fleet.silent(),
+    leader: () => fleet.leader(),
+    async removeKeys() {
+      await fleet.removeKeys();
+    },
+    stop() {
+      fleet.stopReporting();
+      watch?.fleet.stopReporting();
+      return (stopping ??= stop().finally(() => {
+        fleet.close();
+        watch?.fleet.close();
+      }));
+    },
+  };
+}
+
+/** Waits until all servers have started. If one server fails to start, stops the others and throws the error. */
+export async function allOrNone<T>(
+  starting: readonly Promise<T>[],
+  stop: (started: readonly T[]) => Promise<void>,
+): Promise<readonly T[]> {
+  const settled = await Promise.allSettled(starting);
+  const started = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const failed = settled.find((one) => one.status === 'rejected');
+  if (failed === undefined) return started;
+  await stop(started);
+  throw failed.reason;
+}
+
+/**
+ * Used by faults to freeze, kill or restart a server, or to change its clock. This works only for servers that run as
+ * child processes of lockbench.
+ */
+export interface ServerControl extends FaultServer {
+  readonly endpoint: NodeEndpoint;
+  /** Process ID of the server. Changes when the server restarts. Null for containers and external servers. */
+  readonly pid: number | null;
+  /** File that sets the clock of the server. Null if lockbench cannot change this clock. */
+  readonly clockFile: ClockFile | null;
+  /** Returns the process IDs of the server and its child processes. Empty for containers and external servers. */
+  family(): readonly number[];
+}
+
+export function remoteControl(fleet: Fleet, member: Member, index: number): ServerControl {
+  const refuse = (action: string): LockbenchError =>
+    new LockbenchError(
+      'BAD_PLAN',
+      `lockbench cannot ${action}, because lockbench did not start this server as a process`,
+      'Use --servers process, and remove options such as --redis, so that lockbench starts the servers itself.',
+    );
+  return {
+    name: member.name,
+    index,
+    endpoint: member.endpoint,
+    pid: member.pid,
+    clockFile: null,
+    family: () => [],
+    call: (name, ...args) => fleet.call(member, name, ...args),
+    callSeparately: (limitMs, name, ...args) => fleet.callSeparately(member, limitMs, name, ...args),
+    isAlive: () => fleet.isAlive(member),
+    storesLock: (name, token) => fleet.storesLock(member, name, token),
+    freeze: () => Promise.reject(refuse(`freeze ${member.name}`)),
+    thaw: () => Promise.reject(refuse(`unfreeze ${member.name}`)),
+    kill: () => Promise.reject(refuse(`kill ${member.name}`)),
+    start: () => Promise.reject(refuse(`start ${member.name}`)),
+    setClock() {
+      throw refuse(`change the clock of ${member.name}`);
+    },
+    clockAheadMs: () => clockAheadMs(() => fleet.call(member, 'TIME')),
+    delayFsync() {
+      throw refuse(`slow down the disk of ${member.name}`);
+    },
+  };
+}
+
+/**
+ * Returns how many ms the server's clock is ahead of the local clock. Assumes that the server read its clock halfway
+ * between request and reply.
+ */
+export async function clockAheadMs(requestTime: () => Promise<Reply>): Promise<number> {
+  const sentAtMs = nowMs();
+  const reply = await requestTime();
+  const halfwayMs = wallClock().getTime() - (nowMs() - sentAtMs) / 2;
+  const [seconds, microseconds] = Array.isArray(reply) ? reply.map(Number) : [];
+  if (seconds === undefined || microseconds === undefined) {
+    throw new LockbenchError(
+      'UNREACHABLE',
+      `the answer of the server to the command TIME is not a time: ${JSON.stringify(reply)}`,
+    );
+  }
+  return seconds * 1000 + microseconds / 1000 - halfwayMs;
+}

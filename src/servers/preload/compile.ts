@@ -1,0 +1,86 @@
+/**
+ * Compiles small C libraries that lockbench loads into servers. This happens on the user's machine, because a compiled
+ * library works only with a matching version of the C standard library.
+ */
+import { execFile, spawnSync } from 'node:child_process';
+import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { LockbenchError } from '../../contract/index.js';
+
+export type Compiler =
+  | { readonly found: true; readonly program: string; readonly args: readonly string[] }
+  | { readonly found: false; readonly reason: string };
+
+const compileLimitMs = 30_000;
+const complaintLines = 4;
+const names = ['gcc', 'cc', 'clang'] as const;
+const headers = '#include <dlfcn.h>\n#include <sys/mman.h>\n#include <sys/syscall.h>\n#include <time.h>\n';
+
+const usable = new Map<string, boolean>();
+
+/**
+ * Returns the C compiler in the variable CC, or else the first of gcc, cc and clang on PATH. Skips a compiler if the
+ * header files of the C standard library are missing.
+ */
+export function findCompiler(): Compiler {
+  const [named, ...args] = (process.env['CC'] ?? '').split(/\s+/).filter((word) => word !== '');
+  const candidates = named === undefined ? names.map((name) => [name, []] as const) : [[named, args] as const];
+  let reason =
+    named === undefined
+      ? 'there is no C compiler (gcc, cc or clang)'
+      : `there is no C compiler, because CC is set to ${named}, which does not exist`;
+  for (const [name, more] of candidates) {
+    const program = onPath(name);
+    if (program === null) continue;
+    if (findsHeaders(program, more)) return { found: true, program, args: more };
+    reason = `the header files that the C compiler ${name} needs are not installed (on Debian: apt-get install libc6-dev)`;
+  }
+  return { found: false, reason };
+}
+
+export async function compile(folder: string, name: string, source: string): Promise<string> {
+  const compiler = findCompiler();
+  if (!compiler.found)
+    throw new LockbenchError('SERVER_FAILED', `lockbench cannot compile its library ${name}: ${compiler.reason}`);
+  const [from, to] = [join(folder, `${name}.c`), join(folder, `${name}.so`)];
+  writeFileSync(from, source);
+  try {
+    const args = [...compiler.args, '-O2', '-shared', '-fPIC', '-o', to, from, '-ldl'];
+    await promisify(execFile)(compiler.program, args, { cwd: folder, timeout: compileLimitMs });
+  } catch (error) {
+    const { stderr = '', message } = error as Error & { stderr?: string };
+    const complaint = (stderr.trim() || message).split('\n').slice(0, complaintLines).join('\n');
+    throw new LockbenchError(
+      'SERVER_FAILED',
+      `${compiler.program} cannot compile the library ${name} of lockbench:\n${complaint}`,
+      'To use another C compiler, set the variable CC. Example: CC=clang',
+    );
+  }
+  return to;
+}
+
+function onPath(name: string): string | null {
+  if (name.includes('/')) return isProgram(resolve(name)) ? resolve(name) : null;
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  return folders.map((folder) => resolve(folder, name)).find(isProgram) ?? null;
+}
+
+function isProgram(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function findsHeaders(program: string, args: readonly string[]): boolean {
+  const key = [program, ...args].join(' ');
+  const known = usable.get(key);
+  if (known !== undefined) return known;
+  const options = { input: headers, timeout: compileLimitMs };
+  const works = spawnSync(program, [...args, '-E', '-x', 'c', '-'], options).status === 0;
+  usable.set(key, works);
+  return works;
+}

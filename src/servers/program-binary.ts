@@ -1,0 +1,147 @@
+/** Searches for a server program in an environment variable, then on PATH, then in the user's cache folder. */
+import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { delimiter, dirname, join, resolve } from 'node:path';
+import { cacheFolder } from '../base/cache-folder.js';
+import { commandLine } from '../base/command-line.js';
+import { ownVariable } from '../base/own-variable.js';
+import { LockbenchError, type ErrorCode } from '../contract/index.js';
+
+export interface ProgramBinary {
+  readonly path: string;
+  /** Folder with the shared libraries that the program needs. Null if the libraries of the system are enough. */
+  readonly libraryPath: string | null;
+  /** Folder into which lockbench unpacked the program with all its files. Null if lockbench did not unpack it. */
+  readonly tree: string | null;
+  /** Where the program was found: the name of an environment variable, "PATH" or "cache". */
+  readonly origin: string;
+}
+
+export interface ProgramWanted {
+  /** Environment variable in which the user can set the path of the program. Example: "BENCH_REDIS_SERVER" */
+  readonly variable: string;
+  readonly names: readonly string[];
+  readonly cacheName: string;
+}
+
+/** Paths of a downloaded server program and of the folder with its libraries, relative to its cache folder. */
+export interface CacheManifest {
+  readonly server: string;
+  readonly libraries: string;
+}
+
+export const manifestName = 'lockbench.json';
+
+export function withLibraries(libraryPath: string | null): Readonly<Record<string, string>> {
+  return libraryPath === null ? {} : { LD_LIBRARY_PATH: libraryPath };
+}
+
+/**
+ * Returns the server program, or null if it is not installed. Throws if the environment variable is set, but is not the
+ * path of a program.
+ */
+export function findProgram({ variable, names, cacheName }: ProgramWanted): ProgramBinary | null {
+  const named = ownVariable(variable);
+  if (named !== undefined) {
+    if (isProgram(named)) {
+      const tree = unpackedFolderOf(named);
+      // The start script of an unpacked server finds its files only by its real path.
+      return { path: tree === null ? resolve(named) : realpathSync(named), libraryPath: null, tree, origin: variable };
+    }
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `${variable} is ${named}, but this is not an executable program`,
+      `Set ${variable} to the full path of ${names.join(' or ')}. Or unset it, and lockbench searches for the program.`,
+    );
+  }
+  for (const name of names) {
+    for (const folder of (process.env['PATH'] ?? '').split(delimiter)) {
+      const path = resolve(folder, name);
+      if (folder !== '' && isProgram(path)) {
+        return { path, libraryPath: null, tree: null, origin: 'PATH' };
+      }
+    }
+  }
+  return cached(cacheName);
+}
+
+function cached(name: string): ProgramBinary | null {
+  const folder = cacheFolder(name);
+  try {
+    const manifest = JSON.parse(readFileSync(join(folder, manifestName), 'utf8')) as CacheManifest;
+    const path = join(folder, manifest.server);
+    if (!isProgram(path)) return null;
+    return { path, libraryPath: join(folder, manifest.libraries), tree: folder, origin: 'cache' };
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Returns the folder into which lockbench unpacked the file `path`. Returns null for all other files. The folder
+ * contains a manifest.
+ */
+export function unpackedFolderOf(path: string): string | null {
+  let folder = realpathSync(path);
+  while (!existsSync(join(folder, manifestName))) {
+    if (folder === dirname(folder)) return null;
+    folder = dirname(folder);
+  }
+  return folder;
+}
+
+function isProgram(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+export type Way = readonly [platform: string, line: string];
+
+const installAdvice: Way = [
+  'Debian, Ubuntu',
+  commandLine('doctor --install   # installs it into your cache folder, without root'),
+];
+
+/** The program by which each system is recognised. */
+const packageManagers: Readonly<Record<string, string>> = {
+  macOS: 'brew',
+  Fedora: 'dnf',
+  Arch: 'pacman',
+  Alpine: 'apk',
+};
+
+export function isOnPath(name: string): boolean {
+  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => isProgram(resolve(folder, name)));
+}
+
+export const dockerAdvice: Way = ['Docker', 'start Docker, and lockbench runs the servers in containers'];
+
+/** Creates the error for a missing server program. `details` says where lockbench has searched, or what has failed. */
+export function missingServerError(
+  program: string,
+  details: string,
+  ways: readonly Way[],
+  code: ErrorCode = 'NO_SERVER',
+): LockbenchError {
+  const isHere = ([platform]: Way): boolean => platform in packageManagers && isOnPath(packageManagers[platform]!);
+  const own = isOnPath('apt-get')
+    ? undefined
+    : (ways.find(isHere) ?? ways.find(([platform]) => platform === 'macOS' && process.platform === 'darwin'));
+  if (own !== undefined)
+    return new LockbenchError(
+      code,
+      `lockbench found no ${program} on this machine.`,
+      `Install it, then try again: ${own[1]}`,
+    );
+  const all = [installAdvice, ...ways];
+  const widest = Math.max(...all.map(([platform]) => platform.length));
+  const lines = all.map(([platform, line]) => `  ${`${platform}:`.padEnd(widest + 2)}${line}`);
+  return new LockbenchError(
+    code,
+    `lockbench found no ${program} on this machine: ${details}.`,
+    `Do one of the following, then try again:\n${lines.join('\n')}`,
+  );
+}

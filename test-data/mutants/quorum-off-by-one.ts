@@ -1,0 +1,12 @@
+/**
+ * A deliberately broken Redlock for tests. It needs only 2 of 5 servers to get a lock, instead of 3, so two clients can
+ * have the lock at the same time.
+ */
+import type { LockStrategy } from '../../src/contract/index.js';
+import redlock, { type RedlockOptions } from '../../strategies/redlock.js';
+
+export default {
+  ...redlock,
+  name: 'quorum-off-by-one',
+  open: (nodes, env, options) => redlock.open(nodes, env, { ...options, quorum: String(Math.floor(nodes.length / 2)) }),
+} satisfies LockStrategy<'redis', RedlockOptions>;
