@@ -44,7 +44,7 @@ const report: WorkerReport = {
   eventLoopDelayUsP99: null,
   eventLoopDelayMsMax: null,
   kept: [],
-  trouble: null,
+  problem: null,
   droppedRows: 0,
   standstillMs: 0,
   cpuNs: null,

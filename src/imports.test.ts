@@ -6,90 +6,74 @@ import { describe, expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
-/** Each folder may import itself and the folders named here. Subfolders count as their folder. */
+/** Every folder may import these. */
+const foundation = ['src/contract', 'src/base'];
+
+/** Each folder may import itself, the foundation, and the places named here. Subfolders count as their folder. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/contract': [],
-  'src/base': ['src/contract'],
-  strategies: ['src/contract', 'src/base'],
-  'src/measure/record': ['src/contract', 'src/base'],
-  'src/backends': ['src/contract', 'src/base'],
-  'src/measure/workloads': ['src/contract', 'src/base', 'src/measure/record'],
-  'src/judge/checks': ['src/contract', 'src/base', 'src/measure/record'],
-  'src/measure/worker': ['src/contract', 'src/base', 'src/measure/record', 'src/backends', 'src/measure/workloads'],
-  'src/faults': ['src/contract', 'src/base', 'src/backends', 'src/judge/checks', 'src/measure/worker'],
-  'src/plan/revisions': ['src/contract', 'src/base'],
+  'src/base': [],
+  'src/servers': [],
+  'src/backends': ['src/servers'],
+  strategies: ['src/backends/registry.ts'],
+  'src/faults': ['src/servers', 'src/backends', 'src/judge/checks', 'src/measure/metrics', 'src/measure/worker'],
+  'src/plan/revisions': [],
   'src/plan': [
-    'src/contract',
-    'src/base',
+    'src/backends/registry.ts',
     'src/plan/revisions',
-    'src/judge/checks',
     'src/faults',
-    'src/judge/real-time',
+    'src/measure/metrics',
+    'src/judge/own-lock',
   ],
-  'src/judge/real-time': ['src/contract', 'src/base', 'src/backends', 'src/judge/stories', 'src/judge/virtual-time'],
-  'src/judge/stories': ['src/contract', 'src/base'],
-  'src/judge/virtual-time': ['src/contract', 'src/base', 'src/backends', 'src/judge/stories'],
-  'src/measure/run': [
-    'src/contract',
-    'src/base',
-    'src/measure/record',
+  'src/measure/record': [],
+  'src/measure/workloads': ['src/measure/record'],
+  'src/measure/metrics': ['src/measure/record', 'src/judge/checks'],
+  'src/measure/worker': [
+    'src/servers',
     'src/backends',
+    'src/measure/record',
     'src/measure/workloads',
-    'src/judge/checks',
-    'src/measure/worker',
-    'src/faults',
-    'src/judge/real-time',
-    'src/plan/revisions',
-    'src/judge/virtual-time',
+    'src/measure/machines',
   ],
-  'src/judge/conform': ['src/contract', 'src/base', 'src/backends', 'src/faults', 'src/judge/real-time'],
-  'src/reports/player': ['src/contract'],
-  'src/reports': [
-    'src/contract',
-    'src/base',
-    'src/measure/record',
-    'src/judge/checks',
-    'src/measure/run',
-    'src/judge/conform',
-  ],
-  'src/cli': [
-    'src/contract',
-    'src/base',
-    'src/measure/record',
+  'src/measure/machines': ['src/servers', 'src/backends', 'src/measure/record', 'src/measure/worker'],
+  'src/measure/run': ['src/servers', 'src/backends', 'src/faults', 'src/measure', 'src/judge'],
+  'src/measure/studies': ['src/servers', 'src/measure'],
+  'src/measure/compare': ['src/servers', 'src/backends', 'src/plan/revisions', 'src/measure', 'src/judge'],
+  'src/judge/checks': ['src/measure/record'],
+  'src/judge/stories': [],
+  'src/judge/virtual-time': ['src/servers', 'src/backends', 'src/judge/stories'],
+  'src/judge/real-time': [
+    'src/servers',
     'src/backends',
-    'src/judge/checks',
-    'src/measure/worker',
-    'src/plan',
-    'src/measure/run',
-    'src/judge/conform',
-    'src/reports',
-    'src/api/earlier',
-    'src/plan/revisions',
-    'src/judge/real-time',
-    'src/judge/virtual-time',
     'src/judge/stories',
+    'src/judge/virtual-time',
+    'src/judge/own-lock/named-servers.ts',
   ],
-  'src/api/earlier': [
-    'src/contract',
-    'src/base',
+  'src/judge/own-lock': [
+    'src/servers',
     'src/backends',
-    'src/plan',
-    'src/measure/run',
-    'src/reports',
-    'strategies',
+    'src/judge/stories',
+    'src/judge/virtual-time',
+    'src/judge/real-time',
   ],
+  'src/judge/conform': ['src/servers', 'src/backends', 'src/faults', 'src/judge/own-lock'],
+  'src/judge/scorecard': ['src/backends', 'src/faults', 'src/measure', 'src/judge'],
+  'src/reports/player': [],
+  'src/reports': ['src/backends/registry.ts', 'src/measure', 'src/judge'],
+  'src/api': ['src', 'strategies'],
+  'src/cli': ['src'],
   'bench/scenarios': ['src/cli'],
 };
 
-/** The only folder that may import each package. */
-const packages: Readonly<Record<string, string>> = {
-  ioredis: 'src/backends/redis',
-  redis: 'src/backends/redis',
-  '@redis/client': 'src/backends/redis',
-  pg: 'src/backends/postgres',
-  testcontainers: 'src/backends',
-  yargs: 'src/cli',
-  'hdr-histogram-js': 'src/measure/record',
+/** The only places that may import each package. */
+const packages: Readonly<Record<string, readonly string[]>> = {
+  ioredis: ['src/backends/redis', 'src/measure/machines/coordinator.ts'],
+  redis: ['src/backends/redis'],
+  '@redis/client': ['src/backends/redis'],
+  pg: ['src/backends/postgres'],
+  testcontainers: ['src/servers'],
+  yargs: ['src/cli'],
+  'hdr-histogram-js': ['src/measure/record'],
 };
 
 /** Functions that only some files and folders may use. */
@@ -134,16 +118,16 @@ function sourcesBelow(folder: string): Source[] {
 }
 
 const everything = ['src', 'strategies', 'bench'].flatMap(sourcesBelow);
-/** Tests, and the broken locks that checks are tested with, may import anything. */
+/** Tests may import anything. */
 const sources = everything.filter(
   ({ path }) =>
-    /^(src|strategies|bench\/scenarios)\/.*(?<!\b(test|testing))\.ts$/.test(path) &&
-    !path.startsWith('test-data/mutants/') &&
-    path !== 'src/index.ts',
+    /^(src|strategies|bench\/scenarios)\/.*(?<!\b(test|testing))\.ts$/.test(path) && path !== 'src/index.ts',
 );
 const code = (text: string): string => text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/\/\/.*$/gm, '');
 const isIn = (path: string, place: string): boolean => path === place || path.startsWith(`${place}/`);
 const folderOf = (path: string): string => Object.keys(mayImport).find((folder) => isIn(path, folder)) ?? dirname(path);
+const placesFor = (folder: string): readonly string[] =>
+  folder === 'src/contract' ? [] : [...foundation, ...(mayImport[folder] ?? [])];
 
 /** Returns each circular import once, as a list of files that begins and ends with the same file. */
 function circles(): string[][] {
@@ -174,7 +158,7 @@ describe('imports', () => {
       const folder = folderOf(path);
       return imports
         .filter((target) => target.endsWith('.ts') && folderOf(target) !== folder)
-        .filter((target) => !(mayImport[folder] ?? []).includes(folderOf(target)))
+        .filter((target) => !placesFor(folder).some((place) => isIn(target, place)))
         .map((target) => `${path} imports ${target}`);
     });
     expect(wrong).toEqual([]);
@@ -182,10 +166,10 @@ describe('imports', () => {
 
   it('are never circular', () => expect(circles()).toEqual([]));
 
-  it('use each package in only one folder', () => {
+  it('use each package only where the table allows', () => {
     const wrong = sources.flatMap(({ path, imports }) =>
       imports
-        .filter((target) => packages[target] !== undefined && !isIn(path, packages[target]))
+        .filter((target) => packages[target] !== undefined && !packages[target].some((place) => isIn(path, place)))
         .map((target) => `${path} imports ${target}`),
     );
     expect(wrong).toEqual([]);

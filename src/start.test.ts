@@ -56,7 +56,7 @@ describe('the start', () => {
 
   it('of a run loads neither checks nor reports', () => {
     const { modules } = loadedWith('measure/run/benchmark.js');
-    expect(modules.filter((path) => /^(reports|judge)\//.test(path))).toEqual([]);
+    expect(modules.filter((path) => /^(reports|judge\/checks|measure\/metrics)\//.test(path))).toEqual([]);
   });
 });
 

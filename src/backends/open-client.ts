@@ -1,19 +1,14 @@
-/**
- * Opens client connections to Redis, PostgreSQL, etcd or ZooKeeper. Each client library is imported only when it is
- * needed.
- */
+/** Connects to the servers of a backend. Each client library is imported only when it is needed. */
 import type { PortName, StrategyPlan } from '../contract/index.js';
 import { once } from '../base/once.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
-import type { ClientOpener, ClientRequest, ClientSettings, BackendClient } from './shared/client.js';
+import type { ClientOpener, ClientSettings, BackendClient } from './shared/client.js';
+import { backendNames, backends } from './registry.js';
 
 export type { ClientSettings, BackendClient } from './shared/client.js';
 
-const openers: { readonly [P in PortName]: () => Promise<ClientOpener<P>> } = {
-  redis: once(async () => (await import('./redis/client/open.js')).openRedisClient),
-  postgres: once(async () => (await import('./postgres/postgres-pool.js')).openPostgresClient),
-  etcd: once(async () => (await import('./etcd/etcd-client.js')).openEtcdClient),
-  zookeeper: once(async () => (await import('./zookeeper/zookeeper-pool.js')).openZookeeperClient),
+const openers: Readonly<Record<string, () => Promise<ClientOpener<PortName>>>> = {
+  ...Object.fromEntries(backendNames.map((name) => [name, once<ClientOpener<PortName>>(backends[name].client)])),
   library: once(async () => (await import('./redis/library-client.js')).openLibraryClient),
 };
 
@@ -34,7 +29,7 @@ export async function openBackend(
   settings: ClientSettings,
 ): Promise<BackendClient> {
   const { client, topology } = choice;
-  const open = (await openers[portOf(choice)]()) as (request: ClientRequest) => Promise<BackendClient>;
+  const open = await openers[portOf(choice)]();
   return open({ ...settings, client, endpoints, isRedisCluster: topology?.kind === 'redis-cluster' });
 }
 

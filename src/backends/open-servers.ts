@@ -3,21 +3,15 @@
  * servers as local processes, or in Docker containers if no server program is installed.
  */
 import { LockbenchError, type BackendName, type StrategyPlan, type Topology } from '../contract/index.js';
-import type { BackendServers, ServerSettings } from '../servers/backend-servers.js';
+import type { ServerSettings } from '../servers/backend-servers.js';
 import type { ServerHost } from '../servers/host.js';
+import { backends } from './registry.js';
 
 export type { ServerControl } from '../servers/host.js';
 export type { Disturbances } from '../servers/admin-commands.js';
 export type { RunningServers, ServerHost, ServerNeeds } from '../servers/host.js';
 export type { RelayPeers, ServerSettings } from '../servers/backend-servers.js';
 export type { ShimNeeds } from '../servers/preload/preload.js';
-
-const backends: Readonly<Record<BackendName, () => Promise<BackendServers>>> = {
-  redis: async () => (await import('./redis/redis-servers.js')).redisServers,
-  postgres: async () => (await import('./postgres/postgres-servers.js')).postgresServers,
-  etcd: async () => (await import('./etcd/etcd-servers.js')).etcdServers,
-  zookeeper: async () => (await import('./zookeeper/zookeeper-servers.js')).zookeeperServers,
-};
 
 /**
  * Prepares the servers of one backend, but does not start them yet. Rejects with NO_REDIS or NO_SERVER if there is
@@ -30,7 +24,7 @@ export async function openServers(name: BackendName, settings: ServerSettings): 
       'BAD_ARGUMENT',
       '--key-prefix must not be empty, because an empty prefix matches every key on the server',
     );
-  const backend = await backends[name]();
+  const backend = await backends[name].servers();
   const { external = {} } = settings;
   const endpoints = external[name] ?? [];
   if (endpoints.length > 0) {
@@ -87,8 +81,8 @@ export class ServerHosts {
    * starts.
    */
   async all(designs: readonly DesignWithServers[]): Promise<readonly ServerHost[]> {
-    const backends = designs.filter(({ topology }) => topology.kind !== 'none').map(({ backend }) => backend);
-    return Promise.all([...new Set(backends)].map((backend) => this.hostFor(backend)));
+    const names = designs.filter(({ topology }) => topology.kind !== 'none').map(({ backend }) => backend);
+    return Promise.all([...new Set(names)].map((backend) => this.hostFor(backend)));
   }
 
   /** Stops all servers that lockbench has started, and removes their temporary files. May be called twice. */

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { LockbenchError, exitCodes, mostSeriousExitCode } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { setPermission, type Permission } from '../base/user-code/other-servers.js';
+import { setPermission, type Permission } from '../backends/other-servers.js';
 import { hidePasswords } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { painter, printable } from '../base/terminal-text.js';

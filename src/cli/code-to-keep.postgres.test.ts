@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, expect, it } from 'vitest';
 import { postgres, runsPostgres } from '../backends/postgres/postgres.testing.js';
-import { serverUrl } from '../base/user-code/server-variables.js';
 import { eachCase } from '../base/slow.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+import { serverUrl } from '../backends/registry.js';
 
 afterAll(removeTempFolders);
 

@@ -7,7 +7,6 @@ import type { Revisions } from '../measure/compare/revision.js';
 import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
 import { allOptions, optionsOf } from '../plan/command-options.js';
 import type { RawOptions } from '../plan/options.js';
-import { backendNames } from '../plan/module-backend.js';
 import { missingUnits } from '../plan/missing-units.js';
 import { clientsOf } from '../plan/resolve-client.js';
 import { resolvePlan } from '../plan/resolve.js';
@@ -16,6 +15,7 @@ import type { StrategyDescription } from '../plan/strategy-file.js';
 import { fileKey, isPath, parseStrategies, type StrategyText } from '../plan/strategy-text.js';
 import { parsedOption, textOption, type Args } from './args.js';
 import { externalServers, givenOptions } from './make-plan.js';
+import { backendNames } from '../backends/registry.js';
 
 export interface Comparison {
   readonly plan: ComparePlan;

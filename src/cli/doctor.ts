@@ -1,31 +1,23 @@
 /**
  * `bench doctor`: shows which servers and features are available on this machine, and how to install the missing ones.
  */
-import { execFileSync } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { exitCodes } from '../contract/index.js';
 import { machineTimes, threadTimes } from '../base/thread-times.js';
 import { runOptions } from '../plan/options.js';
 import { dockerEngine } from '../servers/docker-engine.js';
-import { etcdVersion, findEtcd, noEtcd } from '../backends/etcd/etcd-binary.js';
-import { noPostgres, findPostgres } from '../backends/postgres/postgres-binary.js';
-import { noRedis, findRedis } from '../backends/redis/redis-binary.js';
-import { noZookeeper, findZookeeper, findZookeeperJars } from '../backends/zookeeper/zookeeper-jars.js';
 import { clockShimAvailable } from '../servers/preload/clock.js';
 import { fsyncShimAvailable } from '../servers/preload/fsync.js';
-import { withLibraries } from '../servers/program-binary.js';
 import type { Args } from './args.js';
 import { print } from './terminal.js';
-import { newestEtcd, unpackEtcd } from '../backends/etcd/apt-etcd.js';
-import { newestZookeeper, unpackJava, unpackZookeeper } from '../backends/zookeeper/apt-zookeeper.js';
-import { newestPostgres, unpackPostgres } from '../backends/postgres/apt-postgres.js';
-import { newestRedis, newestValkey, unpackRedis } from '../backends/redis/apt-redis.js';
 import { unpackNewest } from '../servers/install/apt-newest.js';
 import { findNewestServers } from '../servers/install/newest-servers.js';
-import { findJava } from '../backends/zookeeper/java-binary.js';
 import { findPythonPackage, missingPythonPackage } from '../base/python-packages.js';
 import { findPythonPackages, pythonPackages, unpackPythonPackages } from '../servers/install/apt-python.js';
+import { backendNames, backends } from '../backends/registry.js';
+import { findRedis } from '../backends/redis/redis-binary.js';
+import type { Installation } from '../servers/install/installation.js';
 
 interface Finding {
   readonly what: string;
@@ -42,20 +34,13 @@ interface Finding {
 const indent = `\n${' '.repeat(26)}`;
 
 export async function doctorCommand(args: Args): Promise<number> {
-  if (args['install'] === true) await installMissing();
+  const installations = await Promise.all(backendNames.map((name) => backends[name].installation()));
+  if (args['install'] === true) await installMissing(installations);
   const redis = findRedis();
   const docker = await dockerEngine();
   const findings: Finding[] = [
     nodeVersion(),
-    {
-      what: 'redis-server',
-      ok: redis !== null,
-      detail: redis === null ? 'none found' : `${redis.path} ${versionOf(redis.path, redis.libraryPath)}`,
-      remedy: noRedis('').hint,
-    },
-    postgres(),
-    etcd(),
-    zookeeper(),
+    ...installations.map(server),
     pythonLocks(),
     ...newestServers(),
     {
@@ -94,41 +79,13 @@ export async function doctorCommand(args: Args): Promise<number> {
   return redis !== null || docker.available ? exitCodes.ok : exitCodes.environment;
 }
 
-function postgres(): Finding {
-  const remedy = `PostgreSQL is needed only to test locks on PostgreSQL\n${noPostgres('').hint}`;
+function server(installation: Installation): Finding {
+  const finding = { what: installation.title, remedy: installation.advice() };
   try {
-    const found = findPostgres();
-    const detail =
-      found === null
-        ? 'none found'
-        : `${found.postgres} ${versionOf(found.postgres, found.libraryPath)} (${found.origin})`;
-    return { what: 'PostgreSQL', ok: found !== null, detail, remedy };
+    const result = installation.describe();
+    return { ...finding, ok: 'found' in result, detail: 'found' in result ? result.found : result.missing };
   } catch (error) {
-    return { what: 'PostgreSQL', ok: false, detail: (error as Error).message, remedy };
-  }
-}
-
-function etcd(): Finding {
-  const remedy = `etcd is needed only to test locks on etcd\n${noEtcd('').hint}`;
-  try {
-    const found = findEtcd();
-    const detail =
-      found === null ? 'none found' : `${found.path} ${etcdVersion(found) ?? '(does not start)'} (${found.origin})`;
-    return { what: 'etcd', ok: found !== null, detail, remedy };
-  } catch (error) {
-    return { what: 'etcd', ok: false, detail: (error as Error).message, remedy };
-  }
-}
-
-function zookeeper(): Finding {
-  const remedy = `ZooKeeper is needed only to test locks on ZooKeeper\n${noZookeeper('').hint}`;
-  try {
-    const found = findZookeeper();
-    if ('missing' in found) return { what: 'ZooKeeper', ok: false, detail: found.missing, remedy };
-    const { java, classPath, origin } = found;
-    return { what: 'ZooKeeper', ok: true, detail: `${classPath} (${origin}), with the Java program ${java.path}` };
-  } catch (error) {
-    return { what: 'ZooKeeper', ok: false, detail: (error as Error).message, remedy };
+    return { ...finding, ok: false, detail: (error as Error).message };
   }
 }
 
@@ -192,32 +149,13 @@ function resultsFolder(): Finding {
   }
 }
 
-function versionOf(path: string, libraryPath: string | null): string {
-  const env = { ...process.env, ...withLibraries(libraryPath) };
-  try {
-    const output = execFileSync(path, ['--version'], { encoding: 'utf8', timeout: 2000, env });
-    return /v=(\S+)/.exec(output)?.[1] ?? /\) (\S+)/.exec(output)?.[1] ?? '';
-  } catch {
-    return '(does not start)';
-  }
-}
-
-/** Programs that `bench doctor --install` downloads if they are missing. */
-const programs = [
-  { name: 'Redis', find: findRedis, unpack: unpackRedis },
-  { name: 'PostgreSQL', find: findPostgres, unpack: unpackPostgres },
-  { name: 'etcd', find: findEtcd, unpack: unpackEtcd },
-  { name: 'ZooKeeper', find: findZookeeperJars, unpack: unpackZookeeper },
-  { name: 'Java', find: findJava, unpack: unpackJava },
-  { name: 'redis and kazoo for Python', find: findPythonPackages, unpack: unpackPythonPackages },
-] as const;
-
 /**
  * Installs the missing programs, and the newest servers beside them. If one of them cannot be installed, prints the
  * reason and continues with the next one.
  */
-async function installMissing(): Promise<void> {
-  for (const { name, find, unpack } of programs) {
+async function installMissing(installations: readonly Installation[]): Promise<void> {
+  const python = { name: 'redis and kazoo for Python', find: findPythonPackages, unpack: unpackPythonPackages };
+  for (const { name, find, unpack } of [...installations.flatMap(({ downloads }) => downloads), python]) {
     if (find() !== null) continue;
     try {
       const { path } = await unpack();
@@ -226,6 +164,6 @@ async function installMissing(): Promise<void> {
       await print(`${(error as Error).message}\n`);
     }
   }
-  const newest = [newestRedis, newestValkey, newestEtcd, newestZookeeper, newestPostgres];
+  const newest = installations.flatMap((one) => one.newest);
   await unpackNewest(newest, (line) => print(`${line}\n`));
 }

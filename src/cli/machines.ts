@@ -1,7 +1,7 @@
 /** Connects the machines of one run: `bench --machines` gathers them, and `bench worker` makes this machine available. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { setPermission } from '../base/user-code/other-servers.js';
+import { setPermission } from '../backends/other-servers.js';
 import { isCommand, isPath, parseStrategies } from '../plan/strategy-text.js';
 import { resolve } from 'node:path';
 import type { Machines } from '../measure/machines/machines.js';

@@ -1,13 +1,13 @@
 /** Refuses, asks or warns before a user's lock sends anything to a server that lockbench has not named. */
 import { createInterface } from 'node:readline';
-import { announcement, notAllowedError, wrongServerError, type Permission } from '../base/user-code/other-servers.js';
+import { announcement, notAllowedError, wrongServerError, type Permission } from '../backends/other-servers.js';
 import { unseenText } from '../base/user-code/server-use.js';
 import { printable } from '../base/terminal-text.js';
-import { productNames } from '../base/user-code/server-variables.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
 import { lookAtLock } from '../judge/own-lock/first-look.js';
 import type { Progress } from './progress.js';
+import { backends } from '../backends/registry.js';
 
 export interface LocksOfCommand {
   /** All locks that the command runs. */
@@ -32,11 +32,11 @@ export async function permissionFor(
     if (speaks !== null && speaks !== backend)
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `${label} is a client of ${productNames[speaks]}, but would get the address of ${productNames[backend]}`,
+        `${label} is a client of ${backends[speaks].product}, but would get the address of ${backends[backend].product}`,
         `Use --backend ${speaks}.`,
       );
     if (env !== undefined && backend !== 'redis')
-      progress.note(`${label}: runs on ${productNames[backend]}. To choose another kind of server, set --backend`);
+      progress.note(`${label}: runs on ${backends[backend].product}. To choose another kind of server, set --backend`);
   }
   for (const { lock, servers } of isAllowed ? [] : looks)
     for (const error of servers.map((server) => wrongServerError(lock, server))) if (error !== null) throw error;

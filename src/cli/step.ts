@@ -8,7 +8,7 @@ import { parsedOption, type Args } from './args.js';
 import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
-import { setPermission, type Permission } from '../base/user-code/other-servers.js';
+import { setPermission, type Permission } from '../backends/other-servers.js';
 import type { RawOptions } from '../plan/options.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
 

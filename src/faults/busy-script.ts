@@ -5,7 +5,7 @@
  */
 import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
 import { delay } from '../base/clock.js';
-import { names, waitForHeldLock } from './shared/aim.js';
+import { names, waitForHeldLock } from './shared/held-lock.js';
 import { stopsServer } from './shared/predictions.js';
 
 interface BusyScriptOptions {

@@ -3,7 +3,7 @@
  * server has ended the lease. Source: Gray and Cheriton, "Leases" (1989).
  */
 import type { Fault } from '../contract/index.js';
-import { keepHoldersInside } from './shared/aim.js';
+import { keepHoldersInside } from './shared/held-lock.js';
 
 interface DriftOptions {
   readonly rate: number;

@@ -3,7 +3,7 @@
  * documentation, "Distributed locks with Redis", "Is the algorithm asynchronous?"
  */
 import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
-import { keepHoldersInside, names } from './shared/aim.js';
+import { keepHoldersInside, names } from './shared/held-lock.js';
 
 interface DriftOptions {
   readonly rate: number;

@@ -3,7 +3,7 @@
  * do distributed locking", "Making Redlock safe".
  */
 import type { Fault, FaultServer } from '../contract/index.js';
-import { waitForHeldLock, names } from './shared/aim.js';
+import { waitForHeldLock, names } from './shared/held-lock.js';
 import { losesLock } from './shared/predictions.js';
 
 interface JumpOptions {

@@ -1,5 +1,5 @@
 import type { Fault } from '../contract/index.js';
-import { waitForHeldLock } from './shared/aim.js';
+import { waitForHeldLock } from './shared/held-lock.js';
 import { losesLock } from './shared/predictions.js';
 import { failOverInCluster, waitForUnreplicatedLock } from './shared/redis-cluster.js';
 

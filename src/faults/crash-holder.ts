@@ -1,5 +1,5 @@
 import type { Fault } from '../contract/index.js';
-import { describeHolder, eventTimeout } from './shared/aim.js';
+import { describeHolder, eventTimeout } from './shared/held-lock.js';
 
 export default {
   name: 'crash-holder',

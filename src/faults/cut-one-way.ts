@@ -3,7 +3,7 @@
  * the sentinels also get no answers from the primary. They then promote a replica, although the primary still works.
  */
 import type { Fault, FaultLab, FaultServer, InjectedFault, LinkState, Topology } from '../contract/index.js';
-import { describeHolder, keepHolderInside } from './shared/aim.js';
+import { describeHolder, keepHolderInside } from './shared/held-lock.js';
 import { countTouchedChunks, passing } from './shared/links.js';
 import type { CutOff } from './shared/promotion.js';
 import {

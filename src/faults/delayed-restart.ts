@@ -5,7 +5,7 @@
  */
 import type { Fault } from '../contract/index.js';
 import { delay } from '../base/clock.js';
-import { waitForHeldLock, names } from './shared/aim.js';
+import { waitForHeldLock, names } from './shared/held-lock.js';
 
 /** The server is down for 1.1 times the lease duration (TTL), so that all leases end before the restart. */
 const downTtls = 1.1;

@@ -3,7 +3,7 @@
  * locks. Source: redis.conf, maxmemory-policy.
  */
 import type { Fault, FaultServer } from '../contract/index.js';
-import { waitForHeldLock, names } from './shared/aim.js';
+import { waitForHeldLock, names } from './shared/held-lock.js';
 import { losesLock } from './shared/predictions.js';
 
 /** With a memory limit of 1 byte, the server deletes keys at the next write. */

@@ -3,7 +3,7 @@
  * this only after it has reconnected. Until then, a second client can get the lock.
  */
 import type { Fault, FaultServer } from '../contract/index.js';
-import { describeHolder, eventTimeout, keepHolderInside } from './shared/aim.js';
+import { describeHolder, eventTimeout, keepHolderInside } from './shared/held-lock.js';
 import { findHeldNode, type LockNode } from '../backends/zookeeper/zookeeper-locks.js';
 
 const attempts = 5;

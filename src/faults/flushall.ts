@@ -1,5 +1,5 @@
 import type { Fault } from '../contract/index.js';
-import { waitForHeldLock, names } from './shared/aim.js';
+import { waitForHeldLock, names } from './shared/held-lock.js';
 import { losesLock } from './shared/predictions.js';
 
 export default {

@@ -1,6 +1,6 @@
 /** Pauses server processes. After the pause, a server handles all requests that arrived during the pause. */
 import type { Fault } from '../contract/index.js';
-import { names, waitForHeldLock } from './shared/aim.js';
+import { names, waitForHeldLock } from './shared/held-lock.js';
 import { hitsClusterPrimary } from './shared/redis-cluster.js';
 import { stopsServer } from './shared/predictions.js';
 

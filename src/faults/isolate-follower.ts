@@ -4,7 +4,7 @@
  * locks to others.
  */
 import type { AffectedContender, Fault, FaultLab, FaultLink, FaultServer } from '../contract/index.js';
-import { describeHolder, eventTimeout } from './shared/aim.js';
+import { describeHolder, eventTimeout } from './shared/held-lock.js';
 import { clientsOf, passing } from './shared/links.js';
 import { findHeldNode, hasSession, type LockNode } from '../backends/zookeeper/zookeeper-locks.js';
 

@@ -1,5 +1,5 @@
 import type { Fault } from '../contract/index.js';
-import { names, waitForHeldLock } from './shared/aim.js';
+import { names, waitForHeldLock } from './shared/held-lock.js';
 import { failOverInCluster, hitsClusterPrimary } from './shared/redis-cluster.js';
 import { stopsServer } from './shared/predictions.js';
 import { killUntilFaultEnds } from './shared/restart-servers.js';

@@ -4,7 +4,7 @@
  * Redlock safe" (second example), and antirez.com/news/101 on step 3.
  */
 import type { AffectedContender, Fault, FaultLab } from '../contract/index.js';
-import { copiesOf, eventTimeout, serversWithLock } from './shared/aim.js';
+import { copiesOf, eventTimeout, serversWithLock } from './shared/held-lock.js';
 import { pauseMs, describePause } from './shared/pause.js';
 
 const grantShare = 0.75;

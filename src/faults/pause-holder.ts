@@ -3,7 +3,7 @@
  * "Protecting a resource with a lock".
  */
 import type { Fault } from '../contract/index.js';
-import { describeHolder } from './shared/aim.js';
+import { describeHolder } from './shared/held-lock.js';
 import { pauseHolder } from './shared/pause.js';
 
 export default {

@@ -4,7 +4,7 @@
  * lock. Source: Redis documentation, "Replication", "Safety of replication when master has persistence turned off".
  */
 import type { Fault } from '../contract/index.js';
-import { describeHolder } from './shared/aim.js';
+import { describeHolder } from './shared/held-lock.js';
 import { anyReplica, promote, refusePromotion, waitForReplicatedLock } from './shared/promotion.js';
 
 export default {

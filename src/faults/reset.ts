@@ -3,7 +3,7 @@
  * command.
  */
 import type { Fault } from '../contract/index.js';
-import { names } from './shared/aim.js';
+import { names } from './shared/held-lock.js';
 import { clientsOf, countTouchedChunks } from './shared/links.js';
 
 const pollMs = 10;

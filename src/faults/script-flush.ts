@@ -1,5 +1,5 @@
 import type { Fault } from '../contract/index.js';
-import { names } from './shared/aim.js';
+import { names } from './shared/held-lock.js';
 
 export default {
   name: 'script-flush',

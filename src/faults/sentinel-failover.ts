@@ -4,7 +4,7 @@
  * know about Sentinel before deploying".
  */
 import type { AffectedContender, Fault, FaultLab, FaultServer } from '../contract/index.js';
-import { describeHolder, keepHolderInside } from './shared/aim.js';
+import { describeHolder, keepHolderInside } from './shared/held-lock.js';
 import { losesLock } from './shared/predictions.js';
 import { describeCutOff } from './shared/promotion.js';
 import {

@@ -5,7 +5,7 @@
  * write advisory locks to disk.
  */
 import type { Fault, FaultServer } from '../contract/index.js';
-import { names } from './shared/aim.js';
+import { names } from './shared/held-lock.js';
 
 interface SlowFsyncOptions {
   readonly by: number;

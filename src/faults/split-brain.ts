@@ -4,7 +4,7 @@
  * "Example 2: basic setup with three boxes".
  */
 import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
-import { keepHolderInside, names } from './shared/aim.js';
+import { keepHolderInside, names } from './shared/held-lock.js';
 import {
   demoteOldPrimary,
   describePromotion,

@@ -4,7 +4,7 @@
  * client can get the lock.
  */
 import type { Fault } from '../contract/index.js';
-import { describeHolder, eventTimeout, keepHolderInside } from './shared/aim.js';
+import { describeHolder, eventTimeout, keepHolderInside } from './shared/held-lock.js';
 import { endSessionOf } from './shared/postgres-session.js';
 
 export default {

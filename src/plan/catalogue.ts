@@ -9,7 +9,6 @@ import {
   type Workload,
 } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
-import { backendOfVariables } from '../base/user-code/server-variables.js';
 import { backendOfModule } from './module-backend.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
@@ -17,6 +16,7 @@ import { defaultValues, readOptions, type GivenOptions } from './read-options.js
 import type { RawOptions } from './options.js';
 import { describeStrategyFile, type StrategyDescription } from './strategy-file.js';
 import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyText } from './strategy-text.js';
+import { backendOfVariables } from '../backends/registry.js';
 
 interface OwnFile extends Pick<StrategyPlan, 'revision'> {
   readonly file: string;

@@ -1,7 +1,7 @@
 import { LockbenchError, type LockStrategy } from '../contract/index.js';
 import { documentPath } from '../base/documents.js';
-import { backendNames } from './module-backend.js';
 import { parseField, showDefault } from './read-options.js';
+import { backendNames } from '../backends/registry.js';
 
 const topologyKinds: readonly string[] = [
   'none',

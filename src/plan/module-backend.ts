@@ -1,12 +1,10 @@
 /** Chooses the kind of server for a lock from a user's file. */
 import { moduleJudgement } from '../base/user-code/lock-file.js';
-import { backendOfVariables } from '../base/user-code/server-variables.js';
 import type { BackendName } from '../contract/index.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyDescription } from './strategy-file.js';
 import { isPath, parseStrategies } from './strategy-text.js';
-
-export const backendNames = ['redis', 'postgres', 'etcd', 'zookeeper'] as const satisfies readonly BackendName[];
+import { backendNames, backendOfVariables, backends } from '../backends/registry.js';
 
 /** `spoken`: the backend whose protocol the lock has used. Null if that is unknown. */
 export function backendOfModule(given: GivenOptions, spoken: BackendName | null = null): BackendName {
@@ -19,9 +17,8 @@ export function backendOfModule(given: GivenOptions, spoken: BackendName | null 
 
 export function moduleOn(backend: BackendName, module: StrategyDescription): StrategyDescription {
   const judged: StrategyDescription = { ...module, judge: (_, topology) => moduleJudgement(topology) };
-  if (backend === 'redis') return judged;
+  const [topology, ...topologies] = backends[backend].ownLockTopologies ?? [];
+  if (topology === undefined) return judged;
   const { library: _, ...others } = judged;
-  return backend === 'postgres'
-    ? { ...others, backend, topology: 'single', topologies: ['replicated'] }
-    : { ...others, backend, topology: 'cluster', topologies: [] };
+  return { ...others, backend, topology, topologies };
 }

@@ -3,10 +3,11 @@
  * read it.
  */
 import { availableParallelism } from 'node:os';
-import type { OptionField, OptionValue } from '../contract/index.js';
+import type { BackendName, OptionField, OptionValue } from '../contract/index.js';
 import { usualLoadLimitMs } from '../base/user-code/load-limit.js';
 import type { PluginKind } from '../base/plugins.js';
 import { allClients } from './resolve-client.js';
+import { backendNames, backends } from '../backends/registry.js';
 
 /** Options as the user wrote them, before they are checked. */
 export type RawOptions = Readonly<Record<string, OptionValue | readonly OptionValue[] | undefined>>;
@@ -102,6 +103,11 @@ const ownServers = {
   worksWithPlan: true,
 } as const;
 
+/** One option for each backend, such as `--redis`, that lists the user's own servers. */
+const addressOptions = Object.fromEntries(
+  backendNames.map((name) => [name, { ...ownServers, help: backends[name].addressHelp }]),
+) as Readonly<Record<BackendName, typeof ownServers & { readonly help: string }>>;
+
 const table = {
   ...group('Locks', {
     strategy: {
@@ -129,7 +135,7 @@ const table = {
     backend: {
       kind: 'choice',
       default: 'redis',
-      choices: ['redis', 'postgres', 'etcd', 'zookeeper'],
+      choices: backendNames,
       help: 'kind of server for your own lock',
       defaultText: 'the one that your lock or the names in --env suggest, or else redis',
       commands: [...testing, 'init'],
@@ -210,22 +216,7 @@ const table = {
       help: 'where the servers run: as processes on this machine, in containers, or on your own servers (external). With auto, lockbench uses containers only if it finds no server program',
       commands: ['run', 'compare', 'calibrate', 'conform'],
     },
-    redis: {
-      ...ownServers,
-      help: 'addresses of your own Redis servers, such as host1:6379,host2:6379 or rediss://host:6379. List primaries first, then replicas, then sentinels',
-    },
-    etcd: {
-      ...ownServers,
-      help: 'addresses of your own etcd nodes, such as host1:2379,host2:2379 or https://host:2379',
-    },
-    postgres: {
-      ...ownServers,
-      help: 'address of your own PostgreSQL server, such as postgres://user@host:5432/database. Set the password with the environment variable PGPASSWORD',
-    },
-    zookeeper: {
-      ...ownServers,
-      help: 'addresses of your own ZooKeeper servers, such as host1:2181,host2:2181',
-    },
+    ...addressOptions,
     'redis-auth-file': {
       ...ownServers,
       help: 'file with the login for your own Redis servers. It contains the lines username=... and password=...',
@@ -462,7 +453,7 @@ const table = {
       byCommand: {
         simulate: {
           help: 'fault in each story, such as clock-jump, restart-empty or promote-lagging. Can be used several times',
-          defaultText: 'all troubles that a lock should survive',
+          defaultText: 'all faults that a lock should survive',
         },
       },
       plugin: 'fault',
@@ -675,7 +666,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   },
   story: {
     ...text,
-    help: 'play only this story, as a report prints it. A number plays the trouble with this number at every step',
+    help: 'play only this story, as a report prints it. A number plays the category of faults with this number at every step',
     defaultText: 'all stories',
     commands: ['simulate'],
   },

@@ -7,7 +7,7 @@ import { answerRequests } from '../base/child-process.js';
 import { after } from '../base/clock.js';
 import { watchConnections, watchUnseenCode } from '../base/user-code/connections.js';
 import { loadPluginFile, strategyOf } from '../base/plugins.js';
-import { serverUrl, serverVariables } from '../base/user-code/server-variables.js';
+import { serverVariables } from '../base/user-code/server-variables.js';
 import { startStandInServer } from '../base/user-code/stand-in-server.js';
 import { checkStrategy } from './check-strategy.js';
 import { backendOfModule } from './module-backend.js';
@@ -15,6 +15,7 @@ import { Problems } from './problems.js';
 import type { GivenOptions } from './read-options.js';
 import { callJudge, settingsOf } from './resolve-strategies.js';
 import { argumentsOf, type DescribeAnswer, type DescribeRequest } from './strategy-file.js';
+import { serverUrl } from '../backends/registry.js';
 
 /** Time in ms that a file gets to finish loading after it has tried to connect to a server. */
 const connectWaitMs = 1000;

@@ -1,7 +1,7 @@
 /** The lock `redis.lock.Lock` of the Python package redis-py. Source: redis-py documentation, "Lock". */
 import type { LockStrategy } from '../../src/contract/index.js';
 import { openPythonLock } from '../shared/python-program.js';
-import { serverUrl } from '../../src/base/user-code/server-variables.js';
+import { serverUrl } from '../../src/backends/registry.js';
 
 const library = 'python3-redis';
 

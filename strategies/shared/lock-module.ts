@@ -21,11 +21,11 @@ import type {
 } from '../../src/contract/index.js';
 import { monotonicMs } from '../../src/base/client-clock.js';
 import { moduleJudgement, whyNoLock } from '../../src/base/user-code/lock-file.js';
-import { serverUrl } from '../../src/base/user-code/server-variables.js';
 import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { Lease, letGo } from './lease.js';
 import { RenewedLeases } from './renewed-leases.js';
+import { serverUrl } from '../../src/backends/registry.js';
 
 /**
  * If an acquire takes longer than half of the TTL, the lock was probably busy at first. It is then unknown when the

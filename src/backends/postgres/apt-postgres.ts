@@ -4,9 +4,9 @@ import type { NewestRequest } from '../../servers/install/apt-newest.js';
 import { call, fetchPackages, filesBelow, keepLibraries } from '../../servers/install/apt-packages.js';
 import { copyFolderTree, findSingleFolder, repairLinks } from '../../servers/install/apt-packages.js';
 import { addLibraries } from '../../servers/install/own-libraries.js';
-import { noPostgres } from './postgres-binary.js';
-import { postgresCacheName, unpackedFolders, postgresIn } from './postgres-binary.js';
+import { findPostgres, noPostgres, postgresCacheName, unpackedFolders, postgresIn } from './postgres-binary.js';
 import { withLibraries } from '../../servers/program-binary.js';
+import { versionOf, type Installation } from '../../servers/install/installation.js';
 
 /**
  * Matches the files of PostgreSQL's just-in-time compiler. lockbench does not need these large files, because it turns
@@ -70,4 +70,16 @@ export const newestPostgres: NewestRequest = {
     await symlink(relative(ready, join(folder, 'bin')), join(ready, 'bin'));
   },
   versionCommand: (ready) => [join(ready, 'bin/postgres'), '--version'],
+};
+
+export const postgresInstallation: Installation = {
+  title: 'PostgreSQL',
+  describe() {
+    const program = findPostgres();
+    if (program === null) return { missing: 'none found' };
+    return { found: `${program.postgres} ${versionOf(program.postgres, program.libraryPath)} (${program.origin})` };
+  },
+  advice: () => `PostgreSQL is needed only to test locks on PostgreSQL\n${noPostgres('').hint}`,
+  downloads: [{ name: 'PostgreSQL', find: findPostgres, unpack: unpackPostgres }],
+  newest: [newestPostgres],
 };

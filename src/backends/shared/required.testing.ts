@@ -2,9 +2,10 @@
  * Tests are skipped if their backend, such as etcd, is not installed. To make them fail instead, name the backends in
  * an environment variable: LOCKBENCH_REQUIRE_ENGINES=etcd,postgres
  */
+import type { BackendName as Backend } from '../../contract/index.js';
+import { backendNames } from '../registry.js';
 
-const backends = ['etcd', 'postgres', 'zookeeper'] as const;
-type Backend = (typeof backends)[number];
+const backends = backendNames.filter((name) => name !== 'redis');
 
 const variable = 'LOCKBENCH_REQUIRE_ENGINES';
 

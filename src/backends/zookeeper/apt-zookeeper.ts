@@ -9,8 +9,9 @@ import {
   repairLinks,
 } from '../../servers/install/apt-packages.js';
 import type { NewestRequest } from '../../servers/install/apt-newest.js';
-import { noZookeeper, serverJar, zookeeperCacheName } from './zookeeper-jars.js';
+import { findZookeeper, findZookeeperJars, noZookeeper, serverJar, zookeeperCacheName } from './zookeeper-jars.js';
 import { findJava, javaCacheName, javaInHome, noJava } from './java-binary.js';
+import type { Installation } from '../../servers/install/installation.js';
 
 /**
  * Matches jar files that redirect the messages of one logging library to another. These files are not copied, because
@@ -86,3 +87,18 @@ async function keep(root: string, ready: string, staging: string): Promise<void>
   await copyFolderTree(home, ready, forCompiling);
   await call(join(ready, javaInHome), ['-version'], staging);
 }
+
+export const zookeeperInstallation: Installation = {
+  title: 'ZooKeeper',
+  describe() {
+    const jars = findZookeeper();
+    if ('missing' in jars) return jars;
+    return { found: `${jars.classPath} (${jars.origin}), with the Java program ${jars.java.path}` };
+  },
+  advice: () => `ZooKeeper is needed only to test locks on ZooKeeper\n${noZookeeper('').hint}`,
+  downloads: [
+    { name: 'ZooKeeper', find: findZookeeperJars, unpack: unpackZookeeper },
+    { name: 'Java', find: findJava, unpack: unpackJava },
+  ],
+  newest: [newestZookeeper],
+};

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { serverUrl, serverVariables } from './server-variables.js';
+import { serverVariables } from './server-variables.js';
+import { serverUrl } from '../../backends/registry.js';
 
 const urls = ['redis://10.0.0.1:7001', 'redis://[::1]:7002', 'redis://c:7003'];
 

@@ -1,49 +1,8 @@
-/** Gives the addresses of the servers to a user's lock: as URLs, and in environment variables such as `REDIS_URL`. */
-import type { BackendName, LibraryEndpoint, Topology } from '../../contract/index.js';
-
-export const productNames: Readonly<Record<BackendName, string>> = {
-  redis: 'Redis',
-  postgres: 'PostgreSQL',
-  etcd: 'etcd',
-  zookeeper: 'ZooKeeper',
-};
-
-interface Address extends LibraryEndpoint {
-  readonly database?: string;
-  readonly sslMode?: string;
-}
-
-/** Returns an address as the clients of a backend expect it, such as `redis://127.0.0.1:6379`. */
-export function serverUrl(address: Address, backend: BackendName = 'redis'): string {
-  const { host, port, tls, username, password, database = 'postgres', sslMode = 'require' } = address;
-  const place = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-  const secret = password === undefined ? '' : `:${encodeURIComponent(password)}`;
-  switch (backend) {
-    case 'redis':
-      return `${tls ? 'rediss' : 'redis'}://${secret && `${encodeURIComponent(username ?? '')}${secret}@`}${place}`;
-    case 'postgres':
-      return `postgres://${encodeURIComponent(username ?? 'postgres')}${secret}@${place}/${encodeURIComponent(database)}${tls ? `?sslmode=${sslMode}` : ''}`;
-    case 'etcd':
-      return `${tls ? 'https' : 'http'}://${place}`;
-    case 'zookeeper':
-      return place;
-  }
-}
+/** Gives the addresses of the servers to a user's lock in environment variables such as `REDIS_URL`. */
+import type { Topology } from '../../contract/index.js';
 
 /** The variables that PostgreSQL's own clients read. An app that uses one of them needs all. */
 const postgresVariables = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE'];
-
-const usualNames: readonly (readonly [BackendName, RegExp])[] = [
-  ['redis', /REDIS|VALKEY|KEYDB|DRAGONFLY/i],
-  ['etcd', /ETCD/i],
-  ['zookeeper', /ZOOKEEPER|(^|_)ZK(_|$)/i],
-  ['postgres', /POSTGRES|DATABASE|(^|_)PG|(^|_)DB_(URL|URI|DSN|HOST|CONNECTION)/i],
-];
-
-/** Returns the backend that the names of variables suggest. Null if they say nothing. */
-export function backendOfVariables(names: readonly string[]): BackendName | null {
-  return usualNames.find(([, usual]) => names.some((name) => usual.test(name)))?.[0] ?? null;
-}
 
 type Part = (url: string) => string;
 

@@ -2,6 +2,7 @@ import { LockbenchError, type Fault, type Plan, type BackendName, type Persisten
 import { commandLine } from '../../base/command-line.js';
 import { choosePlugins } from '../../base/plugins.js';
 import type { RunningServers, ServerHost, ShimNeeds } from '../../backends/open-servers.js';
+import { backends } from '../../backends/registry.js';
 
 export async function faultsOf({ faults }: Plan): Promise<readonly Fault[]> {
   const names = faults.map(({ name }) => name);
@@ -49,12 +50,10 @@ export function sharedSessionsError(
   );
 }
 
-const backendsWithLog: ReadonlySet<BackendName> = new Set(['etcd', 'zookeeper']);
-
 /**
  * Returns how a server saves its data to disk. The option `--persistence` applies only to Redis and compatible servers,
  * because etcd and ZooKeeper always write all data to disk.
  */
 export function persistenceOf(backend: BackendName, planned: Persistence): Persistence {
-  return backendsWithLog.has(backend) ? 'always' : planned;
+  return backends[backend].alwaysWritesToDisk === true ? 'always' : planned;
 }

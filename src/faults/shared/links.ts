@@ -1,6 +1,6 @@
 /** Disturbs the connections to some servers, for example with a delay. Restores the connections when the fault ends. */
 import type { FaultLab, FaultLink, LinkState, InjectedFault } from '../../contract/index.js';
-import { names } from './aim.js';
+import { names } from './held-lock.js';
 
 export const passing: LinkState = { requests: 'pass', replies: 'pass', delayMs: 0, jitterMs: 0 };
 

@@ -1,6 +1,6 @@
 /** Pauses a contender for longer than its lease, so that it loses its lock. */
 import type { AffectedContender, FaultEvent, FaultLab, InjectedFault } from '../../contract/index.js';
-import { eventTimeout } from './aim.js';
+import { eventTimeout } from './held-lock.js';
 
 /**
  * A pause lasts 1.5 times the lease, but at least 500 ms longer than the lease. In this additional time, another

@@ -1,7 +1,7 @@
 /** Replaces a PostgreSQL primary with a replica that has had no connection to it for a moment. */
 import type { AffectedContender, FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
 import { isCommitWaiting, promotePostgres, waitAtCommitsFor } from '../../backends/postgres/postgres-replicas.js';
-import { keepHolderInside } from './aim.js';
+import { keepHolderInside } from './held-lock.js';
 import { anyReplica } from './promotion.js';
 
 /** How long lockbench waits for a grant, before it looks whether commits wait for the replica. */

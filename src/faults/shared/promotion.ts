@@ -4,7 +4,7 @@
  */
 import type { AffectedContender, FaultLab, FaultServer, Topology } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { eventTimeout, keepHolderInside } from './aim.js';
+import { eventTimeout, keepHolderInside } from './held-lock.js';
 
 /**
  * Returns why lockbench cannot promote a replica itself, for example because Redis Sentinel would undo the promotion.

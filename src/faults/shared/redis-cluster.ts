@@ -5,7 +5,7 @@
  */
 import type { FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { aimAt, keepHolderInside, names, waitForHeldLock, type HeldLockTarget } from './aim.js';
+import { aimAt, keepHolderInside, names, waitForHeldLock, type HeldLockTarget } from './held-lock.js';
 import { keysOfLock } from '../../backends/redis/keys.js';
 import { killUntilFaultEnds } from './restart-servers.js';
 

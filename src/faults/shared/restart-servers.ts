@@ -1,5 +1,5 @@
 import type { FaultLab, FaultServer, RestartData, InjectedFault } from '../../contract/index.js';
-import { waitForHeldLock, names } from './aim.js';
+import { waitForHeldLock, names } from './held-lock.js';
 
 export async function restartServers(lab: FaultLab, data: RestartData, how: string): Promise<InjectedFault> {
   const { hitServers, when, killAll, probe } = await waitForHeldLock(lab);

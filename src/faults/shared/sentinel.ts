@@ -1,6 +1,6 @@
 import type { FaultLab, FaultServer, InjectedFault, LinkState, Topology } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { keepHolderInside } from './aim.js';
+import { keepHolderInside } from './held-lock.js';
 import { demote, watchPrimary, type CutOff } from './promotion.js';
 
 /**

@@ -59,7 +59,7 @@ export const lockFileCases: readonly LockFileCase[] = (
       name: 'works-after-script-flush',
       behaviour:
         'Clients can still get and release a lock after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
-      needs: ['lost-scripts', 'restart'],
+      needs: ['script-flush', 'restart'],
     },
     {
       name: 'keeps-waiting-while-a-server-restarts',
@@ -74,7 +74,7 @@ export const lockFileCases: readonly LockFileCase[] = (
     {
       name: 'expires-if-client-dies-while-acquiring',
       behaviour: 'If a client dies while it is getting a lock, the lock expires.',
-      needs: ['die'],
+      needs: ['crash-holder'],
     },
     {
       name: 'does-not-depend-on-client-clocks',
@@ -127,7 +127,7 @@ function verdictOf(
     ];
   if (needsQuorum === true && (topology.kind !== 'quorum' || topology.nodes < 3))
     return ['not-applicable', 'this test needs a lock on at least 3 independent servers (--nodes 3)'];
-  if (needs.includes('lost-scripts') && backend !== 'redis') return ['not-applicable', 'this test is only for Redis'];
+  if (needs.includes('script-flush') && backend !== 'redis') return ['not-applicable', 'this test is only for Redis'];
   if (needs.includes('fast-clock') && file!.startsWith('exec:'))
     return ['not-applicable', 'lockbench cannot change the clock of a program'];
   const isPlayed = needs.some((name) => coverage?.played[name] !== undefined) && !untested.includes('faults');

@@ -7,11 +7,12 @@ import { after, delay } from '../../base/clock.js';
 import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../../base/user-code/connections.js';
 import { standInPackages } from '../../base/user-code/import-file.js';
 import { loadLockModule } from '../../base/user-code/lock-file.js';
-import { serverUrl, serverVariables } from '../../base/user-code/server-variables.js';
+import { serverVariables } from '../../base/user-code/server-variables.js';
 import { startStandInServer } from '../../base/user-code/stand-in-server.js';
 import type { BackendName, ModuleLock, StrategyPlan } from '../../contract/index.js';
 import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
+import { serverUrl } from '../../backends/registry.js';
 
 /** Time in ms that a lock gets for its first use, and for its next step after a connection that never answers. */
 const patienceMs = 500;

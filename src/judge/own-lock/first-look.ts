@@ -2,7 +2,7 @@
 import { RequestChild } from '../../base/child-process.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
-import type { OtherServer } from '../../base/user-code/other-servers.js';
+import type { OtherServer } from '../../backends/other-servers.js';
 import type { BackendName } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 

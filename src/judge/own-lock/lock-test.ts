@@ -3,7 +3,6 @@ import { ServerHosts } from '../../backends/open-servers.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
 import { envAdvice, otherServersText } from '../../base/user-code/server-use.js';
-import { productNames } from '../../base/user-code/server-variables.js';
 import {
   LockbenchError,
   troubles as allTroubles,
@@ -20,6 +19,7 @@ import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
 import type { StoredLocks } from '../real-time/stored-locks.js';
 import { createTables } from './tables.js';
+import { backends } from '../../backends/registry.js';
 
 const usualMs = { virtual: 5_000, real: 50_000 } as const;
 
@@ -30,7 +30,7 @@ export function lockTestMs(strategy: StrategyPlan): number {
 
 /** Returns null if the lock may be able to run in virtual time. */
 function whyRealTime({ file, backend }: StrategyPlan): string | null {
-  if (backend !== 'redis') return `${productNames[backend]} cannot run in virtual time`;
+  if (backend !== 'redis') return `${backends[backend].product} cannot run in virtual time`;
   return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
 }
 

@@ -1,4 +1,4 @@
-import { guardConnections, type GuardSetup } from '../../base/user-code/other-servers.js';
+import { guardConnections, type GuardSetup } from '../../backends/other-servers.js';
 import { placeOfUrl, serverVariables } from '../../base/user-code/server-variables.js';
 import type { LockSource } from '../real-time/protocol.js';
 

@@ -2,9 +2,9 @@
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { RequestChild } from '../../base/child-process.js';
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
-import { serverUrl } from '../../base/user-code/server-variables.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
+import { serverUrl } from '../../backends/registry.js';
 
 export interface SetupRequest {
   readonly kind: 'setup';

@@ -4,7 +4,6 @@ import { Child } from '../../base/child-process.js';
 import { after } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
-import { serverUrl } from '../../base/user-code/server-variables.js';
 import { printable } from '../../base/terminal-text.js';
 import type { LockError } from '../../base/user-code/user-code.js';
 import { fromErrorData } from '../../contract/errors.js';
@@ -13,6 +12,7 @@ import type { CallEvent, CallOrder } from '../stories/call.js';
 import type { StageListener } from '../stories/stage.js';
 import type { FromClient, Opened, ToClient } from './protocol.js';
 import { StoryRelay, type Role } from './story-relay.js';
+import { serverUrl } from '../../backends/registry.js';
 
 export interface ClientSetup {
   readonly strategy: StrategyPlan;

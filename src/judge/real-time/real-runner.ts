@@ -1,8 +1,7 @@
 /** Plays stories in real time, for locks that cannot run in virtual time. Many stories run at the same time. */
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../base/user-code/connections.js';
-import type { OtherServer } from '../../base/user-code/other-servers.js';
-import { productNames } from '../../base/user-code/server-variables.js';
+import type { OtherServer } from '../../backends/other-servers.js';
 import type { LockbenchError } from '../../contract/index.js';
 import { Director, processesOf } from '../stories/director.js';
 import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
@@ -16,6 +15,7 @@ import type { Opened } from './protocol.js';
 import { RealStage } from './real-stage.js';
 import type { StoredLocks } from './stored-locks.js';
 import { conversations } from './story-relay.js';
+import { backends } from '../../backends/registry.js';
 
 export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
   /** Begins the names of all locks. */
@@ -93,7 +93,7 @@ export class RealRunner implements Runner {
       canExtend: canExtend && !isProgram,
       isProgram,
       isBehindPooler: this.setup.endpoints[0]?.sharesSessions === true,
-      ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : productNames[protocol] }),
+      ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : backends[protocol].product }),
     });
     this.learned = learned;
     if (isProgram && (await knowsExtend(prober, learned)))

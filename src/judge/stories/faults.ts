@@ -1,4 +1,4 @@
-/** The faults of stories. Each is one small definition, and can be combined with any other. */
+/** The faults of stories. A fault that also exists for real servers, in `src/faults/`, has the same name in both places. */
 import type { Trouble } from '../../contract/index.js';
 import { majorityOf, type Fate, type Impairment, type LockFacts } from './history.js';
 import type { Stage } from './stage.js';
@@ -35,7 +35,10 @@ export interface KeyLife {
 }
 
 export interface FaultKind {
+  /** The category of the fault in JSON documents. */
   readonly trouble: Trouble;
+  /** Set if the fault begins after the server has executed the command of its step. */
+  readonly followsCommand?: true;
   /** The steps at which the fault can happen. load: before the lock is loaded. start: before the first call */
   readonly at: readonly ('command' | 'job' | 'load' | 'start')[];
   /** Default: all locks */
@@ -118,7 +121,7 @@ const minorityOf = ({ servers }: LockFacts): number => servers - majorityOf(serv
 
 /** Faults that every lock should survive, the most promising ones first. */
 export const usualFaults: Readonly<Record<string, FaultKind>> = {
-  die: {
+  'crash-holder': {
     trouble: 'dead-process',
     at: both,
     begin: (hit) => (hit.die(), 'die'),
@@ -132,14 +135,16 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
   'short-pause': {
     trouble: 'none',
+    followsCommand: true,
     at: ['command'],
     lasts: () => brieflyMs,
     rival: 'always',
     begin: pause,
     text: (who, _, time) => `the process of ${who} stands still for ${time}`,
   },
-  pause: {
+  'pause-holder': {
     trouble: 'paused',
+    followsCommand: true,
     at: both,
     lasts: pastLease,
     begin: pause,
@@ -152,13 +157,14 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     begin: (hit) => (hit.impair('slow'), 'hold-command'),
     text: (who, server, time) => `a command of ${who} takes ${time} to reach ${server}`,
   },
-  'lost-answer': {
+  'cut-replies': {
     trouble: 'lost-answer',
+    followsCommand: true,
     at: ['command'],
     begin: (hit) => (hit.breaks(), 'lose-answer'),
     text: (who, server) => `the connection from ${who} to ${server} breaks before the answer arrives`,
   },
-  'lost-scripts': {
+  'script-flush': {
     trouble: 'restart',
     at: ['command'],
     fits: ({ usesScripts }) => usesScripts,
@@ -171,6 +177,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
   'silent-connection': {
     trouble: 'silent-connection',
+    followsCommand: true,
     at: ['command'],
     lasts: () => silenceMs,
     begin: (hit) => (hit.breaks('silence'), 'go-silent'),
@@ -185,6 +192,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
   'late-answer': {
     trouble: 'slow-answers',
+    followsCommand: true,
     at: ['command'],
     lasts: pastLease,
     begin: (hit) => (hit.impair('slow'), 'hold-answer'),
@@ -272,8 +280,13 @@ const ofServers = { at: both, needs: 'servers' } as const;
 
 /** Faults that break most locks. Stories have them only if the user asks for them. */
 export const severeFaults: Readonly<Record<string, FaultKind>> = {
-  'pause-acquire': { ...usualFaults['pause']!, trouble: 'pause-acquire', needsLease: true, at: ['command'] },
-  'pause-before-write': { ...usualFaults['pause']!, trouble: 'pause-before-write', needsLease: true, at: ['job'] },
+  'pause-acquire': { ...usualFaults['pause-holder']!, trouble: 'pause-acquire', needsLease: true, at: ['command'] },
+  'pause-before-write': {
+    ...usualFaults['pause-holder']!,
+    trouble: 'pause-before-write',
+    needsLease: true,
+    at: ['job'],
+  },
   cut: {
     ...usualFaults['outage']!,
     trouble: 'cut-off',

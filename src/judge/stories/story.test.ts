@@ -26,7 +26,7 @@ it('reads a story that users have stored', () => {
       { process: 2, atMs: 100, jobMs: 50, lock: 1, end: 'dies' },
     ],
     rivals: [3],
-    faults: [{ kind: 'pause', process: 1, step: 2, forMs: 1250 }],
+    faults: [{ kind: 'pause-holder', process: 1, step: 2, forMs: 1250 }],
   });
 });
 

@@ -42,7 +42,7 @@ export interface StoryPlan {
 /** The first two are usual names. The third one has all kinds of characters. */
 export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵🔒${'x'.repeat(300)}`] as const;
 
-/** Returns a story as one word, such as `ttl=1000,p1@0+1250,p2@rival,pause@p1.2+1250`. docs/simulate.md has the format. */
+/** Returns a story as one word, such as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. docs/simulate.md has the format. */
 export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): string {
   const clientText = ({ process, atMs, jobMs, lock = 0, end, extends: isExtended, once }: ClientPlan): string =>
     [
@@ -65,13 +65,21 @@ export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): 
 
 const mostClients = 20;
 
+/** Stories that users have saved can contain these names of faults. */
+const otherNames = new Map<string | undefined, string>([
+  ['die', 'crash-holder'],
+  ['pause', 'pause-holder'],
+  ['lost-answer', 'cut-replies'],
+  ['lost-scripts', 'script-flush'],
+]);
+
 /** Reads the result of `storyText`. `kinds`: the names of all faults. */
 export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
   const refuse = (why: string): never => {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--story: ${why}`,
-      'Copy the whole story from the report, such as --story ttl=1000,p1@0+1250,p2@rival,pause@p1.2+1250',
+      'Copy the whole story from the report, such as --story ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250',
     );
   };
   const story = {
@@ -87,11 +95,12 @@ export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
       /^p([1-9])@(\d{1,11})\+(\d{1,11})((?::(?:lock[23]|fails|dies|extends-early|extends-late|once))*)$/.exec(part);
     const rival = /^p([1-9])@rival$/.exec(part);
     const fault = /^([a-z-]+)@p([1-9])\.(\d{1,9})(?:\+(\d{1,11}))?$/.exec(part);
+    const kind = otherNames.get(fault?.[1]) ?? fault?.[1] ?? '';
     if (setting !== null) story[setting[1] === 'ttl' ? 'ttlMs' : 'seed'] = Number(setting[2]);
     else if (client !== null) story.clients.push(clientOf(client));
     else if (rival !== null) story.rivals.push(Number(rival[1]));
-    else if (fault !== null && kinds.includes(fault[1]!))
-      story.faults.push({ kind: fault[1]!, process: +fault[2]!, step: +fault[3]!, forMs: +(fault[4] ?? 0) });
+    else if (fault !== null && kinds.includes(kind))
+      story.faults.push({ kind, process: +fault[2]!, step: +fault[3]!, forMs: +(fault[4] ?? 0) });
     else refuse(`${JSON.stringify(part)} is not a part of a story`);
   }
   if (story.clients.length === 0) refuse('the story has no client');

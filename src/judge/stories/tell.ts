@@ -152,9 +152,8 @@ function faultEvents(history: History): readonly Told[] {
       forMs,
       facts,
     });
-    // These faults happen after the server has executed the command.
-    const isAfter = /pause|answer|silent/.test(kind);
-    return kind === 'die' ? [] : { kind: 'trouble', atMs: atMs + (isAfter ? 1e-6 : 0), text, isKey: true };
+    const isAfter = faultKinds[kind]!.followsCommand === true;
+    return kind === 'crash-holder' ? [] : { kind: 'trouble', atMs: atMs + (isAfter ? 1e-6 : 0), text, isKey: true };
   });
 }
 

@@ -1,29 +1,24 @@
 import { LockbenchError, severeTroubles, type Trouble } from '../../contract/index.js';
 import { nearest } from '../../base/plugins.js';
+import { faultKinds, severeFaults } from '../stories/faults.js';
 
-/** The trouble in a story that is the same as a fault of the real servers. */
-const troubleOfFault: Readonly<Record<string, Trouble>> = {
-  'restart-empty': 'restart-empty',
-  flushall: 'flushall',
-  'clock-jump': 'clock-jump',
-  'clock-drift': 'clock-drift',
-  freeze: 'silent-server',
-  'delayed-restart': 'delayed-restart',
+/** These faults of real servers have a story fault with the same name. */
+const sameName = ['restart', 'pause-holder', 'crash-holder', 'cut-replies'];
+
+/** These faults of real servers are played as a similar story fault. */
+const similar = {
   'delayed-restart:all': 'all-restart-late',
-  'power-loss': 'power-loss',
-  'pause-acquire': 'pause-acquire',
-  'pause-before-write': 'pause-before-write',
-  'promote-lagging': 'promote-lagging',
-  'promote-current': 'promote-current',
-  cut: 'cut-off',
-  restart: 'restart',
-  'pause-holder': 'paused',
-  'crash-holder': 'dead-process',
-  'client-clock-step': 'different-clocks',
-  delay: 'slow-answers',
-  'cut-replies': 'lost-answer',
-  'busy-script': 'server-errors',
+  'client-clock-step': 'slow-clock',
+  delay: 'late-answer',
+  'busy-script': 'error',
 };
+
+/** The category of story faults that each value of `--fault` selects. */
+const troubleOfFault: Readonly<Record<string, Trouble>> = Object.fromEntries(
+  [...[...Object.keys(severeFaults), ...sameName].map((name) => [name, name] as const), ...Object.entries(similar)].map(
+    ([name, kind]) => [name, faultKinds[kind]!.trouble],
+  ),
+);
 
 /** Returns whether a fault only matters for the safety of a lock, and can be played in virtual time. */
 export function decidesSafety(fault: string): boolean {

@@ -1,9 +1,9 @@
 import { relative } from 'node:path';
 import { envAdvice } from '../../base/user-code/server-use.js';
-import { backendOfVariables } from '../../base/user-code/server-variables.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
+import { backendOfVariables } from '../../backends/registry.js';
 
 /** Returns the error for a lock that needs real time. `what`: for example, "a lock that starts threads". */
 export function notSimulated(what: string): LockbenchError {

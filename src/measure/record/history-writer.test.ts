@@ -22,7 +22,7 @@ it.each([0, 1, 20])('closeNow writes each pending chunk once (after %i turns of 
   for (let turn = 0; turn < turns; turn += 1) await new Promise((resolve) => setImmediate(resolve));
   const end = writer.closeNow();
   await writer.close();
-  expect(end).toEqual({ kept: [], trouble: null, droppedRows: 0 });
+  expect(end).toEqual({ kept: [], problem: null, droppedRows: 0 });
   const { rows: read, cut } = readAll([{ name: file, from: file }]);
   expect(cut).toEqual([]);
   expect([...read.key]).toEqual(Array.from({ length: rows }, (_, n) => n));
@@ -32,8 +32,8 @@ it('close and closeNow return the chunks that could not be written', async () =>
   for (const close of ['close', 'closeNow'] as const) {
     const writer = await HistoryWriter.open(join(folder, 'nowhere', 'x'), 0, () => Infinity);
     for (let n = 0; n < rows; n += 1) writer.add(row(n));
-    const { kept, trouble } = await writer[close]();
-    expect(trouble).toMatch(/ENOENT/);
+    const { kept, problem } = await writer[close]();
+    expect(problem).toMatch(/ENOENT/);
     expect(readAll(kept.map((from) => ({ name: 'kept', from }))).rows.count).toBe(rows);
   }
 });

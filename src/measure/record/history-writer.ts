@@ -21,7 +21,7 @@ const defaultLimits: WriterLimits = { fileBytes: 2 ** 34, memoryBytes: 2 ** 30 }
 export interface WriterEnd {
   readonly kept: Uint8Array[];
   /** Error message if some records could not be written to the file, otherwise null. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
   readonly droppedRows: number;
 }
 
@@ -31,7 +31,7 @@ export class HistoryWriter {
   readonly #unwritten = new Set<Uint8Array>();
   #tail: Promise<void> = Promise.resolve();
   readonly #kept: Uint8Array[] = [];
-  #trouble: string | null = null;
+  #problem: string | null = null;
   #bytes = 0;
   #wholeBytes = 0;
   #droppedRows = 0;
@@ -53,7 +53,7 @@ export class HistoryWriter {
       return new HistoryWriter(await open(path, 'w', 0o600), worker, lowestOpenNs, limits);
     } catch (cause) {
       const writer = new HistoryWriter(null, worker, lowestOpenNs, limits);
-      writer.#trouble = reason(cause);
+      writer.#problem = reason(cause);
       return writer;
     }
   }
@@ -71,8 +71,8 @@ export class HistoryWriter {
   async close(): Promise<WriterEnd> {
     if (this.#chunk.count > 0) this.#flush();
     await this.#tail;
-    await this.file?.close().catch((cause: unknown) => (this.#trouble ??= reason(cause)));
-    return { kept: this.#kept, trouble: this.#trouble, droppedRows: this.#droppedRows };
+    await this.file?.close().catch((cause: unknown) => (this.#problem ??= reason(cause)));
+    return { kept: this.#kept, problem: this.#problem, droppedRows: this.#droppedRows };
   }
 
   /** Synchronous version of `close`, for a process that is about to be killed. */
@@ -81,18 +81,18 @@ export class HistoryWriter {
     for (const bytes of this.#unwritten) {
       this.#unwritten.delete(bytes);
       try {
-        if (this.file === null || this.#trouble !== null) throw new Error(this.#trouble ?? 'no file');
+        if (this.file === null || this.#problem !== null) throw new Error(this.#problem ?? 'no file');
         // An asynchronous write of the same data may still be in progress. That is harmless, because both writes use
         // the same position in the file.
         for (let done = 0; done < bytes.length;)
           done += writeSync(this.file.fd, bytes, done, bytes.length - done, this.#wholeBytes + done);
         this.#wholeBytes += bytes.length;
       } catch (cause) {
-        this.#trouble ??= reason(cause);
+        this.#problem ??= reason(cause);
         this.#kept.push(bytes);
       }
     }
-    return { kept: this.#kept, trouble: this.#trouble, droppedRows: this.#droppedRows };
+    return { kept: this.#kept, problem: this.#problem, droppedRows: this.#droppedRows };
   }
 
   #flush(): void {
@@ -106,7 +106,7 @@ export class HistoryWriter {
   /** Appends the whole chunk or nothing. If writing fails, removes the part that was already written. */
   async #append(bytes: Uint8Array): Promise<void> {
     if (!this.#unwritten.has(bytes)) return;
-    if (this.file !== null && this.#trouble === null) {
+    if (this.file !== null && this.#problem === null) {
       try {
         for (let done = 0; done < bytes.length;) {
           const at = this.#wholeBytes + done;
@@ -117,7 +117,7 @@ export class HistoryWriter {
         this.#unwritten.delete(bytes);
         return;
       } catch (cause) {
-        this.#trouble = reason(cause);
+        this.#problem = reason(cause);
         await this.file.truncate(this.#wholeBytes).catch(() => {});
       }
     }

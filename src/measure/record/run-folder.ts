@@ -11,7 +11,7 @@ export class RunStore {
 
   private constructor(
     folder: string,
-    private readonly onTrouble: (text: string) => void,
+    private readonly onProblem: (text: string) => void,
   ) {
     this.#where = folder;
   }
@@ -22,14 +22,14 @@ export class RunStore {
   }
 
   /** Creates the results folder of a run, such as `results/20260101T120000Z-redlock-42`. */
-  static create(out: string, plan: Plan, startedAt: Date, onTrouble: (text: string) => void): RunStore {
+  static create(out: string, plan: Plan, startedAt: Date, onProblem: (text: string) => void): RunStore {
     const [first, ...others] = plan.strategies;
     const what = `${first.name}${others.length > 0 ? `+${others.length}` : ''}-${plan.seed}`;
-    return RunStore.named(out, what, startedAt, onTrouble);
+    return RunStore.named(out, what, startedAt, onProblem);
   }
 
   /** Creates a results folder. Its name consists of the start time and `what`, which may contain any characters. */
-  static named(out: string, what: string, startedAt: Date, onTrouble: (text: string) => void): RunStore {
+  static named(out: string, what: string, startedAt: Date, onProblem: (text: string) => void): RunStore {
     const utc = startedAt.toISOString().replace(/[-:]/g, '').replace(/\.\d+/, '');
     const name = `${utc}-${plainName(what)}`;
     for (let n = 0; n < 100; n += 1) {
@@ -37,7 +37,7 @@ export class RunStore {
       try {
         makeFolder(out);
         mkdirSync(folder);
-        return new RunStore(folder, onTrouble);
+        return new RunStore(folder, onProblem);
       } catch (cause) {
         if ((cause as NodeJS.ErrnoException).code === 'EEXIST') continue;
         throw new LockbenchError(
@@ -56,8 +56,8 @@ export class RunStore {
   }
 
   /** Opens an existing results folder, to continue the measurement that is stored there. */
-  static open(folder: string, onTrouble: (text: string) => void): RunStore {
-    return new RunStore(folder, onTrouble);
+  static open(folder: string, onProblem: (text: string) => void): RunStore {
+    return new RunStore(folder, onProblem);
   }
 
   /**
@@ -79,7 +79,7 @@ export class RunStore {
     } catch (cause) {
       if (this.#state === 'complete' && this.#moveAway((cause as Error).message)) return this.write(name, content);
       if (this.#state !== 'incomplete')
-        this.onTrouble(
+        this.onProblem(
           `some result files are missing in ${this.#where}, because lockbench could not write them: ${(cause as Error).message}`,
         );
       this.#state = 'incomplete';
@@ -118,7 +118,7 @@ export class RunStore {
     this.#where = to;
     this.#state = 'moved';
     rmSync(from, { recursive: true, force: true });
-    this.onTrouble(`lockbench stores the results in ${to}, because it cannot write to ${from}: ${reason}`);
+    this.onProblem(`lockbench stores the results in ${to}, because it cannot write to ${from}: ${reason}`);
     return true;
   }
 

@@ -10,13 +10,13 @@ import {
   type StrategyPlan,
   type Topology,
 } from '../../contract/index.js';
-import { productNames } from '../../base/user-code/server-variables.js';
 import { createTables } from '../../judge/own-lock/tables.js';
 import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
 import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
 import { PeerRelays } from '../../faults/shared/peer-relays.js';
 import { openServerLinks } from '../../faults/shared/server-links.js';
 import type { Contestant } from './by-turns.js';
+import { backends } from '../../backends/registry.js';
 
 export interface ServersInUse {
   /** Servers of each strategy, in the same order as the strategies. */
@@ -131,7 +131,7 @@ function firstOf(servers: RunningServers, count: number): RunningServers {
 
 /** Returns text such as "5 independent Redis servers". */
 export function describeServers({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): string {
-  const product = productNames[backend];
+  const product = backends[backend].product;
   switch (topology.kind) {
     case 'none':
       return 'no server';

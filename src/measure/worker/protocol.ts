@@ -113,7 +113,7 @@ export interface WorkerReport {
   readonly eventLoopDelayMsMax: number | null;
   readonly kept: readonly Uint8Array[];
   /** Error message if the recorded data could not be written to a file, otherwise null. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
   readonly droppedRows: number;
   /** The longest time for which the worker was paused, for example by the operating system. */
   readonly standstillMs: number;

@@ -1,4 +1,4 @@
-import { guardConnections } from '../../base/user-code/other-servers.js';
+import { guardConnections } from '../../backends/other-servers.js';
 import { loadPlugin, loadStrategy } from '../../base/plugins.js';
 import { loadBackend } from '../../backends/open-client.js';
 import { shortenClientWarnings } from './client-warnings.js';

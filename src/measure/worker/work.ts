@@ -219,9 +219,9 @@ export class WorkerRound {
     port.killProcess!();
   }
 
-  #saveTrace({ trouble }: WriterEnd): Pick<WriterEnd, 'trouble'> {
+  #saveTrace({ problem }: WriterEnd): Pick<WriterEnd, 'problem'> {
     const { traceFile } = this.task;
-    return { trouble: trouble ?? (traceFile === null ? null : this.#context!.recorder!.write(traceFile)) };
+    return { problem: problem ?? (traceFile === null ? null : this.#context!.recorder!.write(traceFile)) };
   }
 }
 

@@ -88,7 +88,7 @@ export async function openWorkerContext(
   };
 }
 
-const nothingWritten: WriterEnd = { kept: [], trouble: null, droppedRows: 0 };
+const nothingWritten: WriterEnd = { kept: [], problem: null, droppedRows: 0 };
 const noHistory: WorkerContext['writer'] = {
   add: () => {},
   close: () => Promise.resolve(nothingWritten),

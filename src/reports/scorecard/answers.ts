@@ -1,6 +1,5 @@
 /** The three questions of a scorecard, with their answers. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { productNames } from '../../base/user-code/server-variables.js';
 import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../judge/scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../judge/scorecard/row.js';
 import { situations } from '../../judge/scorecard/tests.js';
@@ -8,13 +7,14 @@ import { codeHint, lockNotes, mistakeText } from '../shared/lock-findings.js';
 import type { Question } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { faultOfCase, libraries } from './libraries.js';
+import { backends } from '../../backends/registry.js';
 
 /** People want to choose between a few locks. The simplest ones come first. */
 const mostNamed = 3;
 
 /** Returns what a lock is, in a few words. */
 export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
-  const product = productNames[backend];
+  const product = backends[backend].product;
   const onPostgres = endsWithSession === true ? 'an advisory lock of PostgreSQL' : 'a row in a PostgreSQL table';
   const where = {
     none: 'no server',

@@ -8,11 +8,11 @@ import {
   type Story,
   type StoryEvent,
 } from '../../contract/index.js';
-import { productNames } from '../../base/user-code/server-variables.js';
 import { formatCount } from '../../base/units.js';
 import { coverageText, eventText, lockFindingText, noteTexts, untestedText } from '../shared/lock-findings.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
 import { plural } from '../shared/text.js';
+import { backends } from '../../backends/registry.js';
 
 const cronNote =
   'A short job that several servers start at the same time, such as a cron job, can run twice, because their clocks differ. To prevent this, do not release the lock after the job, but let it expire.';
@@ -85,9 +85,7 @@ export function simulationPage(
   wayOut: readonly string[] = [],
 ): Page {
   const { strategy, found, findings, refusal, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
-  const list = Object.entries(versions).map(([name, version]) =>
-    name in productNames ? version : `${name} ${version}`,
-  );
+  const list = Object.entries(versions).map(([name, version]) => (name in backends ? version : `${name} ${version}`));
   const mistakes = mistakesOf(simulation);
   const told = findings.filter(({ story }) => story !== undefined);
   const [first] = mistakes;

@@ -14,7 +14,7 @@ const defaultLimitBytes = 2 ** 30;
 export class ResourceLog {
   #chunk = new ResourceChunk();
   #tail: Promise<void> = Promise.resolve();
-  #trouble: string | null = null;
+  #problem: string | null = null;
   #bytes = 0;
   #dropped = 0;
 
@@ -28,13 +28,13 @@ export class ResourceLog {
       return new ResourceLog(await open(path, 'w', 0o600), limitBytes);
     } catch (cause) {
       const log = new ResourceLog(null, limitBytes);
-      log.#trouble = reason(cause);
+      log.#problem = reason(cause);
       return log;
     }
   }
 
   add(row: ResourceRow): void {
-    if (this.#bytes >= this.limitBytes || this.#trouble !== null) {
+    if (this.#bytes >= this.limitBytes || this.#problem !== null) {
       this.#dropped += 1;
       return;
     }
@@ -50,8 +50,8 @@ export class ResourceLog {
     this.#flush(true);
     await this.#tail;
     await this.file?.sync().catch(() => {});
-    await this.file?.close().catch((cause: unknown) => (this.#trouble ??= reason(cause)));
-    return this.#trouble === null ? null : `lockbench could not save the log of all reads and writes: ${this.#trouble}`;
+    await this.file?.close().catch((cause: unknown) => (this.#problem ??= reason(cause)));
+    return this.#problem === null ? null : `lockbench could not save the log of all reads and writes: ${this.#problem}`;
   }
 
   #flush(last: boolean): void {
@@ -62,14 +62,14 @@ export class ResourceLog {
   }
 
   async #append(bytes: Uint8Array): Promise<void> {
-    if (this.file === null || this.#trouble !== null) return;
+    if (this.file === null || this.#problem !== null) return;
     try {
       for (let written = 0; written < bytes.length;) {
         const { bytesWritten } = await this.file.write(bytes, written);
         written += bytesWritten;
       }
     } catch (cause) {
-      this.#trouble = reason(cause);
+      this.#problem = reason(cause);
     }
   }
 }

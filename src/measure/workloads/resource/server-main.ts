@@ -108,8 +108,8 @@ async function open({ folder, fencing, publicHost }: Extract<ResourceRequest, { 
   const server = await serveResource(fencing, publicHost, log);
   const close = async (): Promise<ResourceAnswer> => {
     await server.close();
-    const trouble = (await log?.close()) ?? null;
-    return { kind: 'ended', operations: server.operations(), trouble };
+    const problem = (await log?.close()) ?? null;
+    return { kind: 'ended', operations: server.operations(), problem };
   };
   let closing: Promise<ResourceAnswer> | null = null;
   return { address: server.address, end: () => (closing ??= close()) };

@@ -20,7 +20,7 @@ export type ResourceRequest =
 
 export type ResourceAnswer =
   | { readonly kind: 'ready'; readonly address: ResourceAddress }
-  | { readonly kind: 'ended'; readonly operations: number; readonly trouble: string | null };
+  | { readonly kind: 'ended'; readonly operations: number; readonly problem: string | null };
 
 export interface ResourceEnd {
   readonly operations: number;
@@ -59,8 +59,8 @@ export async function startResource(
   let stopping: Promise<ResourceEnd> | null = null;
   const stop = async (): Promise<ResourceEnd> => {
     try {
-      const { operations, trouble } = await child.ask({ kind: 'end' }, endMs, 'ended');
-      return { operations, lost: trouble === null ? [] : [trouble] };
+      const { operations, problem } = await child.ask({ kind: 'end' }, endMs, 'ended');
+      return { operations, lost: problem === null ? [] : [problem] };
     } catch (error) {
       return { operations: 0, lost: [(error as Error).message] };
     } finally {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readHostPorts } from '../backends/addresses.js';
+import { readHostPorts } from './zookeeper-url.js';
 
 test('reads a list of hosts and ports', () => {
   expect(readHostPorts('a:2181, [::1]:2182')).toEqual({

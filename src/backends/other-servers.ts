@@ -2,10 +2,10 @@
  * Decides whether a user's lock may use servers that lockbench has not named. The main process stores its decision in an
  * environment variable, because the lock runs in other processes and threads.
  */
-import { LockbenchError, type BackendName, type Topology } from '../../contract/index.js';
-import { addressOf, beforeFirstByte, watchConnections, type Connected } from './connections.js';
-import { envAdvice, variableAdvice } from './server-use.js';
-import { productNames } from './server-variables.js';
+import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
+import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../base/user-code/connections.js';
+import { envAdvice, variableAdvice } from '../base/user-code/server-use.js';
+import { backends } from './registry.js';
 
 export interface OtherServer {
   /** `host:port`, or the path of a Unix socket. */
@@ -54,11 +54,11 @@ export function wrongServerError(
   if (protocol !== backend || env.length === 0) return null;
   return new LockbenchError(
     'OTHER_SERVER',
-    `${label} connects to the ${productNames[backend]} at ${address}, although lockbench has put another address into ${env.join(' and ')}. Nothing was sent to ${address}`,
+    `${label} connects to the ${backends[backend].product} at ${address}, although lockbench has put another address into ${env.join(' and ')}. Nothing was sent to ${address}`,
     [
       'The usual causes:',
       `- the app loads a .env file with override: true, which replaces ${env[0]}`,
-      `- the app reads another variable, or has a second ${productNames[backend]} client. Name all variables with --env`,
+      `- the app reads another variable, or has a second ${backends[backend].product} client. Name all variables with --env`,
       '- the address is in the code or in a configuration file',
       allowAdvice,
     ].join('\n'),

@@ -1,0 +1,15 @@
+import type { Backend } from '../shared/backend.js';
+
+export default {
+  product: 'Redis',
+  addressHelp:
+    'addresses of your own Redis servers, such as host1:6379,host2:6379 or rediss://host:6379. List primaries first, then replicas, then sentinels',
+  variableNames: /REDIS|VALKEY|KEYDB|DRAGONFLY/i,
+  url({ tls, username = '', password }, hostAndPort) {
+    const login = password === undefined ? '' : `${encodeURIComponent(username)}:${encodeURIComponent(password)}@`;
+    return `${tls ? 'rediss' : 'redis'}://${login}${hostAndPort}`;
+  },
+  servers: async () => (await import('./redis-servers.js')).redisServers,
+  client: async () => (await import('./client/open.js')).openRedisClient,
+  installation: async () => (await import('./apt-redis.js')).redisInstallation,
+} satisfies Backend<'redis'>;
