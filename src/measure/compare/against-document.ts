@@ -1,4 +1,7 @@
-/** Format of `against.json`, the result of `compare --against`. results/schema/against.schema.json describes it, too. */
+/**
+ * Format of `against.json`, the result of comparing a lock with an older git revision (`compare --against`). The JSON
+ * schema is in results/schema/against.schema.json.
+ */
 import { exitCodes, type Costs, type Coverage, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import type { PackageChange } from '../../plan/revisions/packages.js';
 import type { CostChange } from './cost-changes.js';
@@ -6,28 +9,28 @@ import type { OverallVerdict } from './document.js';
 import type { Metric } from './judge.js';
 
 export const againstFile = 'against.json';
-/** The name with which `--accept` accepts a regression in real time. */
+/** Value for `--accept` that allows a slowdown in the benchmark on real servers. */
 export const realTimeName = 'real-time';
 
-/** The mistakes and the costs of one version of the lock. */
+/** The bugs found in one version of the lock, and its costs, such as round trips per acquire. */
 export interface Version {
-  /** Null if the lock cannot run in virtual time. */
+  /** Costs such as round trips and commands. Null if the lock cannot run in the simulator, which counts them. */
   readonly costs: Costs | null;
-  /** Names of the mistakes that are not accepted. */
+  /** Names of the bugs that were found, except those that the user has accepted. */
   readonly mistakes: readonly string[];
   readonly coverage: Coverage | null;
-  /** False if the search proves nothing. */
+  /** False if the search for bugs was inconclusive, for example because parts of the lock could not be tested. */
   readonly isDecided: boolean;
 }
 
-/** For a lock that runs in virtual time, this part is the same in every run. */
+/** The bugs and costs of both versions. The result is deterministic if the lock can run in the simulator. */
 export interface ExactPart {
-  /** Null if the revision has no lock that works. */
+  /** The version at the older git revision. Null if the lock is missing or does not work there. */
   readonly baseline: Version | null;
   readonly candidate: Version;
   readonly costs: readonly CostChange[];
   readonly newMistakes: readonly LockFinding[];
-  /** Mistakes that the revision has, too. */
+  /** Bugs that also exist at the older git revision. */
   readonly oldMistakes: readonly LockFinding[];
   readonly newNotes: readonly LockFinding[];
   readonly thresholds: readonly ThresholdResult[];
@@ -36,7 +39,7 @@ export interface ExactPart {
 export interface RealTimePart {
   readonly keys: 'free' | 'contended';
   readonly verdict: OverallVerdict;
-  /** The reason why there is no verdict. Empty if there is one, or if the measurements only vary too much. */
+  /** The reason why the comparison is invalid. Empty if it is valid, even if noise made the result inconclusive. */
   readonly why: string;
   readonly metrics: readonly Metric[];
   /** How often two clients held the lock at the same time. */
@@ -55,13 +58,18 @@ export interface AgainstDocument {
   readonly exitCode: number;
   readonly revision: { readonly name: string; readonly commit: string };
   readonly workTree: { readonly commit: string | null; readonly hasChanges: boolean };
-  /** The reason why there is no baseline, such as "main does not have lock.mjs yet". Null if there is one. */
+  /**
+   * The reason why the older version was not tested, such as "main does not have lock.mjs yet". Null if it was tested.
+   */
   readonly whyNoBaseline: string | null;
   readonly packages: readonly PackageChange[];
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
   readonly exact: ExactPart;
-  /** Empty if the exact part has decided, or with `--budget 0`. */
+  /**
+   * Benchmarks on real servers. Empty with `--budget 0`, or if the comparison of bugs and costs already gave the
+   * answer.
+   */
   readonly realTime: readonly RealTimePart[];
 }
 
@@ -71,12 +79,15 @@ export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(({ verdict, isAccepted }) => verdict === 'worse' && !isAccepted);
 }
 
-/** Returns the costs that could be counted before the change, but not after it. */
+/** Returns the costs, such as round trips, that could be counted for the old version but not for the new one. */
 export function lostCostsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(({ baseline, candidate, isAccepted }) => baseline !== null && candidate === null && !isAccepted);
 }
 
-/** Two holders in real time are news only if the search has not found a mistake that explains them. */
+/**
+ * Returns whether only the new version violated mutual exclusion in the benchmark. Returns false if both versions share
+ * a known bug, because that bug may be the cause.
+ */
 export function hasNewViolation({ exact, realTime }: Judged): boolean {
   const isNew = ({ violations }: RealTimePart): boolean => violations.candidate > 0 && violations.baseline === 0;
   return exact.oldMistakes.length === 0 && realTime.some(isNew);

@@ -1,6 +1,6 @@
 /**
- * Compares a lock with its version at a git revision. Costs and mistakes come first, because virtual time finds them
- * exactly. Real time then looks for what they cannot show, such as CPU time.
+ * Compares a lock with its version at a git revision. First, a simulation finds bugs and counts costs such as round
+ * trips. Then a benchmark on real servers looks for slowdowns that the simulation cannot show, such as more CPU time.
  */
 import { wallClock } from '../../base/clock.js';
 import type { Observer } from '../../base/observer.js';
@@ -53,7 +53,7 @@ export interface AgainstOptions {
   interruptedExitCode(): number;
 }
 
-/** In real time, only large changes count, because this part must not fail a build by chance. */
+/** The benchmark reports only changes above 25 %, so that noise does not fail a CI build. */
 const leastChange = 0.25;
 
 export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions): Promise<AgainstDocument> {
@@ -64,7 +64,7 @@ export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions)
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
   const judged = { exact, realTime, accepted, inconclusiveFails };
-  // An accepted cost would show again in real time.
+  // Skip the benchmark if a cost got worse, even if the user accepted that. It would report the same slowdown again.
   const isOpen = exitCodeAgainst(judged) === exitCodes.ok && exact.costs.every(({ verdict }) => verdict !== 'worse');
   for (const part of isOpen && exact.baseline !== null ? plan.realTime : [])
     if (!signal.aborted) realTime.push(await realTimePart(part, { ...options, out: store.where }));
@@ -101,7 +101,7 @@ async function exactPart(
   ]);
   signal.throwIfAborted();
   if (current.status === 'rejected') throw current.reason;
-  // The change may be the one that makes the lock work.
+  // A lock that does not work at the old revision is not an error, because the new version may be the fix.
   const isBroken =
     old.status === 'rejected' && old.reason instanceof LockbenchError && old.reason.code === 'BAD_PLUGIN';
   if (old.status === 'rejected' && !isBroken) throw old.reason;
@@ -109,7 +109,8 @@ async function exactPart(
   const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
   const mistakes = now.findings.filter(({ isMistake }) => isMistake);
   const oldMistakes: LockFinding[] = [];
-  // A search tries only a sample of its stories, so it can miss a mistake of the revision.
+  // The search tries only a sample of test scenarios, so it can miss a bug in the old version. Replay the failing
+  // scenario there before calling the bug new.
   const isInStory = async ({ story }: LockFinding): Promise<boolean> =>
     before?.costs !== undefined && now.costs !== undefined && hasMistakeIn(baseline!, story!, signal);
   for (const mistake of mistakes) if (isKnown(mistake) || (await isInStory(mistake))) oldMistakes.push(mistake);

@@ -44,7 +44,7 @@ export function designOf(plan: ComparePlan, measuredCycleMs = 0): MeasurementSch
 }
 
 export interface ComparisonRunOptions {
-  /** The plan of both locks. Its measurements are replaced. */
+  /** Benchmark settings that baseline and candidate share. The comparison sets its own durations. */
   readonly benchmark: Plan;
   readonly floors: SmallestRelevantChanges;
   readonly calibrating: boolean;

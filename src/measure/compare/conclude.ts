@@ -98,7 +98,10 @@ function disturbanceIn(
   ];
 }
 
-/** After a disturbance, two holders prove nothing. The grants of such a lock count as not checked. */
+/**
+ * Discards the mutual exclusion violations, and marks the affected lock as unchecked. Used if an outside event, such as
+ * a clock jump, may have caused them.
+ */
 function withoutViolations({ baseline, candidate, comparable }: OperationCounts): OperationCounts {
   const unchecked = (side: SideCounts): SideCounts =>
     side.violations === 0 ? side : { ...side, violations: 0, checked: 0 };

@@ -1,24 +1,30 @@
-/** Decides which costs of a lock have changed. Chance must never look like a change, so small differences do not count. */
+/**
+ * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
+ * ignored, because they can be random.
+ */
 import { costNames, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 
 export interface CostChange {
   readonly name: CostName;
-  /** The mean of all seeds. Null if the cost was not counted. */
+  /** Cost of the old version, averaged over all random seeds. Null if the cost was not counted. */
   readonly baseline: number | null;
   readonly candidate: number | null;
   readonly verdict: 'worse' | 'better' | 'same' | 'unknown';
   readonly isAccepted: boolean;
 }
 
-/** A change counts if the larger value is this many times the smaller one, and exceeds it by `by`. */
+/**
+ * Minimum change for each cost. The larger value must be at least `times` times the smaller one, and at least `by`
+ * higher.
+ */
 const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly by: number }>> = {
   'cost.roundTrips': { times: 1, by: 0.5 },
   'cost.releaseRoundTrips': { times: 1, by: 0.5 },
   'cost.acquire': { times: 1.25, by: 500 },
   'cost.connections': { times: 1, by: 0.5 },
   'cost.commands': { times: 1, by: 0.5 },
-  // A longer key, or a comment in a script, costs no time that matters.
+  // The limit for bytes is generous, because a longer key or a comment in a Lua script hardly affects speed.
   'cost.bytes': { times: 2, by: 1_500 },
   'cost.wait': { times: 1.25, by: 2_000 },
   'cost.handOver': { times: 1.25, by: 1_000 },
@@ -27,7 +33,10 @@ const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly
   'cost.leaks': { times: 1.5, by: 1 },
 };
 
-/** The means must differ by this number of standard errors. With 8 seeds, chance does this once in 60,000 comparisons. */
+/**
+ * Two means must differ by at least this many standard errors. With 8 random seeds, that happens by chance once in
+ * 60,000 comparisons.
+ */
 const leastErrors = 6;
 
 export function costChanges(

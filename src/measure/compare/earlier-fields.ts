@@ -1,4 +1,7 @@
-/** Adds the names of schema version 1 to a comparison, and converts a comparison to that version. */
+/**
+ * Keeps comparison results readable for programs that expect schema version 1: adds the old field names, or converts
+ * the whole document.
+ */
 import {
   addressesInFirstVersion,
   strategyInFirstVersion,
@@ -20,14 +23,17 @@ export function comparePlanInFirstVersion(plan: ComparePlan): unknown {
   return { ...plan, ...addressesInFirstVersion(plan), ...forBoth((side) => strategyInFirstVersion(plan[side])) };
 }
 
-/** A figure that a stored comparison does not contain is null. */
+/**
+ * Adds the fields of schema version 1 to a comparison result. Values that the result does not contain are set to null.
+ */
 export function comparisonWithEarlierNames(document: CompareDocument): CompareDocument {
   const { plan, design, noise, generations, confirming } = document;
   const delaysMs = generations.flatMap(({ pairs }) =>
     pairs.flatMap((pair) => sides.flatMap((side) => pair[side].loopDelayMs ?? [])),
   );
   const added = {
-    // Version 1 left out the start of each window. Today the whole window counts.
+    // Schema version 1 discarded the first `discardMs` of each measurement interval. The current version discards
+    // nothing.
     design: { discardMs: 0, ...design },
     noise: { loopDelayMs: delaysMs.length === 0 ? null : median(delaysMs), ...noise },
   };

@@ -6,8 +6,8 @@ import type { WindowResult } from '../run/window.js';
 
 export interface SideCounts {
   /**
-   * Number of granted locks that were checked for a second holder. 0 if each client uses its own lock, because two
-   * clients can then never hold the same one. Also 0 if a disturbance of the servers may have caused a second holder.
+   * Number of acquired locks that were checked for a second holder. 0 if each client uses its own lock. Also 0 if an
+   * outside event, such as a clock jump, may have caused a second holder.
    */
   readonly checked: number;
   readonly grants: number;

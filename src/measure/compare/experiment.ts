@@ -17,12 +17,12 @@ import { comparisonWithEarlierNames } from './earlier-fields.js';
 import { sides, type ComparePlan } from './plan.js';
 
 export interface ExperimentOptions extends RunOptions {
-  /** The plan of both locks. Its measurements are replaced. */
+  /** Benchmark settings that baseline and candidate share. The comparison sets its own durations. */
   readonly benchmark: Plan;
   readonly kind: CompareDocument['kind'];
   /** Folders that may contain a calibration file. The first valid file is used. */
   readonly calibrations: readonly string[];
-  /** The smallest change that counts, in place of a calibration. 0.25 means 25 %. */
+  /** Smallest relative change to report, such as 0.25 for 25 %. Default: the limit from the calibration file */
   readonly leastChange?: number;
   readonly inconclusiveFails: boolean;
 }

@@ -42,7 +42,7 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
       }
       const results = { [first.side]: first.result, [side]: result } as Record<Side, WindowResult>;
       const pair: WindowPair = { first: first.side, ...results };
-      // A pause of the machine would make only one of the two locks look slower.
+      // Discard both measurements if the machine paused during one of them, because only that lock would look slower.
       if (!isDisturbed && !first.isDisturbed) pairs.push(pair);
       first = null;
       onPair(pair);
@@ -69,7 +69,10 @@ function totalsOf(waits: readonly Float64Array[], cycles: readonly Float64Array[
   };
 }
 
-/** Figures of all windows of one lock in a generation. A cycle is an acquire and its release. Null if unknown. */
+/**
+ * Latencies of one lock, over all measurements with one set of workers. A cycle is an acquire and its release. A
+ * latency is null if there are too few samples.
+ */
 export interface Totals {
   readonly cycles: number;
   readonly cycleP50Us: number | null;
@@ -90,7 +93,7 @@ function watchMachine(): () => MachineNoise {
   };
 }
 
-/** Two windows, one directly after the other. `first` says which lock was measured first. */
+/** Two consecutive measurement intervals, one for each lock. `first` says which lock was measured first. */
 interface WindowPair {
   readonly first: Side;
   readonly baseline: WindowResult;
@@ -112,15 +115,19 @@ interface MachineNoise {
 }
 
 /**
- * Results of one generation. They are stored in the result file, so that the verdict can be calculated again.
+ * Results that were measured with one set of workers. They are stored in the result file, so that the verdict can be
+ * calculated again.
  */
 export interface WorkerSetResults {
   readonly pairs: readonly WindowPair[];
   /** 99th percentile of the time to get the lock, in microseconds. Null if there are too few measured values. */
   readonly acquireP99Us: Readonly<Record<Side, number | null>>;
-  /** Like `acquireP99Us`, but for getting and releasing a lock. Missing in results of older versions. */
+  /** 99th percentile of acquire time plus release time, in microseconds. Missing in results of older versions. */
   readonly cycleP99Us?: Readonly<Record<Side, number | null>>;
-  /** Missing in results of some older versions, and null in interrupted results of version 1. */
+  /**
+   * Latency summary of each lock. Missing in some older result files, and null in interrupted results of schema version
+   * 1.
+   */
   readonly totals?: Readonly<Record<Side, Totals>> | null;
   readonly machine: MachineNoise;
 }

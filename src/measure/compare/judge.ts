@@ -17,13 +17,15 @@ export interface Metric {
   readonly name: MetricName;
   readonly unit: 'hz' | 'us';
   /**
-   * Whether this metric decides the verdict of the comparison. The cycle does not, because it contains the acquire. It
-   * would be a second chance for a false alarm.
+   * Whether this metric decides the verdict of the comparison. False for the time of acquire plus release, because
+   * judging the acquire time twice would cause more false alarms.
    */
   readonly gated: boolean;
   /** Median of all measurements of the baseline. Null if there is no value. */
   readonly baseline: number | null;
-  /** The value of the baseline with `change` applied. Without these two, the median of the candidate. */
+  /**
+   * The baseline value with `change` applied. If either of them is null, the median of the candidate's measurements.
+   */
   readonly candidate: number | null;
   /**
    * Difference between candidate and baseline, with its 95 % confidence interval. 0.1 means that the candidate's value
@@ -89,7 +91,8 @@ function judgeWindows(
   );
   const typical = (side: Side): number | null => {
     const windows = windowsOf(generations, side);
-    // `figure` counts half a lock for a window without locks. This is no measured rate.
+    // Report no throughput if at least half of the intervals had no acquire, because their values are only
+    // placeholders.
     const isMostlyEmpty =
       name === 'throughput' && 2 * windows.filter(({ locks }) => locks === 0).length >= windows.length;
     return isMostlyEmpty ? null : medianOf(windows.flatMap((window) => figure(window) ?? []));
@@ -128,8 +131,8 @@ function metric(
   const { baseline, candidate } = given;
   return {
     ...given,
-    // The change compares windows that followed each other. The median of the candidate can contradict it, because it
-    // may come from a time in which the machine was faster or slower than for the median of the baseline.
+    // Derive the candidate's value from the paired measurements. Its own median could contradict the reported change,
+    // because the speed of the machine varies over time.
     candidate: baseline === null || candidate === null ? candidate : baseline * Math.exp(estimate),
     change: { estimate: ratioOf(estimate), low: ratioOf(low), high: ratioOf(high) },
     verdict: changeVerdict(interval, floor, better),

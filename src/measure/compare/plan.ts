@@ -28,7 +28,7 @@ export interface ComparePlan extends Pick<Plan, CommonSettings | ServerSettings>
 
 export interface MeasurementSchedule {
   readonly generations: number;
-  /** Number of windows of each lock in one generation. `slices` and `sliceMs` are the names in stored files. */
+  /** Number of measurement intervals per lock for each set of workers. Stored files call these intervals slices. */
   readonly slices: number;
   readonly sliceMs: number;
   readonly warmupMs: number;
@@ -36,13 +36,15 @@ export interface MeasurementSchedule {
 
 const usualGenerations = 10;
 const usualWindows = 20;
-/** If there is little time, a generation has only 10 windows of each lock. If there is very little time, it has fewer. */
+/**
+ * Number of measurement intervals per lock and set of workers if the time budget is short. A very short one gets fewer.
+ */
 const fewWindows = 10;
 const mostGenerations = 400;
 const usualWindowMs = 150;
 /**
- * A window is at least this many times as long as one lock operation. In a shorter window, a single slow operation
- * would change the result too much.
+ * A measurement interval is at least this many times as long as one lock operation. In a shorter interval, a single
+ * slow operation would change the result too much.
  */
 const cyclesInWindow = 20;
 const warmupMs = 300;
@@ -54,8 +56,8 @@ export function contended({ keys, contenders }: Pick<ComparePlan, 'keys' | 'cont
 }
 
 /**
- * Returns the longest delay in the plan, in ms: the delay before a retry, or the time for which a client holds the lock
- * and then pauses.
+ * Returns the longest delay that the settings allow, in ms: either the retry delay, or the hold time plus the pause
+ * between two operations.
  */
 export function longestEventMs(plan: ComparePlan): number {
   const retryMs = contended(plan) ? Math.max(...sides.map((side) => longestRetryMs(plan[side].retry, plan.waitMs))) : 0;
@@ -100,8 +102,8 @@ export function designFor(budgetMs: number, longestMs: number): MeasurementSched
 }
 
 /**
- * If the candidate seems to be slower, both locks are measured again. The second measurement takes half as long as the
- * first one.
+ * Returns the schedule of the second measurement, which confirms a suspected regression. It is half as long as the
+ * first one, but never too short for a confidence interval.
  */
 export function confirmingDesign(design: MeasurementSchedule): MeasurementSchedule {
   return { ...design, generations: Math.max(minClusters, Math.ceil(design.generations / 2)) };

@@ -93,8 +93,8 @@ export class Revisions {
       );
     }
     const compiler = join(folder, 'node_modules', 'typescript', 'bin', 'tsc');
-    // Ignore type errors, because old code can have type errors with the newer packages of today. The caller checks
-    // whether the compiled file exists.
+    // Ignore type errors, because old code may not type-check against the currently installed packages. The caller
+    // checks whether the compiled file exists.
     await run(process.execPath, [compiler, '-p', '.'], { cwd: folder, timeout: limitMs, maxBuffer: outputBytes }).catch(
       () => {},
     );

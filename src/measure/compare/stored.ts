@@ -29,7 +29,7 @@ interface OldDocument extends Omit<CompareDocument, 'schemaVersion' | 'plan' | '
   readonly confirming: readonly OldGeneration[];
 }
 
-/** Returns null if this version of lockbench cannot read the document. */
+/** Converts a stored comparison to the current format. Returns null if its schema version is unknown. */
 export function currentComparison(stored: CompareDocument | OldDocument): CompareDocument | null {
   if (stored.schemaVersion === compareSchemaVersion) return withGates(stored);
   if (stored.schemaVersion !== 1) return null;
@@ -42,7 +42,9 @@ export function currentComparison(stored: CompareDocument | OldDocument): Compar
   };
 }
 
-/** Documents without the field `gated` contain only metrics that decide the verdict. */
+/**
+ * Sets `gated` to true where the field is missing. Older result files list only the metrics that decide the verdict.
+ */
 function withGates(document: CompareDocument): CompareDocument {
   const gated = (metrics: readonly Metric[]): readonly Metric[] =>
     metrics.map((one) => ({ ...one, gated: one.gated ?? true }));

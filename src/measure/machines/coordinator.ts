@@ -13,7 +13,9 @@ import { ioredisOptions } from '../../backends/redis/client/client-options.js';
 
 const defaultPort = 6379;
 const connectTimeoutMs = 5000;
-/** A list expires after this time without new messages. So nothing stays on the server if a machine is lost. */
+/**
+ * A message list in Redis expires after this many seconds without a new message, so a crashed machine leaves no data.
+ */
 const listExpiryS = 60;
 /** Maximum time for which one command waits for the next message. */
 const receiveS = 1;
@@ -26,7 +28,10 @@ export interface ClockReading {
   readonly roundTripNs: number;
 }
 
-/** Reads the option `--join`. The user name and password come from the environment, where other users cannot see them. */
+/**
+ * Parses the Redis URL of `--join`. Credentials come from environment variables, because other users can see command
+ * lines.
+ */
 export function coordinatorEndpoint(text: string, env: NodeJS.ProcessEnv): NodeEndpoint {
   const url = URL.canParse(text) ? new URL(text) : null;
   const isRedis = url !== null && ['redis:', 'rediss:'].includes(url.protocol) && url.hostname !== '';
@@ -53,11 +58,11 @@ export class Coordinator {
 
   private constructor(
     readonly endpoint: Endpoint,
-    /** Sends commands that return at once. */
+    /** Connection for non-blocking commands. */
     private readonly sender: Redis,
-    /** Waits for messages, which blocks a connection. */
+    /** Connection for the blocking command that waits for messages. */
     private readonly receiver: Redis,
-    /** Subscribes to a channel, so that the server knows who is connected. */
+    /** Connection with a pub/sub subscription, by which other machines detect that this process is alive. */
     private readonly listener: Redis,
   ) {
     this.lost = Promise.race(
@@ -73,7 +78,7 @@ export class Coordinator {
     connections[0].on('error', (error: Error) => (reason ??= error));
     try {
       await Promise.all(connections.map((redis) => redis.connect()));
-      // Tries the two commands that hosted servers may lack, so that the run does not fail later.
+      // Fail early if the server lacks TIME or PUBSUB, as some hosted Redis services do.
       await Promise.all([connections[0].time(), connections[0].pubsub('NUMSUB')]);
     } catch (error) {
       for (const redis of connections) redis.disconnect();
@@ -114,7 +119,10 @@ export class Coordinator {
     await this.sender.del(list);
   }
 
-  /** Tells other machines that this process is connected. The server forgets this as soon as the process has ended. */
+  /**
+   * Subscribes to a channel to show other machines that this process is alive. Redis drops the subscription when it
+   * exits.
+   */
   async announce(name: string): Promise<void> {
     await this.listener.subscribe(name);
   }
@@ -124,7 +132,10 @@ export class Coordinator {
     return Number(count) > 0;
   }
 
-  /** Compares the clock of this machine with that of the server. Uses the answer with the shortest round trip. */
+  /**
+   * Measures the offset between the local clock and the Redis server's clock. Uses the sample with the shortest round
+   * trip.
+   */
   async readClock(): Promise<ClockReading> {
     let best: ClockReading = { aheadNs: 0, roundTripNs: Infinity };
     for (let i = 0; i < clockSamples; i += 1) {
@@ -137,7 +148,10 @@ export class Coordinator {
     return best;
   }
 
-  /** Throws if this server is one of the servers under test, because its own load would change the results. */
+  /**
+   * Throws if the coordinating Redis server is also a server under test, because its messages would distort the
+   * results.
+   */
   async refuseIfTested(tested: readonly NodeEndpoint[]): Promise<void> {
     const ownId = await this.sender.info('server').then(runIdIn, () => null);
     for (const endpoint of tested) {

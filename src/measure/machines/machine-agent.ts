@@ -1,6 +1,6 @@
 /**
- * Lets this machine work for benchmarks that run on other machines. It waits for an invitation, starts worker processes
- * for this run, and passes on their messages.
+ * Runs workers on this machine for a benchmark that was started on another machine. Waits for an invitation on the
+ * coordinating Redis server, starts the worker processes, and forwards their messages.
  */
 import { randomBytes } from 'node:crypto';
 import { createReadStream, existsSync, rmSync } from 'node:fs';
@@ -39,20 +39,25 @@ import { startLocalProcess, type ToProcess, type WorkerProcess } from '../worker
 const retryMs = 1000;
 const aliveEveryMs = 1000;
 const bytesPerMessage = 2 ** 20;
-/** Maximum number of messages that wait for the machine that runs the benchmark. Limits the memory of the server. */
+/**
+ * Sending records pauses while more than this many messages are unread. This limits the memory use of the Redis server.
+ */
 const waitingLimit = 64;
 const idBytes = 6;
 const compress = promisify(deflateRaw);
 
 export interface AgentOptions {
   readonly endpoint: NodeEndpoint;
-  /** Files and commands that this machine may run as locks. The benchmark can only choose from them. */
+  /** Lock files and commands that this machine's command line allows. A remote benchmark can run no others. */
   readonly ownLocks: readonly string[];
   readonly note: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** Works for one run after the other. Resolves after the first run if `once` is true, or when `signal` is aborted. */
+/**
+ * Serves remote benchmark runs, one after another. Resolves when `signal` is aborted, or after one run if `once` is
+ * true.
+ */
 export async function serveRuns(options: AgentOptions, once: boolean): Promise<void> {
   const { endpoint, note, signal } = options;
   let lastError = '';
@@ -74,7 +79,7 @@ export async function serveRuns(options: AgentOptions, once: boolean): Promise<v
   }
 }
 
-/** Waits for the next run and works for it. Returns false if it was interrupted before that. */
+/** Waits for an invitation to a benchmark run, and serves that run. Returns false if interrupted while waiting. */
 async function serveFrom(coordinator: Coordinator, options: AgentOptions): Promise<boolean> {
   const { note, signal } = options;
   while (!signal.aborted) {
@@ -116,7 +121,7 @@ class RunOnMachine {
     private readonly options: AgentOptions,
   ) {}
 
-  /** Works until the run has ended. Returns the reason for the end. */
+  /** Handles messages from the benchmark until the run ends. Returns the reason why it ended. */
   async work(): Promise<string> {
     const { coordinator, run, joined, options } = this;
     const stopReporting = every(aliveEveryMs, () => void this.#reportAlive().catch(() => {}));
@@ -179,7 +184,7 @@ class RunOnMachine {
     }
   }
 
-  /** Replaces everything that must come from this machine: files, passwords, and the addresses that it uses. */
+  /** Adapts a message for a worker on this machine: inserts the local file paths, passwords and addresses. */
   #ownMessage(message: ToProcess, historyFile: string): ToProcess {
     if (!('kind' in message)) return { ...message, strategy: this.#ownStrategy(message.strategy) };
     if (message.kind !== 'task') return message;
@@ -252,8 +257,9 @@ export async function* compressedParts(file: string): AsyncGenerator<Uint8Array>
 }
 
 /**
- * Sends the parts of a file. `send` and `waiting` return the number of messages that nobody has read yet. If it is high,
- * the next part has to wait.
+ * Sends the parts of a file, and pauses while the receiver has too many unread messages.
+ * @param send Sends one part, and returns the number of unread messages.
+ * @param waiting Returns the number of unread messages.
  */
 export async function sendParts(
   parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,

@@ -7,12 +7,14 @@ import type { ClockReading } from './coordinator.js';
 import type { FromWorker } from '../worker/protocol.js';
 import type { ToProcess } from '../worker/start-workers.js';
 
-/** Machines without work wait for the next message in this list. Each message invites one machine. */
+/** Redis list on which idle machines wait for work. Each message invites one machine to a benchmark run. */
 export const invitations = 'lockbench:invitations';
 
-/** This message and its answer are JSON, so that all versions of lockbench can read them. */
+/**
+ * Asks an idle machine to join a run. It is sent as JSON, like its answer, so that every lockbench version can read it.
+ */
 export interface Invitation {
-  /** Prefix of all lists of this run. */
+  /** Key prefix of all Redis lists of this run. */
   readonly run: string;
   readonly version: string;
 }

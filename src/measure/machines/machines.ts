@@ -26,9 +26,11 @@ import type { FromWorker } from '../worker/protocol.js';
 import { addressOf, connectUs } from '../worker/round-trip.js';
 import type { ProcessPlaces, ToProcess, WorkerProcess } from '../worker/start-workers.js';
 
-/** Long enough for containers that start at the same time as the benchmark. */
+/**
+ * Timeout for all machines to join. It is long, because their containers may start at the same time as the benchmark.
+ */
 const joinLimitMs = 60_000;
-/** The coordinating server and the servers under test may start at the same time as well. */
+/** Time for which connecting to a server is retried, because the server may still be starting. */
 const connectLimitMs = 30_000;
 const retryMs = 500;
 const checkEveryMs = 1000;
@@ -38,7 +40,10 @@ const idBytes = 6;
 
 export interface Machine {
   readonly name: string;
-  /** Half of the shortest round trip, because the clocks of two machines cannot be compared more exactly. */
+  /**
+   * Maximum error of the clock synchronisation with this machine. It follows from the round trips to the coordinating
+   * server.
+   */
   readonly clockErrorMs: number;
   /** Shortest round trip to each server in microseconds, by address. Null if the server did not answer. */
   readonly roundTripsUs: Readonly<Record<string, number | null>>;
@@ -122,7 +127,7 @@ export class Machines implements ProcessPlaces {
     });
   }
 
-  /** False if a machine is lost. No further workers can then start on it. */
+  /** False if contact with one of the remote machines has been lost. */
   get isComplete(): boolean {
     return this.#members.every(({ lost }) => lost === null);
   }
@@ -186,7 +191,10 @@ export class Machines implements ProcessPlaces {
     }
   }
 
-  /** If this process itself was busy, messages may be waiting, so the machines get more time. */
+  /**
+   * Marks machines as lost if they have sent nothing for too long. Restarts the timeouts if this process was blocked,
+   * because their messages may still be unread.
+   */
   #check(): void {
     const now = nowMs();
     const wasBusy = now - this.#checkedMs > 2 * checkEveryMs;
@@ -269,7 +277,10 @@ async function connectPatiently(
   }
 }
 
-/** Gives up without an error, because the run tells best why it cannot use a server. */
+/**
+ * Waits until all servers accept connections. Does not throw on timeout, because the benchmark reports a better error
+ * later.
+ */
 async function waitForServers(
   servers: readonly NodeEndpoint[],
   observer: Pick<Observer, 'phase'>,

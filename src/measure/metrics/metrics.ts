@@ -1,6 +1,6 @@
 /**
  * The table of all metrics. The summary, the thresholds and the reports read it, so a new metric needs only a row here.
- * If it has `ofRounds`, describe its field in `RunResult` and in `results/schema/summary.schema.json`.
+ * If the row defines `ofRounds`, also add its field to `RunResult` and to `results/schema/summary.schema.json`.
  */
 import {
   costKinds,
@@ -25,22 +25,25 @@ import { hasNoRate } from './run-validity.js';
 export interface Metric {
   /** Name for the option `--threshold`. */
   readonly name: string;
-  /** Says what is measured, for `bench list metrics`. */
+  /** Description for the command `bench list metrics`. */
   readonly help: string;
   readonly unit: MetricUnit;
   /** Name of the column in the CSV report. Null if the report contains the value in another form. Default: `name` */
   readonly field?: string | null;
-  /** Column in the table of all figures. Missing if the table does not show this metric. */
+  /** Layout of the metric's column in the detailed results table. Missing if the table does not show this metric. */
   readonly column?: MetricColumn;
-  /** Combines the rounds of a run. `summary.json` contains the result as `field`. Missing if `of` reads other fields. */
+  /**
+   * Calculates the metric from all measurements of a run. The value is stored in `summary.json` under the name `field`.
+   * Missing if the metric is derived from other fields of the summary.
+   */
   readonly ofRounds?: (rounds: readonly Round[]) => number | null;
-  /** Returns the value of one round. Missing if the result contains no such values. */
+  /** Returns the value for a single measurement. Missing if the metric exists only for the whole run. */
   readonly ofRound?: (round: RepeatResult) => number | null;
   /** Returns the value in `unit`, or a text that explains why there is no value. Call it through `valueOrReason`. */
   readonly of: (run: RunResult) => number | string;
 }
 
-/** The fields have the same meaning as those of `Column` in `src/reports/shared/page.ts`. */
+/** Layout of a table column. The fields are described at `Column` in `src/reports/shared/page.ts`. */
 interface MetricColumn {
   readonly title: string;
   readonly group?: string;
@@ -60,7 +63,10 @@ export const latencyHelp: Readonly<Record<LatencyName, string>> = {
 
 export const statistics = ['mean', 'p50', 'p90', 'p99', 'p999', 'max', 'count'] as const;
 
-/** Latencies in the table of all figures. Columns with the smallest rank are left out first on a narrow terminal. */
+/**
+ * Latencies that the detailed results table shows. On a narrow terminal, columns with the lowest rank are dropped
+ * first.
+ */
 const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
   'wait.p50': { rank: 4 },
   'wait.p99': {},
@@ -146,7 +152,10 @@ export function metricNamed(name: string): Metric | undefined {
   return metrics.find((metric) => metric.name === name);
 }
 
-/** Returns whether the run ended before the measurement that all metrics describe, for example after Ctrl-C. */
+/**
+ * Returns whether the run ended before the measurement with contention, for example after Ctrl-C. No metric has a value
+ * in that case.
+ */
 export function endedBeforeMetrics({ repeats, freeKey }: RunResult): boolean {
   return repeats.length === 0 && freeKey !== null;
 }
@@ -167,7 +176,7 @@ type FieldsOfRounds = Pick<
   'throughputHz' | 'handoffHz' | 'attempts' | 'grants' | 'unknown' | 'commandsPerGrant' | 'roundTripsPerGrant'
 >;
 
-/** Returns all fields of the summary that are calculated from the rounds with `ofRounds`. */
+/** Calculates the summary fields that combine all measurements of a run, such as the throughput. */
 export function combineRounds(rounds: readonly Round[]): FieldsOfRounds {
   const combined = metrics.flatMap(({ name, field, ofRounds }) =>
     ofRounds ? [[field ?? name, ofRounds(rounds)]] : [],
@@ -175,7 +184,10 @@ export function combineRounds(rounds: readonly Round[]): FieldsOfRounds {
   return Object.fromEntries(combined) as FieldsOfRounds;
 }
 
-/** Returns how often a latency must be measured, so that the metric has a value. Returns 0 if the metric is no percentile. */
+/**
+ * Returns the minimum number of samples for a percentile metric, such as 1000 for `wait.p99`. Returns 0 for other
+ * metrics.
+ */
 export function neededSamples(metric: string): number {
   const digits = /\.p(\d+)$/.exec(metric)?.[1];
   return digits === undefined ? 0 : Math.round(minSamplesAbove / (1 - Number(`0.${digits}`)));
@@ -209,11 +221,11 @@ function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
     unit: 'number',
     ofRounds(rounds) {
       const grants = sum(rounds, ({ history }) => history.counters.grants);
-      // If a worker was killed, its commands were not counted.
+      // If records are missing, for example because a worker died, the command count is incomplete and is not used.
       const counts = rounds.map((round) => (round.history.lost.length === 0 ? round[what] : null));
       return sentPerGrant(counts, grants);
     },
-    // Earlier versions stored 0 for commands that they did not count.
+    // Treat 0 as "not counted", because result files of earlier versions stored 0 in that case.
     of: (run) => run[name] || whyNotCounted(run),
   };
 }
@@ -246,7 +258,10 @@ function costMetric(name: CostName): Metric {
   return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
 }
 
-/** Returns the mean of all seeds, or a text that explains why there is no value. */
+/**
+ * Returns a cost of the lock, such as its round trips, averaged over all random seeds. If the cost was not counted,
+ * returns a text that explains why.
+ */
 export function costOrReason(name: CostName, costs: Costs | undefined): number | string {
   if (costs === undefined) return 'costs are counted only for a lock file that can run in virtual time';
   const values = costs.values[name];
@@ -273,7 +288,7 @@ function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[numb
   };
 }
 
-/** The advice for a longer measurement contains this reserve, because the next measurement can be slower. */
+/** Safety margin for the `--duration` that is suggested when there are too few samples. The next run may be slower. */
 const safetyFactor = 1.2;
 
 function figureOf(latency: string, statistic: (typeof statistics)[number], summary: LatencySummary): number | string {

@@ -1,6 +1,7 @@
 /**
- * Measures how much a fault reduced the throughput, and how long the recovery took. For some faults, lockbench forces a
- * holder to keep its lock. This time is ignored, unless the fault lets another client get the lock during it.
+ * Measures how much an injected fault reduced the throughput, and how long the recovery took. For some faults,
+ * lockbench forces a holder to keep its lock. That period is ignored, unless another client gets the same lock during
+ * it.
  */
 import { rowFlags, type FaultRecord, type GrantRows } from '../../contract/index.js';
 
@@ -49,9 +50,14 @@ export class Recovery {
   readonly #record: FaultRecordBase;
   readonly #sleep: TakeoverSearch | null;
   readonly #kept: TakeoverSearch | null;
-  /** Used if another client got the lock although lockbench forced its holder to keep it, or if there was no such holder. */
+  /**
+   * Throughput since the start of the fault. Used unless lockbench blocked all clients by making a holder keep the
+   * lock.
+   */
   readonly #whole: Throughput;
-  /** Begins when the holder may release its lock again, because until then nobody else could get the lock. */
+  /**
+   * Throughput since the end of the period in which lockbench forced a holder to keep the lock and block other clients.
+   */
   readonly #afterHolder: Throughput;
 
   constructor({ record, aimedMs, sleep, kept }: CompletedFault, windowNs: readonly [openNs: number, closeNs: number]) {
@@ -84,7 +90,7 @@ export class Recovery {
   }
 }
 
-/** Finds out whether another client got the lock of a holder that was paused, or forced to keep it. */
+/** Detects whether another client got the lock while its holder was paused or was forced to keep it. */
 class TakeoverSearch {
   isFound = false;
 
@@ -110,7 +116,9 @@ class TakeoverSearch {
 class Throughput {
   readonly #closeMs: number;
   readonly #startedMs: number;
-  /** Time from which on lockbench did not prevent clients from getting the lock. */
+  /**
+   * Time at which lockbench stopped forcing a holder to keep the lock. Without such a holder, the start of the fault.
+   */
   readonly #undisturbedMs: number;
   /** Time at which the fault ended. Null if the fault did not end during the measurement. */
   readonly #healedMs: number | null;

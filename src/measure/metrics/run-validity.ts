@@ -10,7 +10,7 @@ const fewOperations = 2;
 
 export function rateReached({ load, durationMs }: RunResult): boolean {
   const { targetHz, achievedHz } = load;
-  // A ramp is meant to go beyond the limit.
+  // A run with a rising request rate is meant to overload the lock, so it need not reach its target rate.
   if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;
   return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
@@ -36,14 +36,14 @@ export function refusedWrites({ nodeFailures, faults, claims }: RunResult): read
   return faults.length === 0 && servers > claims.toleratesDown ? refusing : [];
 }
 
-/** Returns whether clients got locks, but only after the measurement, so that their rate is unknown. */
+/** Returns whether the throughput is unknown, because clients got locks only outside the measurement interval. */
 export function hasNoRate({ grants, repeats, faults }: Pick<RunResult, 'grants' | 'repeats' | 'faults'>): boolean {
   return (
     grants > 0 && faults.length === 0 && repeats.length > 0 && repeats.every(({ throughputHz }) => throughputHz === 0)
   );
 }
 
-/** Like `hasNoRate`, for the measurement in which each client uses its own lock. */
+/** Returns whether the throughput without contention is unknown, although clients got locks in that part of the run. */
 export function hasNoFreeRate({ freeKey }: RunResult): boolean {
   return freeKey !== null && freeKey.grants > 0 && !freeKey.throughputHz;
 }
@@ -63,14 +63,14 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
       ),
     ...[standstillEvidence(freeKey?.standstillMs ?? 0) ?? []].flat(),
     ...(rateReached(run) ? [] : [count('arrivals-per-second', load.achievedHz!, load.targetHz!)]),
-    // If a run was interrupted early, it may have measured only the locks without contention (`freeKey`). Such a run
-    // has no other grants, and this is not an error.
+    // Report a run in which no client got a lock. This does not apply to an interrupted run that completed only the
+    // measurement without contention (`freeKey`).
     ...(grants === 0 && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)
       ? [because('nothing-granted')]
       : []),
     ...(grants > 0 && (hasNoRate(run) || hasNoFreeRate(run)) ? [because('too-short')] : []),
-    // Reports rounds in which no client got a lock. Rounds of runs with `freeKey` are so short that this is normal, so
-    // they are not reported.
+    // Report single measurements in which no client got a lock. Runs that also measure without contention (`freeKey`)
+    // are exempt, because their measurements are so short that this is normal.
     ...(grants > 0 && freeKey === null && repeats.length > 1 && empty.length > 0
       ? [because('nothing-granted', empty)]
       : []),
@@ -84,7 +84,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     : reasons;
 }
 
-/** In a shorter measurement, it is normal that no client gets a busy lock. */
+/** If a measurement is shorter than this time in ms, it is normal that no client gets a contended lock. */
 const minMeasuredMs = 1000;
 const minHoldsPerMeasurement = 3;
 

@@ -21,14 +21,18 @@ export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): Thresh
   const figure =
     metric === undefined ? `lockbench has no metric with the name ${threshold.metric}` : valueOrReason(metric, run);
   const judged = judgeFigure(threshold, figure);
-  // The low rates of a ramp can hide its end.
+  // With a rising request rate, the fast early requests can hide a failure at the end. Use the value at which the
+  // threshold failed during the run.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
   return limit !== undefined && (judged.ok || judged.observed === null)
     ? judgeFigure(threshold, limit.observed)
     : judged;
 }
 
-/** `figure`: the value of the metric, or the reason why it has none. */
+/**
+ * Checks one value against a threshold.
+ * @param figure The value of the metric, or a text that explains why it has none.
+ */
 export function judgeFigure(threshold: ThresholdPlan, figure: number | string): ThresholdResult {
   const { strategy: _, ...shown } = threshold;
   if (typeof figure === 'string') return { ...shown, observed: null, ok: false, why: figure };
@@ -45,8 +49,8 @@ function isPermanentlyCrossed({ metric, unit, operator, limit }: ThresholdPlan, 
 }
 
 /**
- * Returns the first threshold that the run can no longer meet, or null if there is none. `last`: whether all rounds of
- * the run are complete.
+ * Returns the first threshold that the run can no longer meet, or null if there is none.
+ * @param last Whether all measurements of this lock are complete.
  */
 export function firstImpossibleThreshold(
   thresholds: readonly ThresholdPlan[],

@@ -45,7 +45,10 @@ export class ConflictDetector {
     this.#originNs = this.#control.window[windowIndex.originNs];
   }
 
-  /** Call this method when a client gets a lock. `validUntilNs`: end of the lease, on the monotonic clock. */
+  /**
+   * Records that a client got a lock, and reports a conflict if another client still holds it.
+   * @param validUntilNs End of the lease, on the monotonic clock.
+   */
   enter(key: number, contender: number, validUntilNs: number): void {
     const { owner, deadline } = this.#keys;
     const inside = Atomics.compareExchange(owner, key, 0, contender + 1);
@@ -77,8 +80,8 @@ export class ConflictDetector {
       if (Atomics.load(this.#keys.owner, key) !== inside + 1) return;
       until = Atomics.load(this.#keys.deadline, key);
     }
-    // The other client has not written the end of its lease yet. Ignore this case here, because a later check of the
-    // recorded times finds all leases that overlap.
+    // The current holder has not written the end of its lease yet, so the conflict is not counted here. After the
+    // measurement, a check of the recorded times finds all leases that overlap.
     if (until === 0) return;
     const insideValid = until > this.#tenthsOfMs(atNs);
     if (!insideValid && this.guarded) return;

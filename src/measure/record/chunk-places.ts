@@ -11,14 +11,13 @@ export interface RowRange {
   /** Position in the file where the rows begin, in bytes. */
   readonly at: number;
   readonly count: number;
-  /**
-   * Time in ns. All locks that are recorded later in the file were granted at this time or afterwards. -Infinity if the
-   * time is unknown.
-   */
+  /** Lower bound in ns for the grant times of all later rows in the file. -Infinity if no bound is known. */
   readonly openNs: number;
 }
 
-/** Returns where the recorded rows of each worker are stored. `cut`: a message for each file that is incomplete. */
+/**
+ * Returns the file positions of each worker's recorded rows. The field `cut` has one message for each incomplete file.
+ */
 export function findPlaces(sources: readonly ChunkSource[]): {
   readonly workers: ReadonlyMap<number, readonly RowRange[]>;
   readonly cut: readonly string[];

@@ -51,8 +51,8 @@ export class Chunk {
   }
 
   /**
-   * Writes the header, and returns the chunk as bytes. `openNs`: all locks in later chunks were granted at this time or
-   * afterwards.
+   * Writes the header, and returns this block of rows as bytes.
+   * @param openNs Lower bound for the grant times of all rows that the worker writes later.
    */
   seal(worker: number, openNs: number): Uint8Array {
     this.#words.set([magic, rowBytes, this.count, worker, openNs % two32, openNs / two32, 0, 0]);

@@ -34,8 +34,8 @@ export function noCounts(): Counters {
 }
 
 /**
- * Adds up numbers of commands or round trips. Returns null if a number is missing, or if locks were granted without any
- * command: the lock then uses connections that lockbench does not see.
+ * Returns the sum of command counts or round-trip counts. Returns null if a count is missing. Also returns null if
+ * locks were granted without any command, because the lock must have connections that lockbench cannot observe.
  */
 export function sumOfSent(counts: readonly (number | null)[], grants: number): number | null {
   if (counts.includes(null)) return null;
@@ -43,7 +43,10 @@ export function sumOfSent(counts: readonly (number | null)[], grants: number): n
   return total === 0 && grants > 0 ? null : total;
 }
 
-/** Returns the number of commands or round trips for each grant. Null if they were not counted, or without grants. */
+/**
+ * Returns the average number of commands or round trips per acquired lock. Null if they were not counted, or if no lock
+ * was acquired.
+ */
 export function sentPerGrant(counts: readonly (number | null)[], grants: number): number | null {
   const total = sumOfSent(counts, grants);
   return total === null || grants === 0 ? null : total / grants;

@@ -22,8 +22,9 @@ export interface StoredGrants {
 }
 
 /**
- * Opens the files with the recorded grants of a run. `onRows`: called while the files are read, with the number of rows
- * so far. `groupRows`: number of rows that are read and sorted at a time.
+ * Opens the files in which a run has recorded each successful acquire (grant).
+ * @param onRows Progress callback. It receives the number of rows read so far.
+ * @param groupRows Number of rows that are read and sorted at a time.
  */
 export function openGrants(
   sources: readonly ChunkSource[],

@@ -41,7 +41,10 @@ export function tagOf({ strategy, latency }: Pick<TaggedHistogram, 'strategy' | 
   return `${strategy.replace(/[\s,]+/g, ';')}/${latency}`;
 }
 
-/** Returns the content of a `.hlog` file. `startedMs`: start of the run, in ms since the Unix epoch. */
+/**
+ * Returns the content of an HdrHistogram interval log (`.hlog`).
+ * @param startedMs Start of the run, in ms since the Unix epoch.
+ */
 export function intervalLog(histograms: readonly TaggedHistogram[], startedMs: number, title: string): string {
   let text = '';
   const writer = new HistogramLogWriter((line) => {
@@ -67,8 +70,7 @@ export function percentileDistribution(encoded: readonly EncodedHistogram[]): st
 }
 
 /**
- * One point of a latency curve. `nines`: the percentile as a number of nines, for example 1 for 90 %, 2 for 99 % and 3
- * for 99.9 %.
+ * One point of a latency chart. `nines` is the percentile as a number of nines: 1 is 90 %, 2 is 99 % and 3 is 99.9 %.
  */
 export interface CurvePoint {
   readonly nines: number;

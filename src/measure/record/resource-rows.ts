@@ -56,8 +56,9 @@ export class ResourceChunk {
   }
 
   /**
-   * Returns the chunk as bytes. `last`: whether this is the last chunk of the file. `dropped`: number of operations so
-   * far that could not be recorded.
+   * Writes the header, and returns this block of rows as bytes.
+   * @param last Whether this is the last block of the file.
+   * @param dropped Number of operations so far that could not be recorded.
    */
   seal(last: boolean, dropped: number): Uint8Array {
     this.#words.set([magic, rowBytes, this.#count, last ? 1 : 0, dropped % two32, dropped / two32, 0, 0]);

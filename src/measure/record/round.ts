@@ -21,9 +21,9 @@ import { mergedHistogram } from './histogram.js';
 export interface Round {
   readonly strategy: string;
   readonly measurement: Measurement['name'];
-  /** Starts at 1. */
+  /** Sequence number of this measurement, starting at 1. */
   readonly round: number;
-  /** The recorded data for the checks. The omitted fields are stored in separate files. */
+  /** Input for the correctness checks. The omitted fields are large and are stored in separate files. */
   readonly history: Omit<History, 'rows' | 'resource' | 'trace'>;
   /**
    * For each lock: the number of updates that the clients made, and the number that arrived in the protected data. A
@@ -44,7 +44,7 @@ export interface Round {
    * without requests. Missing in results of older versions.
    */
   readonly waitUsOf?: readonly (number | null)[];
-  /** Null if the commands of this lock were not counted. The same applies to `roundTrips`. */
+  /** Number of commands that the lock sent to the servers. Null if they were not counted. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
   readonly errors: Readonly<Record<string, number>>;
@@ -54,7 +54,7 @@ export interface Round {
   readonly unheld: RunResult['unheld'];
   readonly resources: Resources;
   readonly series: readonly SeriesPoint[];
-  /** Missing in results of older versions. */
+  /** Start time, outages and the request rates at which thresholds failed. Missing in results of older versions. */
   readonly course?: Course;
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;

@@ -16,7 +16,10 @@ export class RunStore {
     this.#where = folder;
   }
 
-  /** The file for the output of a user's lock. It exists only if the lock has printed something. */
+  /**
+   * Path of the file that receives the console output of the user's lock code. The file exists only if there was
+   * output.
+   */
   get logFile(): string {
     return join(this.#where, 'lock.log');
   }
@@ -28,7 +31,9 @@ export class RunStore {
     return RunStore.named(out, what, startedAt, onProblem);
   }
 
-  /** Creates a results folder. Its name consists of the start time and `what`, which may contain any characters. */
+  /**
+   * Creates a results folder that is named after the start time and `what`. Unsafe characters in `what` are replaced.
+   */
   static named(out: string, what: string, startedAt: Date, onProblem: (text: string) => void): RunStore {
     const utc = startedAt.toISOString().replace(/[-:]/g, '').replace(/\.\d+/, '');
     const name = `${utc}-${plainName(what)}`;
@@ -133,8 +138,8 @@ export class RunStore {
 const nameLimit = 120;
 
 /**
- * Returns a name for a folder that needs no quotes in a shell. Names of users' lock files can contain blanks and
- * letters such as `ü`. Keeps the start and the end of a long name, because the end contains the seed.
+ * Returns a folder name that needs no quotes in a shell. The input may contain spaces and letters such as `ü`. A long
+ * name is shortened in the middle, because its end contains the random seed.
  */
 function plainName(text: string): string {
   const plain = text

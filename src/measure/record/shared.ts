@@ -29,12 +29,13 @@ export const conflictFields = 5;
 
 export interface Control {
   /**
-   * Start and end of the measurement, in ns on the monotonic clock. Infinity until they are known. `windowAt` contains
-   * the index of each time.
+   * Start and end of the measurement, in ns on the monotonic clock. Infinity until they are known. `windowIndex` gives
+   * the position of each value.
    */
   readonly window: Float64Array;
   /**
-   * Counters that all workers share, such as the number of conflicts. `controlAt` contains the index of each counter.
+   * Counters that all workers share, such as the number of conflicts. `controlIndex` gives the position of each
+   * counter.
    */
   readonly words: Int32Array;
 }
@@ -43,8 +44,8 @@ export const controlIndex = { grantsLeft: 0, conflictCount: 1, doubleGrants: 2, 
 export const windowIndex = { openNs: 0, closeNs: 1, originNs: 2 } as const;
 
 /**
- * The current holder of each lock. Each array has one element for each lock. Times are in units of 0.1 ms since the
- * start of the round, because they must fit into an Int32Array.
+ * The current holder of each lock. Each array has one element per lock. Times are in units of 0.1 ms since the
+ * measurement was set up, so that they fit into an Int32Array.
  */
 export interface KeyColumns {
   /** Number of the client that holds the lock, plus one. 0 if the lock is free. */
@@ -56,16 +57,19 @@ export interface KeyColumns {
 export interface WorkerColumns {
   readonly all: Float64Array;
   readonly measured: Float64Array;
-  /** Counters that the main thread reads during the measurement. `liveAt` contains the index of each counter. */
+  /** Counters that the main thread reads during the measurement. `liveIndex` gives the position of each counter. */
   readonly live: Float64Array;
   readonly histograms: Readonly<Record<LatencyName, Float64Array>>;
-  /** Histogram of the time to get and release a lock. Worker processes do not report it. */
+  /**
+   * Histogram of acquire time plus release time. It stays empty in the main process if the worker is a separate
+   * process.
+   */
   readonly cycles: Float64Array;
   /** Number of times that each client of this worker got the lock during the measurement. */
   readonly grantsOf: Float64Array;
-  /** Number of measured lock requests of each client, with or without success. */
+  /** Number of lock requests that each client made during the measurement, with or without success. */
   readonly requestsOf: Float64Array;
-  /** Total time in ns that each client waited in these requests. */
+  /** Total time in ns that each client waited for the lock during the measurement. */
   readonly waitNsOf: Float64Array;
 }
 
@@ -78,9 +82,9 @@ export const liveIndex = {
   lastIntendedNs: 2,
   /** Index of a counter: measured lock requests that have no answer yet. */
   pending: 3,
-  /** Commands that got an error or no answer. This counter and the next one are updated ten times per second. */
+  /** Index of a counter: commands that got an error or no answer. It is updated ten times per second. */
   failedCommands: 4,
-  /** Time in which the event loop of the worker was busy. */
+  /** Index of the total time in ms for which the worker's event loop was busy. It is updated ten times per second. */
   busyMs: 5,
 } as const;
 const liveLength = 6;

@@ -40,12 +40,13 @@ export function readHistograms(folder: string): readonly StoredHistograms[] {
 export interface StoredRound {
   readonly round: Round;
   /**
-   * Reads the recorded data of the round. `onRows`: called while the files are read, with the number of rows so far.
+   * Reads the recorded lock operations from disk.
+   * @param onRows Progress callback. It receives the number of rows read so far.
    */
   history(onRows: (rows: number) => void): History;
 }
 
-/** Reads the rounds of a run. Rounds that were not stored completely are left out. */
+/** Reads the stored measurements of a run. Skips a measurement if its `round.json` is missing. */
 export function readRounds(folder: string): StoredRound[] {
   const history = join(folder, 'history');
   const names = existsSync(history) ? readdirSync(history).sort() : [];
@@ -75,7 +76,9 @@ export function readStored<T>(path: string, parse: (text: string) => T): T {
   }
 }
 
-/** Returns all recorded data of a round: the given data, and the data that is stored in separate files in `folder`. */
+/**
+ * Returns all recorded data of one measurement. Combines the data from `round.json` with the record files in `folder`.
+ */
 export function readHistory(
   folder: string,
   { history, memory }: Pick<Round, 'history' | 'memory'>,

@@ -35,7 +35,7 @@ export class TraceRing {
       writeFileSync(file, JSON.stringify(this.steps()), { mode: 0o600 });
       return null;
     } catch (cause) {
-      // Half a trace cannot be read.
+      // Remove the partly written file, because incomplete JSON cannot be parsed.
       rmSync(file, { force: true });
       return cause instanceof Error ? cause.message : String(cause);
     }

@@ -65,8 +65,8 @@ export function convertRound(round: Round): Round {
 }
 
 /**
- * Removes the name of the client from each text, because diagrams add it themselves. For example, "w0.3 granted"
- * becomes "granted".
+ * Removes the client name from the text of each trace step, because the diagrams add it themselves. For example, "w0.3
+ * granted" becomes "granted".
  */
 export function convertTrace(steps: readonly TraceStep[]): readonly TraceStep[] {
   return steps.map((step) => ({ ...step, what: step.what.replace(/^w\d+\.\d+ /, '') }));

@@ -1,6 +1,6 @@
 /**
- * Records the longest waits for a lock, including waits without success. Several attempts in a row for the same lock
- * count as one wait.
+ * Records the longest waits for a lock that began with a failed attempt. Consecutive attempts of one client for the
+ * same lock count as one wait.
  */
 import type { Wait } from '../../contract/index.js';
 

@@ -15,11 +15,14 @@ export interface Group {
   readonly lastEnterNs: number;
   readonly lastLeaveNs: number;
   /**
-   * Start of the time range of this group, in ns. Rows with an earlier time belong to a previous group, and are sorted
-   * separately.
+   * Lower time bound of this group of rows, in ns. Rows with an earlier grant time are sorted separately, in
+   * `LateRows`.
    */
   readonly floorNs: number;
-  /** End of the time range of this group, in ns. Rows with a later time must be sorted together with the next group. */
+  /**
+   * Upper time bound of this group of rows, in ns. Rows with a later grant time are sorted together with the next
+   * group.
+   */
   readonly watermarkNs: number;
 }
 

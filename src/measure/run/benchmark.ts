@@ -50,7 +50,7 @@ export interface RunOptions {
   readonly external?: Addresses<NodeEndpoint>;
   /** The other machines that run the workers. Default: the workers run on this machine */
   readonly machines?: Machines | null;
-  /** Locks from the user's files that were tested before. They are not tested again. Default: none */
+  /** Results of earlier correctness tests of the user's locks. These locks are not tested again. Default: none */
   readonly lockTests?: LockTests;
   /** Returns the exit code for a run that was interrupted, for example with Ctrl+C. Default: 130 */
   readonly interruptedExitCode?: () => number;
@@ -97,8 +97,8 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   try {
     await benchmark.run();
   } catch (cause) {
-    // Ctrl-C also ends servers that are just starting, and clients of a lock that is being tested. Their errors have no
-    // meaning. They can be noticed before the signal itself, so let Node handle the signal first.
+    // Ctrl-C also kills child processes, such as starting servers, and their errors can arrive before the signal. Let
+    // Node.js handle the signal first, so that such errors are ignored.
     await yieldTurn();
     if (!context.signal.aborted) {
       const error = explainSystemError(cause);
@@ -130,14 +130,17 @@ async function lateModules() {
   return { ...concluding, ...collecting };
 }
 
-/** Lock designs that are measured in turn, on the same servers. */
+/** Lock implementations that are measured alternately on the same servers. */
 interface Group {
   readonly strategies: readonly StrategyPlan[];
-  /** Number of the repeat, starting at 1. */
+  /** Number of this repetition of the benchmark (`--repeat`), starting at 1. */
   readonly repeat: number;
 }
 
-/** The keys of all maps are names of lock designs, such as `redlock@fanout=sequential`. */
+/**
+ * Runs all measurements and collects their results. The maps are keyed by lock name, such as
+ * `redlock@fanout=sequential`.
+ */
 class Benchmark {
   readonly judged = new Map<string, JudgedRound[]>();
   readonly free = new Map<string, UncontendedResults>();
@@ -178,7 +181,10 @@ class Benchmark {
     }
   }
 
-  /** `opened` resolves when lockbench has found the server programs. The workers start before that, to save time. */
+  /**
+   * Starts the workers and servers for a group of locks, and measures the locks.
+   * @param opened Resolves when the server programs have been found. The workers start earlier, to save time.
+   */
   async #measure({ strategies, repeat }: Group, opened: Promise<void>): Promise<void> {
     const { plan, faults, signal, observer, machines } = this.context;
     const labels = strategies.map(({ label }) => label).join(', ');
@@ -307,7 +313,7 @@ class Benchmark {
   }
 
   async #whyHopeless({ strategies }: Group, remaining: readonly Group[]): Promise<string | null> {
-    // Each lock of a ramp has ended at its own limit.
+    // A run with a rising request rate is not aborted as a whole, because each lock stops at its own limit.
     if (this.context.plan.rampToHz !== undefined) return null;
     if (!this.context.plan.abortOnFail || (remaining.length === 0 && !this.#reachedLimit)) return null;
     const [{ resultOf }, { whyHopeless }] = await Promise.all([lateModules(), import('./early-end.js')]);
@@ -321,10 +327,10 @@ class Benchmark {
   }
 }
 
-/** People watch a run of this length in ms with other tools. */
+/** For runs of at least this length in ms, lockbench prints the path of `seconds.csv`, so that users can monitor it. */
 const longRunMs = 30_000;
 
-/** If a run is interrupted, shorter measurements than these are left out, because they say nothing about the lock. */
+/** After an interruption, an uncontended measurement shorter than this time in ms is discarded as meaningless. */
 const leastFreeMs = 100;
 const leastBusyMs = 1000;
 

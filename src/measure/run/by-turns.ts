@@ -1,6 +1,6 @@
 /**
- * Measures several locks in turn, for a short time each, and repeats this. If the machine becomes slower for a while,
- * all locks are affected equally.
+ * Measures several locks alternately, for a short time each. If the machine becomes slower for a while, all locks are
+ * affected equally.
  */
 import type { Plan, StrategyPlan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
@@ -26,12 +26,15 @@ export interface Turns extends BenchmarkContext {
   /** Workers that are already running, one array for each strategy. If null, new workers are started. */
   readonly startedWorkers: readonly (readonly StartedWorker[])[] | null;
   readonly repeat: number;
-  /** Number of the generation in its repeat, starting at 0. */
+  /**
+   * Index of the current set of workers, starting at 0. Each repetition of the benchmark starts new workers several
+   * times.
+   */
   readonly generation: number;
   readonly clock: RunClock;
   /**
-   * With `--abort-on-fail`, a measurement ends early when two clients have held the same lock at the same time too
-   * often. Returns this limit, or Infinity without the option.
+   * Returns the number of mutual exclusion violations at which `--abort-on-fail` ends a measurement early. Returns
+   * Infinity without that option.
    */
   doubleGrantLimit(strategy: StrategyPlan): number;
   onRound(contestant: Contestant, round: MeasuredRound): void;
@@ -71,7 +74,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
             observer: clock.observe(observer, measurement.name, plan.operations),
             plan: {
               ...own,
-              // Clients of the last measurement can still wait for their lock, and must not take the one of this test.
+              // The test with late releases uses its own keys, because clients of the previous measurement may still be
+              // waiting for the old ones.
               keyPrefix: `${plan.keyPrefix}${keyPrefix}${measurement.name === 'late' ? 'late:' : ''}`,
               warmupMs: warmupMs(plan, due.indexOf(measurement), window),
             },

@@ -33,7 +33,8 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
       waits: reports.flatMap((report) => report.waits),
       windowNs: [openNs, closeNs],
       lost: [...measured.lost, ...missingFolder(spec, reports)],
-      // A lock without timeouts does not notice a silent server.
+      // Also count the servers that failed lockbench's own health check, because a lock without timeouts reports no
+      // error.
       silentServers: Math.max(
         new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
         new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
@@ -111,7 +112,10 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
   };
 }
 
-/** If a user's server lacks or forbids a command that the lock sends, the lock is not to blame for what follows. */
+/**
+ * Returns a message for each command that the user's own server does not know or does not permit. Failures after such
+ * an error are not the fault of the lock.
+ */
 function missingCommands({ plan, strategy, servers }: RoundSpec, failures: readonly NodeFailure[]): readonly string[] {
   if (plan.external[strategy.backend] === undefined) return [];
   return failures
@@ -122,7 +126,10 @@ function missingCommands({ plan, strategy, servers }: RoundSpec, failures: reado
     });
 }
 
-/** The workers keep their records in memory if they cannot write them. Otherwise, the records must be in the folder. */
+/**
+ * Returns an error message if the folder with the records has disappeared. A missing folder is accepted if the workers
+ * kept their records in memory.
+ */
 function missingFolder({ historyFolder }: RoundSpec, reports: readonly WorkerReport[]): readonly string[] {
   if (existsSync(historyFolder!) || reports.some(({ kept }) => kept.length > 0)) return [];
   const folder = dirname(dirname(historyFolder!));

@@ -35,7 +35,7 @@ import { formatSettingMs } from '../../base/units.js';
 import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
 
-/** The keys of all maps are names of lock designs, such as `redlock@fanout=sequential`. */
+/** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
   readonly judged: ReadonlyMap<string, readonly JudgedRound[]>;
   readonly free: ReadonlyMap<string, UncontendedResults>;
@@ -82,8 +82,8 @@ export async function judgeRound(
 }
 
 /**
- * Returns an array with the result of one lock design, or an empty array if it was not measured. `power` says how many
- * errors the checks found in a test without a lock.
+ * Returns an array with the result of one lock, or an empty array if the lock was not measured.
+ * @param power Rate of violations that the checks found in a control run without any lock.
  */
 export function resultOf(
   { plan, workload, machines }: BenchmarkContext,
@@ -101,7 +101,8 @@ export function resultOf(
   const lockTest = lockTests.get(strategy.label) ?? null;
   const judgedRun =
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
-  // The thresholds come last, because `violations` includes the mistakes that the test of the lock has found.
+  // Evaluate the thresholds last, because the metric `violations` includes the bugs found by the lock's correctness
+  // test.
   const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
   const result = { ...judgedRun, thresholds };
   return [
@@ -109,7 +110,7 @@ export function resultOf(
   ];
 }
 
-/** Returns the largest group of servers, and one group of each other product. */
+/** Returns the servers to list in the result: for each server version, the largest set of servers that a lock used. */
 function mostServers({ serversOf }: Rounds): Environment['servers'] {
   const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
   return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();
@@ -155,7 +156,7 @@ export function exitCodeOf(runs: readonly RunResult[], lost: boolean): number {
   return exitCodes.ok;
 }
 
-/** Returns a sentence for each part of the plan that a run did not reach before its end. */
+/** Returns a warning for each lock that was not measured, or only partly, because the run ended early. */
 function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult[]): string[] {
   if (runs.length === 0) return [];
   return strategies.flatMap(({ label }) => {
@@ -192,7 +193,7 @@ function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
   return [...unreached, ...empty, ...unextended, ...leaseWarnings(plan, runs), ...timeoutWarnings(plan, runs)];
 }
 
-/** Warns if the work of a holder takes longer than its lease, because the lock is then not held for this time. */
+/** Warns if `--hold` is longer than the lease, because the lock then expires before the holder has finished. */
 function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly RunResult[]): string[] {
   return runs.flatMap(({ strategy, holdMs, ttlMs, holder, options, claims: { expires, lease } }) => {
     const extensions = Number(options['maxExtensions'] ?? maxExtensions);

@@ -1,6 +1,6 @@
 /**
- * Calculates statistics from the recorded locks, such as the number of hand-offs. The records must be sorted by the
- * time at which the lock was granted.
+ * Calculates statistics from the recorded lock operations, such as how often the lock changed its holder. The records
+ * must be sorted by the time at which the lock was granted.
  */
 import { type GrantRows, type SeriesPoint, rowFlags, type RunResult } from '../../contract/index.js';
 import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';

@@ -21,7 +21,7 @@ export function machineResults(
   all: readonly { readonly round: Round; readonly machines: readonly MachineRound[] }[],
   members: readonly Machine[],
 ): readonly MachineResult[] {
-  // In the measurement `late`, some holders release their lock too late on purpose.
+  // Leave out the measurement `late`, because its holders release their locks too late on purpose.
   const rounds = all.filter(({ round }) => round.measurement !== 'late');
   const ms = rounds.reduce((sum, { round: { history } }) => sum + (history.windowNs[1] - history.windowNs[0]) / 1e6, 0);
   const servers = (external[backend] ?? []).slice(0, topology.nodes + topology.replicas);

@@ -14,7 +14,7 @@ import { isUnanswered } from '../record/counters.js';
 const pollMs = 20;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
 const openingMs = 20;
-/** Like `openingMs`, for workers on other machines, because messages to them take longer. */
+/** Extra warm-up time in ms for remote workers. It is longer, because the start message takes longer to reach them. */
 const remoteOpeningMs = 150;
 /**
  * If a measurement must end early, the workers get a message this many ms before the new end. All of them then stop at
@@ -39,7 +39,10 @@ export interface Measured {
   readonly standstillMs: number;
   readonly disturbances: readonly string[];
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
-  /** True if the measurement ended early, because two clients held the same lock too often, or a ramp broke a threshold. */
+  /**
+   * True if `--abort-on-fail` ended the measurement: after too many violations, or when a rising rate broke a
+   * threshold.
+   */
   readonly reachedLimit: boolean;
 }
 
@@ -101,7 +104,7 @@ export async function measure(
   const answers = await workerPool.stop();
   const cpuAfterMs = await readServerCpuMs();
   const reports = answers.filter((answer) => typeof answer !== 'string');
-  // Ignore pauses of workers if the plan has faults, because faults can pause workers on purpose.
+  // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
   const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
   return {
     ...overTime,

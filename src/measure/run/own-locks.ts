@@ -1,4 +1,4 @@
-/** Tests locks from the user's own files before they are measured. */
+/** Runs a correctness test on each lock from a user's file before the lock is benchmarked. */
 import {
   costKinds,
   type Claims,
@@ -14,7 +14,7 @@ import { serverUseText } from '../../base/user-code/server-use.js';
 import { testLock } from '../../judge/own-lock/lock-test.js';
 import type { Contestant } from './by-turns.js';
 
-/** The results by the name of the lock. A file that exports a complete strategy is not tested. */
+/** Results of the correctness tests, by lock name. Files that export a complete `LockStrategy` are not tested. */
 export type LockTests = ReadonlyMap<string, LockTest>;
 
 export async function testOwnLocks(
@@ -44,12 +44,14 @@ export async function testOwnLocks(
   return new Map([...known, ...tested]);
 }
 
-/** Returns the tests of earlier runs, so that they are not repeated. */
+/** Returns the correctness test results from earlier runs, so that the same locks are not tested again. */
 export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTest'>[]): LockTests {
   return new Map(runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : [[strategy, lockTest]])));
 }
 
-/** Returns the plan of a lock with what the test has found out about its leases. */
+/**
+ * Adds the behaviour that the correctness test observed, such as automatic lease renewal, to the settings of a lock.
+ */
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
   const test = tests.get(strategy.label);
   if (test === undefined) return strategy;
@@ -68,7 +70,7 @@ export function claimsOf({ claims, backend }: StrategyPlan, { renews, endsWithCo
   };
 }
 
-/** Returns the result of the test as a check of the run, so that it counts like all others. */
+/** Converts the result of a lock's correctness test to a verdict, so that it counts like any other check of the run. */
 export function verdictOf({ findings, untested }: LockTest): Verdict {
   const mistakes = findings.filter(({ isMistake }) => isMistake);
   const evidence: Evidence[] = mistakes.map((finding) => ({ kind: 'lock-finding', finding }));

@@ -8,8 +8,8 @@ import { meanInterval, median } from '../../base/statistics.js';
 interface ContestantRates {
   readonly strategy: string;
   /**
-   * Speed in each measurement: locks per second, or how often per second one client could get a free lock. Each inner
-   * array contains the measurements that used the same workers.
+   * Speed of the lock in each measurement interval, in operations per second. Without contention, this is the inverse
+   * of the median acquire time. Each inner array contains the intervals that used the same workers.
    */
   readonly ratesHz: readonly (readonly number[])[];
 }
@@ -27,8 +27,8 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
 }
 
 /**
- * Uses the median time to get a lock, and not the throughput. On a busy machine, the throughput depends mostly on how
- * much time the machine has left for lockbench.
+ * Returns the speed without contention, as the inverse of the median acquire time. Throughput is not used, because on a
+ * busy machine it depends mostly on how much CPU time lockbench gets.
  */
 function freeRates({ freeKey }: RunResult): readonly (readonly number[])[] {
   const windows = freeKey?.windows ?? [];
@@ -52,8 +52,8 @@ function compareToFastest(contestants: readonly ContestantRates[], measurement: 
 }
 
 /**
- * A run compares its locks in two measurements, each with a confidence of 97.5 %. So a run with two equally fast locks
- * reports a difference in at most 5 % of the cases.
+ * Returns how many times faster one lock is than another, with a 97.5 % confidence interval. A run makes two such
+ * comparisons, so two equally fast locks are reported as different in at most 5 % of runs.
  */
 function ratioOf(fastest: ContestantRates, other: ContestantRates): Comparison['ratio'] {
   // Measurements with the same workers are not independent of each other, so their mean counts as one value.

@@ -15,9 +15,9 @@ export interface RoundSpec {
   readonly shape: LoadShape;
   /** Folder for the recorded lock operations. Null if the operations are not recorded. */
   readonly historyFolder: string | null;
-  /** File for the output of a user's lock. */
+  /** File for the console output of the user's lock code. */
   readonly logFile: string;
-  /** Folder for the files with the figures of each second. Null if they are not written. */
+  /** Folder for the per-second statistics (`seconds.csv` and `seconds.jsonl`). Null if they are not written. */
   readonly secondsFolder: string | null;
   readonly servers: RunningServers;
   readonly startedWorkers: readonly StartedWorker[];
@@ -27,8 +27,8 @@ export interface RoundSpec {
   readonly observer: Observer;
   readonly signal: AbortSignal;
   /**
-   * With `--abort-on-fail`, the measurement ends early when two clients have held the same lock at the same time this
-   * often. Infinity without the option.
+   * Number of mutual exclusion violations at which `--abort-on-fail` ends the measurement early. Infinity without that
+   * option.
    */
   readonly doubleGrantLimit: number;
 }
@@ -46,8 +46,8 @@ export interface BenchmarkContext {
 }
 
 /**
- * A plan contains several measurements with different settings. Returns the plan with the settings of the measurement
- * `name`. Plans with schema version 1 have no measurements and are returned unchanged.
+ * Returns the benchmark settings with the overrides of one measurement applied. Settings from schema version 1 list no
+ * measurements, and are returned unchanged.
  */
 export function planFor(
   plan: Plan,
@@ -66,7 +66,7 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
   return Array.from({ length: machines }, (_, at) => workers.slice(at * each, (at + 1) * each));
 }
 
-/** Returns the number of measurements in which every lock operation is recorded, for each lock design. */
+/** Returns the number of measurement intervals per lock in which every lock operation is recorded. */
 export function recordedRounds({ measurements, repeat }: Plan): number {
   const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
   return repeat * (each.length === 0 ? 1 : each.reduce((sum, count) => sum + count, 0));

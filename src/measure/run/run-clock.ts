@@ -14,13 +14,16 @@ const measurementTitles: Readonly<Record<Name, string>> = {
 };
 
 /**
- * Time in ms that lockbench needs for one measurement besides its window: for the warm-up, and until all clients have
- * finished. Used until the first measurement has ended. With contention, some clients still wait for the lock.
+ * Estimated overhead of one measurement in ms: the warm-up, and the wait for all clients to finish. Real durations
+ * replace the estimate once they are known.
  */
 const usualExtraMs: Readonly<Record<Name, number>> = { free: 100, hot: 1000, late: 500, chosen: 1500 };
-/** Time in ms to start the workers of a lock. Each generation has new workers. */
+/** Estimated time in ms to start one set of workers. */
 const usualStartMs = 700;
-/** Time in ms to start the servers, to measure without a lock for comparison, and to write the results. */
+/**
+ * Estimated fixed overhead of a run in ms: starting the servers, the control run without a lock, and writing the
+ * results.
+ */
 const usualRestMs = 2000;
 
 /** Estimates how long a run takes, in ms. Null if it ends after a number of locks (`--operations`). */
@@ -59,8 +62,8 @@ export class RunClock {
   }
 
   /**
-   * Returns the elapsed time and the estimated total time of the run. `partMs` is the time since the current
-   * measurement began.
+   * Returns the elapsed time and the estimated total time of the run.
+   * @param partMs Time since the current measurement began.
    */
   now(partMs = 0): Pick<Tick, 'elapsedMs' | 'totalMs'> {
     const elapsedMs = nowMs() - this.#startMs;

@@ -28,7 +28,7 @@ import type { ServerLinks } from '../../faults/shared/server-links.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
-  // Workers on several machines need the resource even if the workload does not use it, because its clock says who had
+  // Runs on several machines always need the process that stores the protected data. Its clock decides which client had
   // the lock first.
   const isUsed = plan.resource === 'server';
   if (historyFolder === null || (!isUsed && plan.machines === undefined)) return roundWith(spec, null);
@@ -61,7 +61,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
   try {
     schedule = scheduleOf(spec, shared, serverLinks, workerPool);
     const clientOptions = await workerPool.ready();
-    // Other runs start faster without the code of the thresholds.
+    // Import the threshold code only for runs with a rising request rate, so that other runs start faster.
     const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
     await schedule.prepare();
     const { series, course, ...measured } = await measure(

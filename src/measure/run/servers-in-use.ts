@@ -23,7 +23,7 @@ export interface ServersInUse {
   readonly byStrategy: readonly RunningServers[];
   /** All servers. Servers that several strategies share are listed only once. */
   readonly all: readonly RunningServers[];
-  /** Relays between the servers of a cluster. Null if no fault needs them. */
+  /** TCP proxies between the servers of a cluster, for injecting network faults. Null if no fault needs them. */
   readonly peerRelays: PeerRelays | null;
   stop(): Promise<void>;
 }

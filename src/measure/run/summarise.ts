@@ -32,7 +32,7 @@ export interface JudgedRound {
   readonly refusedOperations: number;
 }
 
-/** Returns the result of one lock, still without its thresholds. */
+/** Combines all measurements of one lock into its result. The caller evaluates the thresholds afterwards. */
 export function summarise(
   plan: Plan,
   strategy: StrategyPlan,
@@ -63,7 +63,8 @@ export function summarise(
     rounds[0];
   const combined = combineRounds(rounds.map(({ round }) => round));
   const faults = rounds.flatMap(({ round }) => round.history.faults);
-  // An attempt that ended with an error of the lock can have failed for any reason.
+  // Report a count of 0 as unknown (null) if the lock threw errors, because an error does not say why an attempt
+  // failed.
   const known = (count: number): number | null => (count === 0 && counters.errors > 0 ? null : count);
   return {
     strategy: strategy.label,
@@ -109,7 +110,7 @@ export function summarise(
     errors: sumErrors(rounds),
     nodeFailures: mergeNodeFailures([
       ...rounds.map(({ round }) => round.nodeFailures),
-      // An error that a server answered is worth knowing in each part of the run.
+      // Also include error replies from the measurements without contention and with late releases.
       [...(free?.windows ?? []).map(({ result }) => result), ...late.map(({ round }) => round)].flatMap(
         ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
       ),
@@ -161,8 +162,8 @@ export function summarise(
 }
 
 /**
- * Returns whether a measurement shows something about the lock. In the measurement `late`, some locks or their
- * servers answer only with errors, because they do not accept its TTL.
+ * Returns whether the correctness checks of a measurement count. The test with late releases (`late`) does not count if
+ * it produced only errors, because some locks and servers reject its TTL.
  */
 export function isJudged({
   measurement,
@@ -174,7 +175,7 @@ export function isJudged({
   return measurement !== 'late' || counters.grants > 0 || (counters.errors === 0 && nodeFailures.every(isUnanswered));
 }
 
-/** Locks that take turns have many short measurements. */
+/** Several measurements are joined into one chart if each of them has fewer data points than this. */
 const leastPoints = 5;
 const mostJoinedPoints = 120;
 
@@ -205,7 +206,7 @@ function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult
   return grants > 0 || error === undefined ? { grants, ttlMs } : { grants, ttlMs, error };
 }
 
-/** Returns a warning if lockbench was stopped, but not for so long that the run is not valid. */
+/** Returns a warning if the lockbench process was paused, but too briefly to make the run invalid. */
 function standstillNote(freeKey: FreeKey | null): string[] {
   const { standstillMs = 0 } = freeKey ?? {};
   if (standstillMs === 0 || standstillEvidence(standstillMs) !== null) return [];
@@ -287,7 +288,9 @@ const nothingMeasured: Resources = {
   pacerCpuRatio: null,
 };
 
-/** Returns the usual resources: a short slowdown in one of several measurements does not change them. */
+/**
+ * Combines the CPU usage of several measurements. Uses medians, so that one short slowdown does not change the result.
+ */
 function combineResources(rounds: readonly Resources[]): Resources {
   const mid = (field: Exclude<keyof Resources, 'limitedBy'>): number | null => {
     const known = rounds.flatMap((one) => one[field] ?? []);

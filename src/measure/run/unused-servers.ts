@@ -1,9 +1,8 @@
-/** Limits what a run says about servers that a user's lock does not use. */
 import type { LockTest, StrategyPlan } from '../../contract/index.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { CompletedFault } from '../metrics/recovery.js';
 
-/** A fault on servers that the lock does not use proves nothing. Marks such faults as faults without effect. */
+/** Marks an injected fault as ineffective if it affected only servers that the user's lock never connects to. */
 export function withoutUnusedServers(
   faults: readonly CompletedFault[],
   { topology }: StrategyPlan,
@@ -11,7 +10,8 @@ export function withoutUnusedServers(
   test: LockTest | undefined,
 ): readonly CompletedFault[] {
   const used = test?.usedServers ?? null;
-  // A client of a cluster or of a primary with replicas can connect to the other servers later.
+  // With a cluster or replicas, the list of used servers may be incomplete, because the client can connect to more
+  // later.
   const isComplete = used?.length === 0 || topology.kind === 'single' || topology.kind === 'quorum';
   if (used === null || !isComplete) return faults;
   const names = used.map((at) => controls[at]!.name);

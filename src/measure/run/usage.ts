@@ -18,8 +18,8 @@ export interface UsageSample {
 }
 
 /**
- * Reads the CPU times of the servers and of the machine. `families` contains the process ids of each server: first its
- * main process, and then its child processes.
+ * Reads the CPU times of the servers and of the machine.
+ * @param families Process IDs of each server: first its main process, then its child processes.
  */
 export function sampleUsage(families: readonly (readonly number[])[]): UsageSample {
   return { servers: families.map(timesOf), machine: machineTimes() };
@@ -89,7 +89,10 @@ function machineBusyRatio({ machine: before }: UsageSample, { machine: after }: 
     : (after.busy - before.busy) / (after.total - before.total);
 }
 
-/** Returns the limit of a part of a measurement. `utilisation`: the highest share of this time in which a worker was busy. */
+/**
+ * Returns the bottleneck between two CPU samples: the workers, a server, the machine or the lock itself.
+ * @param utilisation Event loop utilisation of the busiest worker, from 0 to 1.
+ */
 export function limitBetween(
   begin: UsageSample,
   end: UsageSample,
@@ -115,10 +118,7 @@ function limitedBy(
   return generator === null && utilisation === null ? 'unknown' : 'lock';
 }
 
-/**
- * Limits the value to 1. It can be larger if several threads wait at the same time, because their waiting times are
- * added.
- */
+/** Limits a share of waiting time to 1. It can exceed 1, because the waiting times of several threads are added up. */
 function atMostOne(ratio: number | null): number | null {
   return ratio === null ? null : Math.min(1, ratio);
 }

@@ -7,8 +7,8 @@ import type { WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 
 /**
- * Results of one window. `locks` and `acquireP50Us` contain only the measured time. All other numbers also
- * include the time before and after it, such as the warm-up.
+ * Results of one measurement interval (window). `locks` and the latencies cover only this interval. The other counts,
+ * such as `grants`, also include the warm-up and the time after the interval.
  */
 export interface WindowResult {
   readonly windowMs: number;
@@ -22,7 +22,7 @@ export interface WindowResult {
   readonly refused: number;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
-  /** Null if the commands of this lock were not counted. The same applies to `roundTrips`. */
+  /** Number of commands that the lock sent to the servers. Null if they were not counted. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
   /** Number of times that two clients held the same lock at the same time. */
@@ -31,23 +31,25 @@ export interface WindowResult {
   readonly unsettled: number;
   /** Longest delay of the event loop of a worker. Null if unknown. Missing in results of older versions. */
   readonly loopDelayMs?: number | null;
-  /** Longest time for which a worker waited for a CPU core. Null if unknown. Missing in results of older versions. */
+  /**
+   * Highest total time that one worker waited for a CPU core. Null if unknown. Missing in results of older versions.
+   */
   readonly queuedMs?: number | null;
 }
 
-/** A window is disturbed if lockbench was stopped for at least this time, and for this share of the window. */
+/** A measurement interval counts as disturbed if lockbench was paused for over 250 ms and over 10 % of the interval. */
 const leastStandstillMs = 250;
 const standstillShare = 0.1;
 
 export interface MeasuredWindow {
   /**
-   * Time in ms for which lockbench was stopped, for example because the machine was suspended. 0 if this was too short
-   * to change the result.
+   * Time in ms for which lockbench was paused, for example because the machine was suspended. 0 if the pause was too
+   * short to affect the result.
    */
   readonly standstillMs: number;
   readonly result: WindowResult;
   readonly histograms: Histograms;
-  /** Time to get and release a lock. */
+  /** Histogram of acquire time plus release time. */
   readonly cycles: Float64Array;
 }
 
@@ -106,14 +108,14 @@ export function mergeErrors(reports: readonly WorkerReport[]): Record<string, nu
 }
 
 /**
- * Results of the windows in which each client uses its own lock, so that no client has to wait for another one. Disturbed
- * windows are left out if there are others.
+ * Collects the results without contention, where each client uses its own lock. A measurement interval in which
+ * lockbench was paused is discarded, unless all intervals had such a pause.
  */
 export class UncontendedResults {
   windows: { readonly generation: number; readonly result: WindowResult }[] = [];
   histograms: Histograms = mergeHistograms([]);
   readonly incidents: string[] = [];
-  /** Longest time in ms for which lockbench was stopped, if all windows were disturbed. Otherwise 0. */
+  /** Longest pause of lockbench in ms, if every measurement interval had a pause. Otherwise 0. */
   standstillMs = 0;
 
   add(generation: number, { result, histograms, standstillMs }: MeasuredWindow, incidents: readonly string[]): void {

@@ -1,6 +1,6 @@
 /**
- * Searches for the highest arrival rate at which locks meet their thresholds (`--rate max`). Doubles the rate until a
- * lock fails, and then tries rates between the last two. Locks are measured together as long as they need the same rate.
+ * Searches for the highest request rate at which locks meet their thresholds (`--rate max`). Doubles the rate until a
+ * lock fails, and then bisects between the passing and the failing rate. Locks that need the same rate share a run.
  */
 import { exitCodes, mostSeriousExitCode, type Plan, type Result, type RunResult } from '../../contract/index.js';
 import { invalidity } from '../metrics/run-validity.js';
@@ -8,11 +8,11 @@ import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type 
 
 /** The first rate of the search, in requests per second. Ten seconds give enough requests for a p99. */
 export const firstHz = 200;
-/** Other programs may need the user's own servers, so the search begins more carefully there. */
+/** First request rate on the user's own servers. It is low, because other programs may depend on these servers. */
 const firstOwnHz = 25;
 const lowestHz = 1;
 const highestHz = 1_000_000;
-/** The search ends if the rate that fails is at most 10 % higher than the rate that is met. */
+/** The search ends when the lowest failing rate is at most 10 % above the highest passing rate. */
 const precision = 1.1;
 
 export interface RatedRun {
@@ -21,13 +21,15 @@ export interface RatedRun {
   readonly result: Result;
 }
 
-/** The results of one lock that limit the search. Each field is null if there is no such run yet. */
+/**
+ * The current bounds of the search for one lock's highest request rate. A field is null if there is no such run yet.
+ */
 export interface RateRange {
-  /** The highest rate that meets all thresholds. */
+  /** The run with the highest request rate that met all thresholds. */
   readonly met: RatedRun | null;
-  /** The lowest rate that does not meet them. */
+  /** The run with the lowest request rate that failed a threshold, or was invalid or incomplete. */
   readonly missed: RatedRun | null;
-  /** The highest rate with too few requests to decide, for example because a p99 needs 1,000 of them. */
+  /** The run with the highest request rate that had too few samples for a threshold. For example, a p99 needs 1,000. */
   readonly undecided: RatedRun | null;
 }
 
@@ -67,14 +69,17 @@ function lowEnd({ met, undecided }: RateRange): number {
   return Math.max(met?.rateHz ?? 0, undecided?.rateHz ?? 0);
 }
 
-/** Returns the number of runs until the search is complete. Returns null if no rate is known that is too high. */
+/** Estimates the number of runs left in the search. Returns null until both a lower and an upper bound are known. */
 function runsLeft(range: RateRange): number | null {
   const lowHz = lowEnd(range);
   if (range.missed === null || lowHz === 0) return null;
   return Math.ceil(Math.log2(Math.max(1, Math.log(range.missed.rateHz / lowHz) / Math.log(precision))));
 }
 
-/** `plan` contains the thresholds and all locks. Its rate is ignored. */
+/**
+ * Creates the search for the highest request rate that meets all thresholds.
+ * @param plan Benchmark settings with the thresholds and all locks. Its request rate is ignored.
+ */
 export function rateSearch(id: string, plan: Plan): PlannedStudy {
   const labels = plan.strategies.map(({ label }) => label);
   return {
@@ -84,7 +89,7 @@ export function rateSearch(id: string, plan: Plan): PlannedStudy {
     thresholds: plan.thresholds.map(({ text }) => text),
     next(finished: FinishedRuns) {
       const runs = [...finished.values()];
-      // A run without a result says nothing about the rate. The next one would fail for the same reason.
+      // Stop the search if a run failed without a result, because the next run would fail for the same reason.
       if (runs.some(({ result }) => result === null)) return null;
       const open = labels
         .map((label) => ({ label, range: rateRangeOf(runs, label) }))

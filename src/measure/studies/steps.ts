@@ -1,13 +1,13 @@
 /**
- * Runs many measurements, such as the runs of a study or the tests of a scorecard. Each result is kept as soon as it is
- * complete, so that the same command can continue after an interruption.
+ * Runs a long series of benchmarks or tests, and shows the progress. Each result is handed over for saving as soon as
+ * it is complete, so that an interrupted series can be resumed.
  */
 import { nowMs, yieldTurn } from '../../base/clock.js';
 import { silent, type Observer } from '../../base/observer.js';
 
 export interface Step<T> {
   readonly title: string;
-  /** Number of all steps, including those that were finished before. Null if this is not known yet. */
+  /** Total number of steps, including those finished before an interruption. Null if it is not known yet. */
   readonly total: number | null;
   /** Expected duration in ms, which is used until the first steps have ended. Null if it is unknown. */
   readonly expectedMs: number | null;
@@ -19,8 +19,9 @@ export interface Step<T> {
 const minuteMs = 60_000;
 
 /**
- * Each lane runs one step after another. All lanes run at the same time, and several of them can take their steps from
- * the same iterator. `finished` is the number of steps that were finished before, and that are not in the lanes.
+ * Runs all steps, and reports the progress and the remaining time.
+ * @param lanes Sequences of steps. The sequences run concurrently, and may share one iterator.
+ * @param options.finished Number of steps that an earlier, interrupted run has already completed.
  */
 export async function runSteps<T>(
   lanes: readonly Iterable<Step<T>>[],
@@ -32,7 +33,7 @@ export async function runSteps<T>(
   let ended = 0;
   const begin = ({ title, total, expectedMs }: Step<T>): Observer => {
     begun += 1;
-    // With several lanes, the first steps that end are the short ones.
+    // Use the measured average only after enough steps have ended, because the shortest parallel steps end first.
     const stepMs = ended >= lanes.length ? (nowMs() - startMs) / ended : expectedMs;
     const leftMs = total === null || stepMs === null ? null : (total - finished - ended) * stepMs;
     const position = total === null ? `run ${begun}` : `${begun} of ${total}`;

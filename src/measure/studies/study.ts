@@ -26,7 +26,7 @@ import { runSteps, type Step } from './steps.js';
 
 export interface StudyRun {
   readonly settings: Settings;
-  /** Null if this combination was not measured. */
+  /** Result of the benchmark with these settings. Null if it was not measured. */
   readonly result: Result | null;
   /** Exit code of this run. Null if the run was not finished. */
   readonly exitCode: number | null;
@@ -47,13 +47,11 @@ export interface Study {
   readonly folder: string;
   readonly options: readonly VariedOption[];
   readonly runs: readonly StudyRun[];
-  /**
-   * Set if the study searches for the highest rate (`--rate max`) that meets these thresholds. Missing in other studies.
-   */
+  /** Thresholds that the search for the highest request rate (`--rate max`) must meet. Missing in other studies. */
   readonly thresholds?: readonly string[];
 }
 
-/** The finished runs of a study. The keys are the settings, as in `settingsText`. */
+/** The finished benchmark runs, keyed by their command-line options, such as `--contenders 16 --ttl 2s`. */
 export type FinishedRuns = ReadonlyMap<string, StudyRun>;
 
 export interface StudyStep {
@@ -85,7 +83,10 @@ export function mapResults(study: Study, convert: (result: Result) => Result): S
   return { ...study, runs };
 }
 
-/** Returns the newest study in the folder `out` that has this ID and was interrupted. Returns null if there is none. */
+/**
+ * Returns the newest interrupted series of benchmarks (study) with this ID in the folder `out`, or null if there is
+ * none.
+ */
 export function findUnfinished(out: string, id: string): Study | null {
   if (!existsSync(out)) return null;
   for (const name of readdirSync(out).sort().reverse()) {
@@ -95,7 +96,7 @@ export function findUnfinished(out: string, id: string): Study | null {
       const study = parseStudy(readTextFile(file));
       if (study.id === id && study.partial) return { ...study, folder: join(out, name) };
     } catch {
-      // The program was killed while it wrote this file. The study cannot be continued.
+      // Skip a file that cannot be read, for example because the program was killed while writing it.
     }
   }
   return null;
@@ -105,7 +106,10 @@ export function usesOwnServers({ external }: Plan): boolean {
   return Object.keys(external).length > 0;
 }
 
-/** Returns a study that measures each of the runs once. On the user's own servers, the load grows. Otherwise, the order is random. */
+/**
+ * Returns a series of benchmarks that executes each of the given runs once, in random order. On the user's own servers,
+ * the runs are sorted by increasing load instead.
+ */
 export function allRuns(
   { id, seed, options }: Pick<Study, 'id' | 'seed' | 'options'>,
   runs: readonly Omit<StudyStep, 'later'>[],
@@ -135,7 +139,10 @@ export function allRuns(
   };
 }
 
-/** `unfinished` is an interrupted study with the same options. Its finished runs are not repeated. */
+/**
+ * Runs a series of benchmarks, and saves the results after each one.
+ * @param unfinished An interrupted series with the same options, or null. Its finished runs are not repeated.
+ */
 export async function runStudy(
   planned: PlannedStudy,
   unfinished: Study | null,

@@ -1,6 +1,6 @@
 /**
- * Runs a lock with a client clock that a fault can make too fast or too slow. Converts the times that the lock returns,
- * such as the end of a lease, to the real time, because lockbench compares them with the times of other clients.
+ * Runs a lock with a simulated clock, which an injected fault can speed up or slow down. Times that the lock returns,
+ * such as the end of a lease, are converted to real time. This makes them comparable with the times of other clients.
  */
 import type { Grant, LockSession, StrategyEnv } from '../../contract/index.js';
 import { clientNowMs, clientTimers, toRealMs } from '../../base/client-clock.js';

@@ -1,11 +1,11 @@
-/** Keeps the warnings of a user's Redis client from hiding the progress and the report. */
+/** Shortens the connection warnings of the user's Redis client, so that they do not flood the terminal. */
 
 import { hideSecrets } from '../../base/passwords.js';
 import { printError } from './lock-log.js';
 
 /**
- * An ioredis client without a listener for errors prints a stack trace for each attempt to connect, which are dozens during a
- * fault. Prints only the first error, in one line.
+ * Prints only the first ioredis connection error, as one line. Without an error listener, ioredis prints a stack trace
+ * for every failed attempt to connect.
  */
 export function shortenClientWarnings(): void {
   const print = console.error.bind(console);

@@ -29,7 +29,7 @@ import { inRealTime, withClientClock } from './client-clock-session.js';
 const connectTimeoutMs = 1000;
 /** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
 const readyWaitMs = 5000;
-/** Time for `open`, beside the time for loading a user's lock file. */
+/** Timeout for the `open` function of a lock. A lock from a user's file gets extra time to load. */
 const connectLimitMs = 5000;
 /** Time limit for unlock commands that are still unfinished when the run ends. */
 const settleLimitMs = 2000;
@@ -44,20 +44,23 @@ export interface Connection {
   /** Records the commands that the lock strategy sends to Redis. Null in runs without faults. */
   readonly recorder: TraceRecorder | null;
   readonly clientOptions: Readonly<Record<string, unknown>>;
-  /** Returns whether an error means that a command of a published lock library failed. */
+  /** Returns whether the error is a failed command of a third-party lock library. */
   isFailedCommand(error: unknown): boolean;
-  /** Returns whether a connection of a user's lock has broken a moment ago. */
+  /** Returns whether a connection that the user's lock code opened has broken within the last second. */
   hasJustBroken(): boolean;
   meter(): () => Usage;
   /**
-   * Waits until all locks are released on the servers, up to a time limit. Returns the number of releases that are
-   * still unfinished. `waiting` returns the number of unfinished calls that are no releases, but wait for a lock.
+   * Waits until all pending releases have finished, up to a timeout. Returns the number of releases still pending.
+   * @param waiting Returns the number of pending acquire calls, which must not be counted as releases.
    */
   settle(waiting: () => number): Promise<number>;
   close(): Promise<void>;
 }
 
-/** `loaded`: the lock design. Default: loads it */
+/**
+ * Connects to the servers and opens the lock.
+ * @param loaded The lock implementation, if the caller has already loaded it.
+ */
 export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<Connection> {
   const { plan, strategy, endpoints, index, traceFile } = task;
   const design = loaded ?? (await loadStrategy(strategy));
@@ -72,7 +75,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
   if (design.isModule === true) watchLockFile(task);
-  // Faults find the PostgreSQL sessions of a worker by this name.
+  // Set the PostgreSQL application name, so that fault injection can find the sessions of this worker.
   if (design.isModule === true && strategy.backend === 'postgres') process.env['PGAPPNAME'] = clientName;
   const traffic = design.isModule === true ? new LockTraffic(endpoints, strategy.backend) : null;
   const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
@@ -81,7 +84,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   if (traffic !== null)
     traffic.onBreak = () => {
       brokenMs = nowMs();
-      // lockbench does not know which lock belongs to which connection.
+      // Treat all held locks as lost, because it is unknown which of them used the broken connection.
       if (strategy.claims.lease === 'session') session.loseLocks?.();
     };
   return {
@@ -96,7 +99,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
       const before = { commands, roundTrips, failures: failures(), dropped: session.backlog().dropped };
       return () => {
         const { pending, peak, dropped } = session.backlog();
-        // The commands of a program, a thread or a native add-on cannot be seen.
+        // Commands are not counted if the lock sends them from a child process, another thread or a native add-on.
         const isUnseen = session.hasOwnConnections === true && (traffic?.commands ?? 0) === 0;
         const counted = (what: 'commands' | 'roundTrips'): number | null =>
           isUnseen ? null : meter[what] - before[what];
@@ -126,7 +129,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
 
 function watchLockFile({ logFile }: WorkerTask): void {
   if (logFile !== null) logInto(logFile);
-  // The lock could catch the error that `process.exit` throws now.
+  // The replacement for `process.exit` throws, but the user's code could catch that. Throw again in the next tick.
   replaceExit((call) =>
     process.nextTick(() => {
       const place = placeIn(call);

@@ -14,8 +14,8 @@ import type { WorkerContext } from './worker-context.js';
 import type { ReleaseKind, Tally } from './tally.js';
 
 /**
- * A strategy reports the time at which it got the lock. If this time is more than 100 ms ago, it is ignored, because
- * the clock of the strategy is probably wrong.
+ * A lock reports when it last checked that its lease was valid. A time more than 100 ms in the past is ignored, because
+ * the lock's clock is probably wrong.
  */
 const deliveryLimitMs = 100;
 
@@ -50,7 +50,10 @@ export class ContenderLog {
   #intendedNs = 0;
   #startNs = 0;
   #leftNs = 0;
-  /** Time of the resource minus the time of this client, in ns. -Infinity if the lease ended before the client entered. */
+  /**
+   * Offset in ns from this client's clock to the clock of the process that stores the protected data. -Infinity if the
+   * lease expired before that process confirmed the start of the critical section.
+   */
   #aheadNs = 0;
   #grant: Grant | null = null;
 
@@ -59,7 +62,10 @@ export class ContenderLog {
     private readonly id: number,
     private readonly open: boolean,
     private readonly guarded: boolean,
-    /** Whether the resource confirms when the client enters and leaves. */
+    /**
+     * True in runs on several machines, where one central process timestamps the start and end of each critical
+     * section.
+     */
     private readonly confirmed = false,
   ) {
     this.row.contender = id;
@@ -83,7 +89,7 @@ export class ContenderLog {
     if (measured) columns.live[liveIndex.pending] += 1;
   }
 
-  /** Records the answer to a lock request. Returns the current time, in ns. */
+  /** Records the result of an acquire call. Returns the current time, in ns. */
   answered(outcome: AcquireOutcome): number {
     const { tally, columns } = this.targets;
     const { row, measured } = this;
@@ -117,8 +123,8 @@ export class ContenderLog {
   }
 
   /**
-   * Records that the client stops working with the lock. Returns the current time, in ns. `untilMs`: time at which the
-   * lease ends or was lost.
+   * Records that the client leaves its critical section. Returns the current time, in ns.
+   * @param untilMs Time at which the lease ends or was lost.
    */
   leaves(grant: Grant, untilMs: number): number {
     const { row } = this;
@@ -132,8 +138,10 @@ export class ContenderLog {
   }
 
   /**
-   * Replaces the time of the grant by the time of the resource, which is the same clock for all clients. `sentNs`: when
-   * this client told the resource that it enters.
+   * Replaces the recorded start of the critical section with a timestamp from the process that stores the protected
+   * data. Clients on different machines are then compared on one clock.
+   * @param atNs Timestamp from that process.
+   * @param sentNs Local time at which this client requested the timestamp.
    */
   entryConfirmed(atNs: number, sentNs: number, { validUntilMs }: Grant): void {
     const { row } = this;
@@ -192,7 +200,7 @@ export class ContenderLog {
         row.releaseNs = 0;
         row.flags |= rowFlags.open;
         if (this.confirmed) {
-          // The resource did not confirm all times of this client, so they cannot be compared with those of others.
+          // The central clock did not timestamp the end of this critical section, so it cannot prove an overlap.
           row.flags |= rowFlags.leftLate;
           row.validUntilNs = row.enterNs;
         }
@@ -247,8 +255,8 @@ export class ContenderLog {
 const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreachable } as const;
 
 /**
- * Returns whether the lease had already expired when the client got the lock. `decidedMs`: time at which the strategy
- * last checked that the lease was valid.
+ * Returns whether the lease had already expired when the client got the lock. `decidedMs` is the time at which the lock
+ * implementation last checked that the lease was valid.
  */
 function isLate({ grant, decidedMs }: Extract<AcquireOutcome, { kind: 'granted' }>, enterMs: number): boolean {
   if (decidedMs === undefined || enterMs - decidedMs > deliveryLimitMs) return grant.validUntilMs <= enterMs;

@@ -44,7 +44,7 @@ export class Contender {
   readonly #visit: SectionContext;
   readonly #guarded: boolean;
   #grants = 0;
-  /** True after the last record of this client. Its call to the lock can still return later. */
+  /** True once the benchmark has stopped recording this client. A pending acquire or release can still return later. */
   #isAbandoned = false;
 
   constructor(
@@ -111,8 +111,8 @@ export class Contender {
       if (releasesLate) section.guard.keepUntil(endMs);
       try {
         const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
-        // Do not write `believed[key] += await ...`. Such a line would read the count before the wait, and updates by
-        // other clients would be lost.
+        // Do not write `expectedUpdates[key] += await ...`. That would read the count before the `await`, and lose the
+        // updates that other clients make in the meantime.
         expectedUpdates[section.key] += updates;
       } catch (error) {
         tally.error(error, null, log.measured);
@@ -145,18 +145,21 @@ export class Contender {
     this.#log.abandon();
   }
 
-  /** Records that the client gave up waiting, although its call to the lock goes on. Nothing is recorded after this call. */
+  /** Records the pending acquire as cancelled, although the call is still running. Nothing is recorded afterwards. */
   giveUp(): void {
     this.#isAbandoned = true;
     this.#log.answered({ kind: 'cancelled', tries: 1 });
   }
 
-  /** Releases the lock of an abandoned client, because a lock that extends its own lease would otherwise stay for ever. */
+  /**
+   * Releases a lock that this client still has after its recording has ended. Otherwise, a lock that renews its own
+   * lease would be held forever.
+   */
   async #giveBack(grant: Grant): Promise<void> {
     try {
       await this.context.session.release(grant);
     } catch {
-      // The results of this client are complete, so the error cannot be recorded.
+      // Ignore the error, because the recording for this client has already ended.
     }
   }
 

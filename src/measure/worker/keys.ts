@@ -5,8 +5,11 @@ import type { Random } from '../../base/random.js';
 const zipfExponent = 0.99;
 
 /**
- * Returns a function that chooses the key (lock) for each operation. hot: key 0 for 90 % of the operations, and a
- * random key for the others. own: each client has its own key. zipf: key k has the weight 1 / (k + 1) ^ 0.99.
+ * Returns a function that chooses the key (lock) for each operation.
+ * - hot: key 0 for 90 % of the operations, otherwise a random key
+ * - own: each client has its own key
+ * - uniform: all keys are equally likely
+ * - zipf: key k has the weight 1 / (k + 1) ^ 0.99
  */
 export function keyChooser(choice: KeyChoice, keys: number, contender: number, random: Random): () => number {
   if (keys === 1) return () => 0;

@@ -1,15 +1,15 @@
-/** Sends what a user's lock prints into a file, because the lines of an app would hide the progress and the report. */
+/** Redirects the console output of the user's lock code to a file, so that it does not flood the terminal. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { hideSecrets } from '../../base/passwords.js';
 import { printable } from '../../base/terminal-text.js';
 
-/** Limit for each worker. A lock that logs each attempt writes megabytes per second. */
+/** Maximum size of the logged output per worker. A lock that logs every attempt can write megabytes per second. */
 const mostBytes = 1e6;
 
 const { writeSync } = fs;
 
-/** Prints a line to the real standard error. In a thread, `process.stderr` would print it only later. */
+/** Prints a line directly to standard error. In a worker thread, `process.stderr` would delay the output. */
 export function printError(line: string): void {
   writeSync(2, `${printable(line)}\n`);
 }
@@ -45,7 +45,8 @@ export function logInto(file: string): void {
       callBack(rest.at(-1)),
       true
     );
-  // Loggers such as pino write to the file descriptors.
+  // Also intercept `fs.write` and `fs.writeSync`, because loggers such as pino write directly to file descriptor 1 or
+  // 2.
   for (const name of ['write', 'writeSync'] as const) {
     const write = fs[name] as (...args: readonly unknown[]) => unknown;
     const logged = new Proxy(write, {

@@ -1,6 +1,6 @@
 /**
- * Counts the commands of a user's lock, and the errors that its servers send to it. Such a lock has its own
- * connections, and it may ignore an error, so that the lock only seems to be busy.
+ * Observes the sockets that the user's lock code opens, and counts commands and error replies. Without this, a server
+ * error that the lock ignores would look like a busy lock.
  */
 import { errorMonitor, type EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
@@ -17,10 +17,12 @@ import { hideSecrets } from '../../base/passwords.js';
 const errorReply = /(?:^|\r\n)-([A-Z]{3,} [^\r]*)/g;
 const minus = 0x2d;
 const lineWithMinus = Buffer.from('\r\n-');
-/** Errors that clients expect: redirections in a cluster, and refusals of the commands that set up a connection. */
+/** Harmless Redis errors: cluster redirections, and rejected commands during connection setup. */
 const expected = /^(MOVED|ASK|NOPROTO|NOAUTH) |['`](hello|auth|info|client|setinfo|setname|maint_notifications)\b/i;
 
-/** Locks on PostgreSQL use these errors to mean "busy": a duplicate key, a timeout, or a conflict between transactions. */
+/**
+ * PostgreSQL error codes that mean "the lock is busy": a duplicate key, a timeout, or a conflict between transactions.
+ */
 const busyCodes = /^(23505|23P01|55P03|57014|40...)$/;
 
 /** The beginning of a command in the Redis protocol. */
@@ -28,12 +30,14 @@ const commandStart = /(?:^|\r\n)\*\d+\r\n\$\d+\r\n/g;
 
 export class LockTraffic implements Meter {
   commands = 0;
-  /** One write to a connection is a round trip. Writing the same to several servers is only one. */
+  /**
+   * Number of round trips. Each socket write counts as one, but the same data sent to several servers counts only once.
+   */
   roundTrips = 0;
   /** Called if a server or the network has ended a connection. */
   onBreak = (): void => {};
   readonly #failures: readonly FailureCounts[];
-  /** The last write. Null if a reply has arrived since then. */
+  /** The latest data written to a server, and the index of that server. Null if a reply has arrived since. */
   #last: { readonly text: string; readonly node: number } | null = null;
 
   /** Watches all new connections of this thread to `endpoints`. */
@@ -53,7 +57,10 @@ export class LockTraffic implements Meter {
     return this.#failures.flatMap((one, node) => one.list(node));
   }
 
-  /** Wraps `push`, because a listener for `data` would take the data away from a client that reads it later. */
+  /**
+   * Observes the traffic of a socket. Wraps `socket.push`, because a `data` listener would consume data that the client
+   * has not read yet.
+   */
   #watch(socket: Socket, node: number): void {
     const { prototype } = Socket;
     socket.push = (chunk: unknown, encoding) => {
@@ -74,7 +81,9 @@ export class LockTraffic implements Meter {
     };
   }
 
-  /** Most replies are no errors. They are not parsed, so that the measured lock does not become slower. */
+  /**
+   * Counts the error replies in the received data. Successful Redis replies are not parsed, to keep the overhead low.
+   */
   #read(chunk: Buffer, node: number): void {
     const add = (message: string): void => this.#failures[node].add(serverFailure(hideSecrets(message), false));
     if (this.backend === 'redis' && (chunk[0] === minus || chunk.includes(lineWithMinus)))

@@ -1,12 +1,9 @@
 /**
- * Memory that a worker shares with its pacer thread. The pacer thread wakes the worker when an operation must start.
+ * Memory that a worker shares with its timer thread (the pacer). This thread wakes the worker when an operation is due.
  */
 
 export const wordAt = {
-  /**
-   * Index of a counter. The worker changes the counter to wake the pacer thread, which tells the worker when to start
-   * an operation.
-   */
+  /** Index of a counter that the timer thread waits on. The worker increments it to wake that thread. */
   alarm: 0,
   /**
    * Indexes of two counters: the number of planned operations that were removed from the ring buffer (`taken`) and
@@ -19,7 +16,7 @@ export const wordAt = {
    * time.
    */
   leadNs: 3,
-  /** Index of a flag, which is 1 while no operation is planned and the pacer thread sleeps. */
+  /** Index of a flag that is 1 while the timer thread sleeps because no operation is scheduled. */
   asleep: 4,
   /**
    * Index of a flag, which is 1 while a wake-up message is on its way to the worker. During this time, no second

@@ -15,8 +15,8 @@ const mask = dueNs.length - 1;
 let announced = 0;
 
 /**
- * Wakes the worker if an operation is about to start. Otherwise, sleeps until then, or until the worker changes
- * `alarm`.
+ * Wakes the worker if an operation is about to start. Otherwise, sleeps until the next operation is due or the worker
+ * changes the shared `alarm` counter.
  */
 function waitAndWake(alarm: number): void {
   const put = Atomics.load(words, wordAt.put);

@@ -10,19 +10,16 @@ import { pacerMemory, wordAt, type PacerMemory } from './pacer-clock.js';
 
 const initialLeadNs = 50_000;
 /**
- * The worker wakes up 5 to 150 us before an operation must start. It uses the CPU until the exact start time, so waking
- * up earlier would waste CPU time.
+ * The worker is woken 5 to 150 us before an operation is due. It busy-waits for the rest, so waking it earlier would
+ * waste CPU time.
  */
 const leadLimitsNs = [5_000, 150_000] as const;
 /**
- * The worker wakes up a short time before an operation must start. If it wakes up too late, this time becomes 1/32
- * longer for the next operation. Otherwise, it becomes 1/32 shorter.
+ * Step for adjusting the lead time, which is how early the worker is woken before an operation. The lead time grows by
+ * 1/32 after a late wake-up, and shrinks by 1/32 otherwise.
  */
 const leadStep = 1 / 32;
-/**
- * The worker wakes up a short time before an operation must start. This time is at most half of the average time
- * between two operations.
- */
+/** The worker is woken early by at most this share of the average time between two operations. */
 const leadShare = 0.5;
 /** Weight of the newest value in the moving average of the time between two operations. */
 const gapStep = 1 / 32;
@@ -50,8 +47,9 @@ export class Pacer {
   }
 
   /**
-   * Starts the thread that wakes the worker on time. `waiters`: maximum number of operations that wait for their start
-   * at the same time. `onLost`: called if the thread dies.
+   * Starts the timer thread that wakes the worker when an operation is due.
+   * @param waiters Maximum number of operations that wait for their start at the same time.
+   * @param onLost Called if the thread fails.
    */
   static async open(waiters: number, ending: Cancel, onLost: (error: Error) => void): Promise<Pacer> {
     const memory = pacerMemory(waiters);

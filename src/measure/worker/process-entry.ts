@@ -22,15 +22,15 @@ import { preloadPlugins, RoundRunner } from './rounds.js';
 /** Interval for sending the counters to the main process. */
 const frameMs = 100;
 /**
- * Shorter interval for runs with `--operations`. The main process counts the operations, and must quickly notice when
- * their number is reached.
+ * Interval for sending the counters in runs with `--operations`. It is short, because the main process must end the run
+ * as soon as the requested number of operations is reached.
  */
 const countingFrameMs = 20;
 /**
  * Interval for sending the counters after the measurement, while the main process waits for the last operations to end.
  */
 const drainFrameMs = 10;
-/** Intervals for workers on other machines, because there can be hundreds of them. */
+/** Workers on other machines send their counters less often, because there can be hundreds of such workers. */
 const remote = { frameMs: 1000, countingFrameMs: 100, drainFrameMs: 50 } as const;
 const local = { frameMs, countingFrameMs, drainFrameMs } as const;
 

@@ -33,11 +33,14 @@ export interface WorkerTask {
   readonly resource: ResourceAddress | null;
   /** File for the recorded commands and answers of the servers. Null if they are not recorded. */
   readonly traceFile: string | null;
-  /** File for the output of a user's lock. Null on another machine, where the output goes to standard error. */
+  /** File for the console output of the user's lock code. Null for a remote worker, which prints to standard error. */
   readonly logFile: string | null;
-  /** True if a fault changes the speed of the clocks that the lock uses. */
+  /** True if an injected fault changes the speed of the clock that the lock implementation sees. */
   readonly hasClientClock: boolean;
-  /** `measurement` and `round` are part of the random seed, so that each round uses different random numbers. */
+  /**
+   * Name of the measurement. It is part of the random seed, like `round`, so each measurement gets other random
+   * numbers.
+   */
   readonly measurement: Measurement['name'];
   readonly round: number;
 }
@@ -65,7 +68,7 @@ export type ToWorker<Task = WorkerTask> =
       readonly nth: number;
       readonly action: ContenderAction;
     }
-  /** Cancels a planned fault. The worker answers 'disarmed', unless the fault has already happened. */
+  /** Cancels a scheduled fault injection. The worker answers 'disarmed', unless the fault has already been injected. */
   | { readonly kind: 'disarm'; readonly id: number }
   | { readonly kind: 'let-go'; readonly id: number }
   | { readonly kind: 'step-wall-clock'; readonly id: number; readonly byMs: number }
@@ -89,7 +92,7 @@ export type FromWorker =
   | { readonly kind: 'caught'; readonly id: number; readonly hit: FaultTarget }
   | { readonly kind: 'disarmed'; readonly id: number }
   | { readonly kind: 'over'; readonly id: number; readonly stoodStillMs: number; readonly outcome: string }
-  /** Last message of a worker process before it is killed. Lockbench kills workers on purpose, to test the lock. */
+  /** Last message of a worker process before it kills itself to simulate a crash. */
   | {
       readonly kind: 'crashed';
       readonly id: number;
@@ -102,7 +105,7 @@ export type FromWorker =
 export interface WorkerReport {
   readonly errors: Readonly<Record<string, number>>;
   readonly backlog: Backlog;
-  /** Null if the lock has its own connections, whose commands are not counted. The same applies to `roundTrips`. */
+  /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
@@ -121,14 +124,13 @@ export interface WorkerReport {
   readonly cpuNs: number | null;
   /** Time for which this thread waited for a CPU core during the measurement. */
   readonly queuedNs: number | null;
-  /**
-   * CPU time of the pacer thread, which tells the worker when to start an operation. Null if the run has no pacer
-   * thread.
-   */
+  /** CPU time of the timer thread that starts operations at a fixed rate. Null if the run has no such thread. */
   readonly pacerCpuNs: number | null;
   /** Number of releases that did not finish within their time limit. */
   readonly unsettled: number;
-  /** Number of clients that still waited for a lock that cannot be cancelled when the worker stopped waiting for them. */
+  /**
+   * Number of clients whose acquire call was still pending at the end, because the lock does not support cancellation.
+   */
   readonly stillWaiting: number;
   readonly nodeFailures: readonly NodeFailure[];
   readonly errorSamples: readonly string[];

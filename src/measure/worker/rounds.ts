@@ -33,8 +33,8 @@ export class RoundRunner {
   }
 
   /**
-   * Returns whether the worker goes on after an error that nobody has handled. A client of PostgreSQL throws such an error
-   * if its connection breaks. The report says so, but the records of this worker are still needed.
+   * Returns whether the worker should continue after an uncaught exception. This is the case if a PostgreSQL connection
+   * has just broken, because the client library then throws. The error is recorded for the report.
    */
   survives(error: unknown): boolean {
     if (this.#task?.strategy.backend !== 'postgres' || this.#connection?.hasJustBroken() !== true) return false;
@@ -46,7 +46,8 @@ export class RoundRunner {
     if (task.strategy.file !== null) shortenClientWarnings();
     if (task.strategy.env !== undefined) this.#guard(task);
     const connection = await connect(task);
-    // Without a listener, Node would end this worker, and the run would say nothing about the lock.
+    // Catch failed commands that the lock library does not handle. Otherwise, Node.js would end this worker and its
+    // results would be lost.
     process.on('unhandledRejection', (error) => {
       if (!connection.isFailedCommand(error)) throw error;
       this.#work?.notHandled(error as Error, true);

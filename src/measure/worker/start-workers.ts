@@ -14,7 +14,10 @@ import type { WorkerPlugins, FromWorker, ProcessTask, ToWorker, WorkerTask } fro
 /** Time for a worker to close its connections and to end. After that, the worker is killed. */
 const endLimitMs = 1500;
 
-/** `machines`: where the workers run. Null if they run on this machine. */
+/**
+ * Starts the workers for one lock.
+ * @param machines Remote machines that run the workers. Null to run them on this machine.
+ */
 export function startWorkers(
   { workers, isolate, load, workload }: Pick<Plan, 'workers' | 'isolate' | 'load' | 'workload'>,
   strategy: WorkerPlugins['strategy'],
@@ -23,7 +26,7 @@ export function startWorkers(
   const plugins: WorkerPlugins = { strategy, load, workload };
   return Array.from({ length: workers }, (_, index) => {
     if (machines !== null) return startProcess(plugins, (listener) => machines.startProcess(index, workers, listener));
-    // A user's lock may need any environment variable.
+    // Pass on all environment variables if the lock comes from a user's file, because its code may need any of them.
     const variables = strategy.file === null ? {} : process.env;
     return isolate === 'thread'
       ? startThread(plugins)
@@ -72,7 +75,10 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
   };
 }
 
-/** Starts a process that runs a worker. `env`: additional environment variables. */
+/**
+ * Starts a worker process on this machine.
+ * @param env Additional environment variables.
+ */
 export function startLocalProcess(listener: (message: FromWorker) => void, env: NodeJS.ProcessEnv = {}): WorkerProcess {
   return new Child<ToProcess, FromWorker>(new URL('./process-entry.js', import.meta.url), listener, {
     extraEnv: env,
@@ -124,7 +130,9 @@ async function endWorker(
   await kill();
 }
 
-/** Input of a worker process: first the paths of its plug-ins, and then messages. */
+/**
+ * A message to a worker process. The first message names the plug-ins to load. All later ones are tasks or commands.
+ */
 export type ToProcess = WorkerPlugins | ToWorker<ProcessTask>;
 
 /** A worker process on this or on another machine. */
@@ -137,7 +145,7 @@ export interface WorkerProcess {
 
 /** Other machines that can run worker processes. */
 export interface ProcessPlaces {
-  /** Starts the process of worker `index` of `workers`. */
+  /** Starts one worker process on a remote machine. `index` and the total number of `workers` determine the machine. */
   startProcess(index: number, workers: number, listener: (message: FromWorker) => void): WorkerProcess;
 }
 

@@ -109,7 +109,7 @@ export class Tally {
     );
   }
 
-  /** Records clients that hang. Their call to the lock strategy had not returned `afterMs` after the end of the run. */
+  /** Records clients that hang: their call to the lock has not returned within `afterMs` after the end of the run. */
   hung(contenders: number, afterMs: number): void {
     for (let i = 0; i < contenders; i += 1) this.failed('HUNG');
     const who = contenders === 1 ? 'a client' : `${contenders} clients`;

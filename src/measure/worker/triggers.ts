@@ -1,6 +1,6 @@
 /**
- * Triggers planned faults at an event, for example when a client gets a lock. While no fault is planned, clients only
- * check `active`, so they are not slowed down.
+ * Injects faults when a client reaches a given event, for example when it gets a lock. While no fault is scheduled,
+ * clients only read the flag `active`, so the overhead is small.
  */
 import type { ContenderAction, FaultEvent, Grant, Resource } from '../../contract/index.js';
 import { nowMs, nowNs } from '../../base/clock.js';
@@ -12,7 +12,7 @@ import type { Port, FaultTarget, ToWorker, WorkerTask } from './protocol.js';
 type ArmMessage = Extract<ToWorker, { kind: 'arm' }>;
 
 interface ArmedFault extends ArmMessage {
-  /** Number of events until the planned fault happens. 1 means that the next event triggers the fault. */
+  /** Number of matching events left until the fault is injected. 1 means that the next event triggers it. */
   left: number;
 }
 
@@ -36,8 +36,8 @@ interface FiredFault {
   readonly id: number;
   readonly contender: number;
   /**
-   * When the fault is over. `acquire`: when the client stops waiting for the lock. `grant`: when the client has
-   * released the lock.
+   * The event that ends this fault. With `acquire`, it ends when the client's acquire call returns. With `grant`, it
+   * ends when the client has released the lock.
    */
   readonly ends: 'acquire' | 'grant';
   /** How long the fault paused the client, in ms. Null until the pause has ended. */
@@ -63,7 +63,7 @@ export class Triggers {
     this.active = true;
   }
 
-  /** Cancels a planned fault. Does nothing if the fault has already happened. */
+  /** Cancels a scheduled fault injection. Does nothing if the fault has already been injected. */
   disarm(id: number): void {
     const armed = this.#armed.find((one) => one.id === id);
     if (armed === undefined) return;
@@ -80,7 +80,7 @@ export class Triggers {
     for (const { id } of this.#armed) this.disarm(id);
   }
 
-  /** Triggers the faults that must happen after a client has sent a command and before it reads the answer. */
+  /** Injects the faults that are scheduled for the moment between sending a command and reading its reply. */
   sent(event: 'acquire-sent' | 'extend-sent', subject: Subject): void {
     for (const armed of this.#takeMatching(event)) {
       const fired = this.#addFired(armed.id, subject, event === 'acquire-sent' ? 'acquire' : 'grant', null);
@@ -93,14 +93,14 @@ export class Triggers {
   }
 
   /**
-   * Triggers the faults that are planned for the moment at which a client gets a lock. Returns a promise if a fault
+   * Injects the faults that are scheduled for the moment at which a client gets a lock. Returns a promise if a fault
    * pauses the client, otherwise null.
    */
   granted(subject: Subject, guard: LeaseGuard): Promise<void> | null {
     return this.#fireAll(this.#takeMatching('granted'), subject, guard);
   }
 
-  /** Returns a resource that works like the given one, but first triggers planned faults when a client writes to it. */
+  /** Wraps the protected data, so that scheduled faults are injected just before a client writes to it. */
   watch(resource: Resource, subject: Subject): Resource {
     return {
       read: (item) => resource.read(item),
@@ -120,8 +120,8 @@ export class Triggers {
   }
 
   /**
-   * Triggers the given faults. If a fault pauses the whole worker, the pause begins after the current turn of the event
-   * loop. Other clients that have just got a lock can then start their work first.
+   * Injects the given faults. A pause of the whole worker begins only after the current event loop iteration. This lets
+   * other clients that have just got a lock start their work first.
    */
   #fireAll(matching: readonly ArmedFault[], subject: Subject, guard: LeaseGuard | null): Promise<void> | null {
     let pause: Promise<void> | null = null;
@@ -214,8 +214,8 @@ const traceWords: Readonly<Record<ContenderAction['kind'], string>> = {
 };
 
 /**
- * Returns whether the lock sends its commands at once. Most locks collect them until the end of the turn of the event
- * loop. Published libraries with ioredis do not, and the answers could already be there at the end of the turn.
+ * Returns whether the lock writes each command to the socket immediately, as third-party libraries on ioredis do. Most
+ * other locks batch their commands until the end of the event loop iteration.
  */
 function sendsAtOnce({ client, options: { profile } }: WorkerTask['strategy']): boolean {
   return client === 'ioredis' && (profile === 'tuned' || profile === 'default');

@@ -13,8 +13,8 @@ const resolutionMs = 10;
 const checkEveryMs = 20;
 const checksPerReport = 5;
 /**
- * If a timer is late, the worker was either busy or paused. It was paused if it used the CPU for less than half of the
- * time.
+ * A late timer means that the worker was either busy or paused. It counts as paused if the process used the CPU for
+ * less than this share of the elapsed time.
  */
 const busyShare = 0.5;
 /** The 99th percentile of the event loop delay is reported only if at least this many delays were recorded. */
@@ -38,9 +38,9 @@ interface Sample {
 }
 
 /**
- * Measures how busy this thread is, until the returned function is called. `pacerThread`: id of the thread that starts
- * operations on time. Null if the run has no such thread. `onBusy` gets the time in ms in which the event loop was busy so far,
- * ten times per second.
+ * Measures how busy this thread is, until the returned function is called.
+ * @param pacerThread ID of the timer thread that starts operations at a fixed rate. Null if there is none.
+ * @param onBusy Called ten times per second with the total time in ms for which the event loop was busy.
  */
 export function watchThread(
   window: Float64Array,

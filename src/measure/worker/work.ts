@@ -36,7 +36,7 @@ export class WorkerRound {
   constructor(
     private readonly task: WorkerTask,
     private readonly port: Port,
-    /** Clients of this round and of earlier ones that gave up, but whose call to the lock has not returned. */
+    /** Clients whose acquire call is still pending after their measurement has ended. Shared by all measurements. */
     private readonly waiting = new Set<Contender>(),
   ) {}
 
@@ -68,7 +68,7 @@ export class WorkerRound {
     }
   }
 
-  /** Records that the lock library ignored the failure of one of its commands. */
+  /** Records an error that the lock did not handle: a rejected command or a broken connection. */
   notHandled(error: Error, isRejection: boolean): void {
     this.#context?.tally.notHandled(error, isRejection);
   }
@@ -128,8 +128,8 @@ export class WorkerRound {
   }
 
   /**
-   * Runs all clients until the run ends. Returns a function that lists the planned operations that no client has
-   * started, by their start times in ms.
+   * Runs all clients until the run ends. Returns a function that lists the start times (in ms) of scheduled operations
+   * that never started.
    */
   async #contend(context: WorkerContext, shape: LoadShape): Promise<(untilMs: number) => readonly number[]> {
     const { task } = this;
@@ -167,7 +167,7 @@ export class WorkerRound {
       this.#cancel.onCancel(() => void backgroundDelay(hungLimitMs).then(resolve)),
     );
     await Promise.race([all, timeLimit]);
-    // A lock that waits by itself cannot be cancelled, so its waiting clients do not hang.
+    // Some locks ignore the wait timeout and cannot be cancelled. Their waiting clients are not reported as hung.
     const waitsByItself = this.task.strategy.claims.honoursWaitTime === false;
     const hung = [...unfinished].filter(({ isWaiting }) => !(waitsByItself && isWaiting));
     if (hung.length > 0) tally.hung(hung.length, hungLimitMs);
@@ -192,7 +192,7 @@ export class WorkerRound {
     };
   }
 
-  /** Pauses this thread, together with the processes that the lock runs in. */
+  /** Pauses this thread, and any child processes that run the lock's code. */
   #block(ms: number): void {
     const { session } = this.#context!;
     session.signalProcesses?.('SIGSTOP');

@@ -45,7 +45,7 @@ export interface WorkerContext {
   readonly recorder: TraceRecorder | null;
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
   readonly expectedUpdates: number[];
-  /** Maximum number of times that a client extends the same lease. Infinity if the lock strategy counts by itself. */
+  /** Maximum number of times that a client extends the same lease. Infinity if the lock enforces its own limit. */
   readonly maxExtensions: number;
   /** Signals that the run ends. Clients then start no new operations. */
   readonly ending: Cancel;
@@ -96,8 +96,8 @@ const noHistory: WorkerContext['writer'] = {
 };
 
 /**
- * Returns a random number generator. Each purpose has its own generator, so a change in one purpose does not affect the
- * random numbers of the others.
+ * Returns a seeded random number generator for one purpose, such as choosing keys. Separate generators keep a change in
+ * one purpose from shifting the random numbers of another.
  */
 export function randomOf({ plan, strategy, measurement, round, index }: WorkerTask, purpose: string): Random {
   return seededRandom(plan.seed, `${strategy.label}, ${measurement} ${round}, worker ${index}, ${purpose}`);
@@ -131,15 +131,18 @@ export function realEnv(task: WorkerTask): StrategyEnv {
  * Gives one client access to the data that the lock protects. The data is in shared memory or in a separate process.
  */
 export interface ContenderResource {
-  /** Returns the data that the lock with this key protects. `grant`: how many times this client got a lock before. */
+  /**
+   * Returns the data that the lock with this key protects.
+   * @param grant Number of times that this client got a lock before.
+   */
   section(key: number, grant: number, fence: bigint | undefined): Resource;
 }
 
 export interface WorkerResource {
   use(contender: number): ContenderResource;
   /**
-   * Reports that a holder begins or stops to use the lock. Returns the time at which the resource received this
-   * message, in ns. Null if all workers run on this machine, because they can then compare their own clocks.
+   * Fetches a timestamp in ns from the process that stores the protected data. Holders call this at the start and end
+   * of a critical section. Null if all workers run on this machine, because they already share a clock.
    */
   readonly visit: (() => Promise<number>) | null;
   /** Closes the connection to the protected data. Call this method when all clients have ended. */
@@ -147,8 +150,8 @@ export interface WorkerResource {
 }
 
 /**
- * Opens the data that the lock protects. `onLost`: called if the connection to this data is lost. The records of this
- * worker are then incomplete.
+ * Opens the data that the lock protects.
+ * @param onLost Called if the connection to the data is lost. The records of this worker are then incomplete.
  */
 export async function openResource(
   { plan, resource, shared }: WorkerTask,

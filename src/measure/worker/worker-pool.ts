@@ -6,11 +6,11 @@ import { fromErrorData } from '../../contract/errors.js';
 import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
 import type { WorkerHandle, StartedWorker } from './start-workers.js';
 
-/** Time for workers to connect, beside the time for loading a user's file. */
+/** Timeout for the workers to connect to the servers. A lock from a user's file gets extra time to load. */
 const connectLimitMs = 15_000;
 /** Time limit for workers to finish their last operations and to send their reports. */
 const stopLimitMs = 10_000;
-/** Like `stopLimitMs`, for workers on other machines, because they also send their records. */
+/** Timeout for remote workers to stop. It is long, because they must also transfer their recorded operations. */
 const remoteStopLimitMs = 120_000;
 /**
  * Time limit for a worker process to send its counters. The limit is short, because a fault may have paused the
@@ -35,13 +35,13 @@ export class WorkerPool {
   readonly #workers: readonly RunningWorker[];
   readonly #listeners = new Set<WorkerListener>();
   #isReady = false;
-  /** The error of a worker whose lock has connected to a server that it may not use. It ends the whole run. */
+  /** Set if the user's lock tried to connect to a server that is not allowed. This error ends the whole run. */
   #refusal: LockbenchError | null = null;
 
   constructor(
     readonly tasks: readonly WorkerTask[],
     startedWorkers: readonly StartedWorker[],
-    /** Called if a worker is lost. `planned`: whether lockbench killed the worker on purpose, to test the lock. */
+    /** Called if a worker fails or is killed. `planned` is true if lockbench killed it to simulate a crash. */
     private readonly onIncident: (text: string, planned?: boolean) => void,
   ) {
     this.#workers = tasks.map((task, i) => this.#start(task, startedWorkers[i]));
@@ -143,7 +143,7 @@ export class WorkerPool {
       if (running.finished) return;
       onFailed(new LockbenchError('WORKER_LOST', `worker ${task.index} failed: ${reason}`));
       finish(reason);
-      // Before that, `ready` throws this error, so an incident would report it twice.
+      // During startup, `ready()` already throws this error, so do not report it a second time.
       if (this.#isReady) this.onIncident(`worker ${task.index} failed: ${reason}`);
     };
     const onMessage = (message: FromWorker): void => {

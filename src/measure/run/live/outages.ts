@@ -1,16 +1,16 @@
-/** Finds the times in which no client got a lock, and asks the servers meanwhile whether they answer. */
+/** Detects outages: periods in which no client got a lock. During an outage, checks which servers still respond. */
 import type { Outage, Plan } from '../../../contract/index.js';
 import type { Observer } from '../../../base/observer.js';
 import { longestFirst } from '../../../base/outages.js';
 import { formatMs } from '../../../base/units.js';
 
-/** The servers are asked after this time in ms without a grant, beside the usual time between two grants. */
+/** The servers get a health check when the next successful acquire is overdue by this time in ms. */
 const suspectMs = 300;
 const askEveryMs = 1000;
 const leastOutageMs = 1000;
-/** If lockbench itself stands still for this time in ms, a missing answer proves nothing. */
+/** If lockbench itself was paused for longer than this time in ms, a failed health check of a server is ignored. */
 const standstillMs = 200;
-/** Workers on other machines report their grants only once per second. */
+/** Extra tolerance in ms for remote workers, because they send their counters only once per second. */
 const remoteLagMs = 1500;
 const mostOutages = 50;
 
@@ -25,7 +25,7 @@ export class OutageWatch {
   #silent = new Set<string>();
   readonly #quietMs: number;
 
-  /** `silentServers` resolves with the names of the servers that do not answer. */
+  /** @param silentServers Runs a health check, and resolves with the names of the servers that do not respond. */
   constructor(
     private readonly plan: Plan,
     private readonly silentServers: () => Promise<readonly string[]>,
@@ -44,12 +44,12 @@ export class OutageWatch {
       return;
     }
     this.#isWaiting = isWaiting;
-    // A planned fault explains itself.
+    // Skip the health check if the run injects faults, because outages are then expected, or if no acquire is overdue.
     if (this.plan.faults.length > 0 || atMs < this.#sinceMs + this.#quietMs + suspectMs) return;
     if (atMs > this.#askedMs + askEveryMs) void this.#ask((this.#askedMs = atMs));
   }
 
-  /** Returns the longest outages, in the order of their times. */
+  /** Ends the monitoring, and returns the longest outages in chronological order. */
   end(atMs: number): readonly Outage[] {
     this.#close(atMs);
     return this.#outages.toSorted((a, b) => a.fromMs - b.fromMs);

@@ -1,4 +1,7 @@
-/** Finds the rate from which on a threshold fails during a ramp. Only percentiles of the waiting time are known so early. */
+/**
+ * Finds the request rate at which a threshold starts to fail while the rate rises (`--rate 50..2000`). Supports only
+ * thresholds on percentiles and the maximum of the waiting time, because other metrics are not known during the run.
+ */
 import { wantedHz } from '../../../base/ramp.js';
 import { judgeFigure, thresholdsFor } from '../../metrics/thresholds.js';
 import type { Plan, RampLimit, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
@@ -7,14 +10,14 @@ import { quantileUs, type Snapshot } from './snapshot.js';
 interface Watched {
   readonly threshold: ThresholdPlan;
   readonly ratio: number;
-  /** The start of the open slice. Null if it is the start of the measurement. */
+  /** Counters at the start of the current time interval. Null for the first interval of the measurement. */
   from: Snapshot | null;
-  /** The start of the slices that have failed in a row until now. */
+  /** Time and request rate at which the threshold began to fail. Reset to null when the threshold is met again. */
   limit: RampLimit | null;
   failures: number;
 }
 
-/** One slow slice can be a disturbance. */
+/** A threshold must fail in this many consecutive time intervals, because one slow interval can be noise. */
 const certainFailures = 2;
 
 export class RampLimits {
@@ -45,7 +48,9 @@ export class RampLimits {
     return this.#watched.some(({ failures }) => failures >= certainFailures);
   }
 
-  /** Judges each slice that has enough samples now. */
+  /**
+   * Checks each threshold against the latencies since its last check. Skips a threshold that has too few new samples.
+   */
   look(first: Snapshot, now: Snapshot): void {
     for (const one of this.#watched) {
       const from = one.from ?? first;

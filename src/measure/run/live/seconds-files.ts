@@ -1,4 +1,7 @@
-/** Writes one row for each second at once, as CSV and as JSON lines, so that other tools can read it and a crash loses nothing. */
+/**
+ * Appends one row of statistics per second to `seconds.csv` and `seconds.jsonl`. Rows are written immediately, so other
+ * tools can follow the run and a crash does not lose them.
+ */
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { csvLine } from '../../../base/csv.js';
@@ -6,7 +9,10 @@ import { wantedHz } from '../../../base/ramp.js';
 import type { RoundSpec } from '../round-spec.js';
 import { quantileUs, type Snapshot } from './snapshot.js';
 
-/** `endsAt`: the time of day of the snapshot `to`. */
+/**
+ * Appends the statistics for the time between two snapshots of the counters.
+ * @param endsAt Wall-clock time of the snapshot `to`.
+ */
 export function writeSecond(folder: string, spec: RoundSpec, from: Snapshot, to: Snapshot, endsAt: Date): void {
   const wanted = wantedHz(spec.plan, from.atMs, to.atMs);
   const row = {
@@ -29,6 +35,6 @@ export function writeSecond(folder: string, spec: RoundSpec, from: Snapshot, to:
     appendFileSync(csv, `${existsSync(csv) ? '' : csvLine(Object.keys(row))}${csvLine(Object.values(row))}`);
     appendFileSync(join(folder, 'seconds.jsonl'), `${JSON.stringify(row)}\n`);
   } catch {
-    // The measurement goes on without its folder. The report says if the results cannot be stored.
+    // Ignore write errors, so that the measurement continues. The report warns if the results cannot be stored.
   }
 }

@@ -1,4 +1,7 @@
-/** The points of the chart over time. Their number is limited, so they need the same memory in a run of any length. */
+/**
+ * Collects the data points for the chart of throughput and latency over time. Long runs use longer intervals, so the
+ * number of points stays limited.
+ */
 import { wantedHz } from '../../../base/ramp.js';
 import type { Plan, SeriesPoint } from '../../../contract/index.js';
 import { quantileUs, type Snapshot } from './snapshot.js';
@@ -9,7 +12,10 @@ const percentiles = [
   ['p99Us', 0.99],
 ] as const;
 
-/** A slice is a row of points that have enough samples for a percentile together. Each of them gets its value. */
+/**
+ * Start of a slice: consecutive chart points that are pooled to have enough samples for a percentile. All points of a
+ * slice show the same value.
+ */
 interface SliceStart {
   readonly snapshot: Snapshot;
   readonly point: number;
@@ -18,7 +24,7 @@ interface SliceStart {
 export class Series {
   readonly points: { -readonly [Field in keyof SeriesPoint]: SeriesPoint[Field] }[] = [];
   #last: Snapshot;
-  /** For each percentile: the start of the last complete slice, and of the open one. */
+  /** For each percentile: where the last complete group of chart points begins, and where the current group begins. */
   readonly #starts: { complete: SliceStart; open: SliceStart }[];
 
   constructor(
@@ -47,7 +53,7 @@ export class Series {
       p90Us: null,
       p99Us: null,
       limitedBy,
-      // The check of the records fills these in.
+      // The violations are filled in after the measurement, from the recorded lock operations.
       violations: 0,
       violationMs: null,
     });
@@ -57,7 +63,9 @@ export class Series {
         this.#starts[at] = { complete: starts.open, open: { snapshot: now, point: this.points.length } };
   }
 
-  /** Adds the last points, which have too few samples, to the slice before them. */
+  /**
+   * Calculates percentiles for the final points, which have too few samples, by merging them with the preceding points.
+   */
   end(): void {
     for (const [at, { complete, open }] of this.#starts.entries())
       if (open.point < this.points.length) this.#fill(at, complete);

@@ -11,10 +11,10 @@ export interface Snapshot {
   readonly failed: number;
   /** Commands that have failed, and errors that the lock has thrown. */
   readonly errors: number;
-  /** Number of times in `response`. */
+  /** Number of samples in the histogram `response`. */
   readonly responses: number;
   readonly response: Float64Array;
-  /** For each worker: the time in which its event loop was busy. */
+  /** For each worker: the total time for which its event loop was busy. */
   readonly busyMs: readonly number[];
 }
 
@@ -39,12 +39,15 @@ export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): S
   };
 }
 
-/** Returns how many times a quantile needs. The quantile 1 is the maximum. */
+/**
+ * Returns the minimum number of samples for a quantile, such as 1000 for `ratio` 0.99. The maximum (1) needs one
+ * sample.
+ */
 export function samplesFor(ratio: number): number {
   return ratio === 1 ? 1 : Math.round(minSamplesAbove / (1 - ratio));
 }
 
-/** Returns a quantile of the response times between two snapshots, in us. Null if there are too few of them. */
+/** Returns a quantile of the response times between two snapshots, in us. Null if there are too few samples. */
 export function quantileUs(from: Snapshot, to: Snapshot, ratio: number): number | null {
   const count = to.responses - from.responses;
   if (count < samplesFor(ratio)) return null;

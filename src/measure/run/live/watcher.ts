@@ -1,4 +1,7 @@
-/** Follows a measurement while it runs: for the terminal, for the files with each second, and for the chart over time. */
+/**
+ * Samples the workers' counters during a measurement. The samples feed the progress display, the per-second files and
+ * the chart over time.
+ */
 import { nowNs, wallClockIn } from '../../../base/clock.js';
 import type { MachineTick } from '../../../base/observer.js';
 import { wantedHz } from '../../../base/ramp.js';
@@ -23,17 +26,19 @@ import { liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './
 
 const maxPoints = 120;
 const leastIntervalMs = 250;
-/** The terminal shows the figures of so many seconds, and the rates of more. */
+/** The progress display calculates latencies and errors from about this many recent seconds. */
 const recentSeconds = 5;
 const curveSeconds = 16;
 
-/** Everything that exists only after the start of the measurement. */
+/** State that is created when the warm-up ends and the measurement begins. */
 interface Open {
-  /** Has no grants and no response times. */
+  /**
+   * Counters at the start of the measurement. The number of acquired locks and the latency histogram are set to zero.
+   */
   readonly first: Snapshot;
   readonly startedAt: Date;
   readonly series: Series;
-  /** The snapshots at the ends of the last seconds. */
+  /** One snapshot of the counters for each of the last few seconds, the oldest first. */
   readonly seconds: Snapshot[];
   usage: UsageSample;
   shownMs: number;
@@ -65,16 +70,19 @@ export class Watcher {
     return this.#control.words[controlIndex.doubleGrants];
   }
 
-  /** True if a ramp has reached a rate at which a threshold fails. */
+  /** True if the rising request rate has reached a level at which a threshold fails. */
   get isPastLimit(): boolean {
     return this.ramp?.hasFailed === true;
   }
 
-  /** Must be called at short intervals. */
+  /**
+   * Samples the counters, and updates the progress display, files and chart when they are due. Call it at short
+   * intervals.
+   */
   look(): void {
     const { window } = this.#control;
     const now = nowNs();
-    // `end` adds the last figures, when all workers have sent them.
+    // Sample only during the measurement. `end()` takes the final sample, after all workers have sent their counters.
     if (now < window[windowIndex.openNs] || now >= window[windowIndex.closeNs]) return;
     const atMs = (now - window[windowIndex.openNs]) / 1e6;
     const open = (this.#open ??= this.#begin(atMs));
@@ -88,10 +96,10 @@ export class Watcher {
     const snapshot = takeSnapshot(this.#workers, atMs);
     if (isSecondDue) {
       this.#addSecond(open, snapshot);
-      // Not in `end`, because one fast request in the short rest of the last second would cancel a limit.
+      // Check thresholds only at full seconds. In the short last interval, one fast request could hide a failure.
       this.ramp?.look(open.first, snapshot);
     }
-    // The last point must not be very short, because its rate would be random.
+    // Skip a chart point close to the end, because the final interval would be too short for a reliable rate.
     if (isPointDue && atMs < this.spec.plan.durationMs - this.#intervalMs / 2) this.#addPoint(open, snapshot);
     if (isTickDue) this.#show(open, snapshot);
   }
@@ -160,7 +168,7 @@ export class Watcher {
       totalMs: operations === null ? durationMs : null,
       ...(operations === null ? {} : { done: Math.min(now.grants, operations), total: operations }),
       grants: now.grants,
-      // Other machines send their figures only once per second.
+      // Average over more seconds if the workers are remote, because they send their counters only once per second.
       rateHz: rateHzOf(machines === null ? (open.seconds.at(-2) ?? recent) : recent, now),
       ...(wanted === null ? {} : { wantedHz: wanted }),
       p50Us: quantileUs(recent, now, 0.5),

@@ -33,7 +33,10 @@ interface RemoteResource {
 }
 
 interface ContenderResource {
-  /** Returns the data that the lock with this key protects. `grant`: how many times this client got a lock before. */
+  /**
+   * Returns the data that the lock with this key protects.
+   * @param grant Number of times that this client got a lock before.
+   */
   section(key: number, grant: number, fence: bigint | undefined): RemoteResource;
 }
 
@@ -64,8 +67,8 @@ class ResourceClient {
   }
 
   /**
-   * Reports that a holder begins or stops to use the lock. Returns the time at which the process received this message,
-   * in ns. All holders get their times from this one clock, also if they run on different machines.
+   * Fetches a timestamp in ns from the process that stores the protected data. Holders call this at the start and end
+   * of a critical section, so that holders on different machines are compared on one clock.
    */
   async visit(): Promise<number> {
     return (await this.#request(visitFrame))!;
@@ -119,7 +122,10 @@ function lost(reason: string): LockbenchError {
   );
 }
 
-/** Connects to the process that keeps the protected data. `onLost`: called if the connection is lost unexpectedly. */
+/**
+ * Connects to the process that stores the protected data.
+ * @param onLost Called if the connection is lost unexpectedly.
+ */
 export async function connectResource(
   address: ResourceAddress,
   onLost: (error: LockbenchError) => void,

@@ -1,8 +1,8 @@
 /**
- * Binary messages between workers and the process that keeps the protected data. All numbers are little-endian.
- * A holder that enters or leaves sends only its id and the kind, and gets the time of this process in ns as value.
+ * Binary messages between workers and the process that stores the protected data. All numbers are little-endian.
  * Request, 40 bytes: id u32, kind u8, unused u8, contender u16, key u32, grant u32, item f64, value f64, fence i64.
  * Answer, 16 bytes: id u32, refused u32, value f64.
+ * A timestamp request (`visit`) sets only id and kind. The value of its answer is the time of that process in ns.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { resourceOps } from '../../../contract/index.js';
@@ -31,7 +31,7 @@ export function isHello(bytes: Buffer, at: number, pass: Uint8Array): boolean {
   return bytes[at + 4] === kinds.hello && timingSafeEqual(bytes.subarray(at + 8, at + 8 + passBytes), pass);
 }
 
-/** A holder reports that it enters or leaves. */
+/** Builds a request for a timestamp. A lock holder sends it at the start and at the end of its critical section. */
 export function visitFrame(id: number): Buffer {
   const frame = Buffer.alloc(requestBytes);
   frame.writeUInt32LE(id, 0);

@@ -1,6 +1,7 @@
 /**
- * Stores the data that the lock protects. Refuses operations whose fencing token is lower than the highest token so
- * far, because they come from a previous holder of the lock. Source: Kleppmann, "How to do distributed locking" (2016).
+ * Stores the data that the lock protects. With fencing, it refuses an operation whose token is lower than the highest
+ * token so far, because the operation comes from a previous holder.
+ * Source: Kleppmann, "How to do distributed locking" (2016).
  */
 import { resourceOps, type Fencing } from '../../../contract/index.js';
 
@@ -8,7 +9,7 @@ export interface Operation {
   readonly write: boolean;
   readonly key: number;
   readonly contender: number;
-  /** Number of the grant: how many times the client got a lock before. */
+  /** Number of times that the client got a lock before. */
   readonly grant: number;
   readonly item: number;
   /** The value to write. Ignored if the operation is a read. */
@@ -46,7 +47,7 @@ export class Ledger {
     }
     const stored = state.items.get(operation.item) ?? 0;
     if (!operation.write) return { op: resourceOps.read, value: stored };
-    // Each value stands for a piece of work, such as an invoice, and the values only grow.
+    // Simulate a unique constraint. Values are increasing IDs, such as invoice numbers, so an old value is a duplicate.
     if (this.fencing === 'unique' && operation.value <= stored) return refusedWrite;
     state.items.set(operation.item, operation.value);
     return { op: resourceOps.write, value: operation.value };

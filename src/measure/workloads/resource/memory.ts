@@ -1,6 +1,6 @@
 /**
- * The data that the lock protects, as one number for each key in shared memory. A separate process would be slower, but
- * could refuse writes of a previous lock holder.
+ * Stores the data that the lock protects in shared memory, as one number per key. This is faster than a separate
+ * process, but does not support fencing tokens.
  */
 import type { Resource } from '../../../contract/index.js';
 

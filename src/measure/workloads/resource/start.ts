@@ -36,8 +36,9 @@ export interface ResourceProcess {
 }
 
 /**
- * Starts the process that keeps the protected data. `onLost`: called if the process ends before `stop` was called.
- * `publicHost`: address of this machine for workers on other machines. Null if there are none.
+ * Starts the process that stores the data that the lock protects.
+ * @param onLost Called if the process ends before `stop` was called.
+ * @param publicHost Address of this machine for remote workers. Null if there are none.
  */
 export async function startResource(
   folder: string | null,
