@@ -32,9 +32,7 @@ export interface EtcdOptions {
  * request that times out.
  */
 const recoversMs = 3_000;
-/**
- * Number of attempts to release a lock. One is not enough, because etcd does not answer while it elects a new leader.
- */
+/** Number of attempts to release a lock. A single attempt fails if etcd is electing a new leader at that moment. */
 const releaseTries = 3;
 
 type HeldLease = Lease & { readonly place: EtcdQueuePlace };
@@ -163,7 +161,7 @@ export default {
       expires: true,
       ownerRelease: true,
       toleratesDown: Math.floor((nodes - 1) / 2),
-      // Locks are safe as long as most servers keep their data.
+      // No lock is lost as long as a majority of the servers keeps its data.
       toleratesLoss: Math.floor((nodes - 1) / 2),
       fences: true,
       ...(nodes > 1 ? { recoversMs } : {}),

@@ -31,8 +31,9 @@ export function replicasNeeded(options: FailoverOptions, topology: Pick<Topology
 }
 
 /**
- * Sends a command and waits until enough replicas have confirmed the change. If too few replicas confirm in time, sends
- * the command `undo`. Uses a separate connection, because the Redis command WAIT blocks a connection.
+ * Sends a command to the primary, and waits until `needed` replicas have confirmed it. Uses a separate connection,
+ * because the Redis command WAIT blocks its connection.
+ * @param undo Command that reverts the change if too few replicas confirm it in time.
  */
 async function acknowledged(
   node: RedisNode,
@@ -76,8 +77,8 @@ async function acknowledged(
 }
 
 /**
- * `toleratesLoss` is 0, because the replicas copy everything from the primary. If the primary restarts without its
- * data, the replicas delete their data too.
+ * The guarantees of this lock. It tolerates no data loss, even with replicas: if the primary restarts empty, the
+ * replicas copy that state and lose their locks too.
  */
 const claims: Claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
 

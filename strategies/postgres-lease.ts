@@ -1,7 +1,7 @@
 /**
- * A lease in a row of a PostgreSQL table: its owner, its end, and a fencing token that only grows. One statement takes the
- * lock, so it does not matter which connection sends the next one, also behind a pooler. The row stays after a release,
- * because the token would otherwise start again. ShedLock and many home-made locks work like this.
+ * A lock that is stored in a row of a PostgreSQL table, like ShedLock and many home-made locks. The row has an owner,
+ * an expiry time and a fencing token. Each operation is a single statement, so the lock also works behind a connection
+ * pooler. The row stays after a release, because the fencing token would otherwise start at 1 again.
  */
 import type {
   AcquireOutcome,
@@ -27,9 +27,10 @@ interface LeaseOptions {
   readonly maxExtensions: number;
 }
 
-/** Two clients that create the table at the same time get one of these errors, although the table then exists. */
+/** SQLSTATE codes that mean another client created the table concurrently. They are harmless: the table exists. */
 const alreadyThere = /^(23505|42710|42P07)$/;
-// `clock_timestamp()` is the time at which the row is free. `now()` would be the time before a wait for another client.
+// SQL for the lease's expiry time. `now()` would be too early, because it is fixed when the transaction starts, which
+// can be before a wait for another client's row lock.
 const end = `clock_timestamp() + $3::float8 * interval '1 millisecond'`;
 
 function statementsFor(table: string) {
@@ -116,7 +117,10 @@ class LeaseSession implements LockSession {
     return { kind: 'lost' };
   }
 
-  /** Sends a release until PostgreSQL answers, because the lock may be held although nobody uses it. */
+  /**
+   * Retries a release in the background until PostgreSQL answers or the lease ends. Otherwise, an unused lock could
+   * block other clients.
+   */
   #releaseLater({ key, token, validUntilMs }: Pick<Grant, 'key' | 'token' | 'validUntilMs'>): void {
     const release = async (): Promise<void> => {
       for (let retry = 1; !this.#isClosed && this.env.nowMs() < validUntilMs; retry += 1) {

@@ -60,8 +60,8 @@ class FairSession extends RedlockSession {
 }
 
 /**
- * Promises that clients get the lock in order of arrival (`fifo`), except if two clients can hold the lock at the same
- * time. This is possible if the quorum is smaller than a majority.
+ * Returns the lock's guarantees: those of Redlock, plus first-come-first-served order (`fifo`). The order is not
+ * guaranteed if the quorum is smaller than a majority, because two clients can then hold the lock.
  */
 function judge(options: FairOptions, topology: Topology): Judgement {
   const judgement = redlock.judge({ ...options, fanout: 'parallel' }, topology);

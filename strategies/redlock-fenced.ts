@@ -25,7 +25,10 @@ class FencedSession extends RedlockSession {
   }
 }
 
-/** Uses twice the timeout of a node, because an acquire may need two requests to each node. */
+/**
+ * Returns the lock's guarantees: those of Redlock, plus fencing tokens. The minimum TTL allows for two timeouts,
+ * because an acquire may need two requests to each server.
+ */
 function judge(options: RedlockOptions, topology: Topology): Judgement {
   const judgement = redlock.judge({ ...options, nodeTimeout: 2 * options.nodeTimeout }, topology);
   if ('refused' in judgement) return judgement;

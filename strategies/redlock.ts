@@ -40,7 +40,7 @@ export interface RedlockOptions {
   readonly maxExtensions: number;
 }
 
-/** Fixed part of the reserve for differences between clocks. The value is the same as in antirez/redlock-rb. */
+/** Fixed part of the safety margin for clock drift. The value is the same as in antirez/redlock-rb. */
 const driftFloorMs = 2;
 
 export interface Taken extends Tally {
@@ -166,8 +166,8 @@ function quorumOf(options: RedlockOptions, nodes: number): number {
 }
 
 /**
- * Describes what the lock promises. Example: with 5 servers and a quorum of 3, two clients always need the vote of at
- * least one common server. Both can hold the lock only if this server loses its data.
+ * Returns the lock's guarantees for the given servers. Example: with 5 servers and a quorum of 3, any two quorums share
+ * a server. Two clients can hold the lock only if that server loses its data.
  */
 function judge(options: RedlockOptions, topology: Topology): Judgement {
   const quorum = quorumOf(options, topology.nodes);

@@ -1,6 +1,6 @@
 /**
- * A lock on one Redis server that clients get in order of arrival. If a waiting client crashes or does not respond for
- * 40 % of its TTL, it loses its position in the queue. See strategies/fair-queue/fair-queue.ts.
+ * A lock on one Redis server that clients get in order of arrival. A waiting client loses its position in the queue if
+ * it sends no heartbeat for 40 % of its TTL (at least 100 ms, at most 2 s). See strategies/fair-queue/fair-queue.ts.
  */
 import type {
   AcquireOutcome,

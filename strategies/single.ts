@@ -53,7 +53,6 @@ export interface LockCommands {
   /** Reads the fencing token from the reply of `take`. Missing if the lock has no fencing tokens. */
   fenceOf?(reply: Reply): bigint;
   prolong(command: Command): Promise<Answer>;
-  /** Returns the command that extends the lease. */
   extendCommand(key: string, token: string, ttlMs: number): Command;
   /** Returns the command that releases the lock. The server replies with 1 if the client still held the lock. */
   releaseCommand(key: string, token: string): Command;

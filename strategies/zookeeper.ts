@@ -49,7 +49,7 @@ const unreachable = { kind: 'refused', why: 'unreachable' } as const;
  */
 const createTries = 3;
 /**
- * Time limit for a connection, as a multiple of the timeout for one answer. Connecting takes longer, because the
+ * Timeout for connecting, as a multiple of the request timeout. Connecting takes longer than a request, because the
  * servers may have to elect a leader first.
  */
 const connectTimeouts = 4;
@@ -129,8 +129,8 @@ class ZookeeperLocks implements LockSession {
   }
 
   /**
-   * Looks for a node that may exist, because ZooKeeper did not answer the request to create it. The client finds the
-   * node by its token, which is part of the name (as in Apache Curator, CURATOR-79).
+   * Finds this client's node after ZooKeeper did not answer the request to create it. The node's name contains the
+   * client's token (as in Apache Curator, CURATOR-79). Returns null if the node is not found in time.
    */
   async #findAgain(
     { session, owed }: OpenSession,
@@ -306,8 +306,7 @@ function judge(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrateg
       expires: true,
       ownerRelease: true,
       toleratesDown: minority,
-      // The value is 0, because a server that has lost its data could form a majority with another server that does not
-      // have the newest locks yet.
+      // No server may lose its data. An empty server could form a majority with servers that lack the newest locks.
       toleratesLoss: 0,
       fences: true,
       lease: 'session',

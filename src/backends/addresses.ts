@@ -7,7 +7,10 @@ import { backendNames, backends } from './registry.js';
 
 export const addressOptions = backendNames.filter((name) => backends[name].parseAddresses !== undefined);
 
-/** Returns the server addresses from the options, grouped by backend. Throws BAD_ARGUMENT if an option is invalid. */
+/**
+ * Returns the server addresses from command-line options such as `--etcd`, grouped by backend (the kind of server).
+ * Throws BAD_ARGUMENT if an option is invalid.
+ */
 export function addressesOf(raw: Readonly<Record<string, string>>): Addresses<NodeEndpoint> {
   const found: [string, readonly NodeEndpoint[]][] = [];
   for (const backend of addressOptions) {
@@ -27,7 +30,7 @@ export function withoutPassword(endpoint: NodeEndpoint): NodeEndpoint {
   return { ...others, sentinel: { ...sentinel, sentinels: sentinel.sentinels.map(withoutPassword) } };
 }
 
-/** Adds the login from the environment variables of this machine. */
+/** Returns the endpoint with the credentials from this machine's environment variables, such as PGPASSWORD. */
 export function withLogin(
   backend: BackendName,
   { sentinel, ...endpoint }: NodeEndpoint,

@@ -1,4 +1,7 @@
-/** One line for each backend. The exported name is the name of the backend, and of its option for addresses. */
+/**
+ * Lists the supported kinds of server (backends). The exported name is also the name of the command-line option for the
+ * addresses of such servers, as in `--etcd`.
+ */
 export { default as etcd } from './etcd/etcd.js';
 export { default as postgres } from './postgres/postgres.js';
 export { default as redis } from './redis/redis.js';

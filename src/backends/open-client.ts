@@ -1,4 +1,4 @@
-/** Connects to the servers of a backend. Each client library is imported only when it is needed. */
+/** Opens the client connections that a lock uses. Each client library is imported only when it is needed. */
 import type { PortName, StrategyPlan } from '../contract/index.js';
 import { once } from '../base/once.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
@@ -16,8 +16,9 @@ type ClientChoice = Pick<StrategyPlan, 'backend' | 'library' | 'client'> &
   Partial<Pick<StrategyPlan, 'topology' | 'env'>>;
 
 /**
- * Libraries get the original client objects of ioredis or node-redis. Those for other servers bring their own client. A
- * user's lock module takes only the addresses from the port `library`.
+ * Returns the kind of client that a lock gets. Third-party Redis locks get 'library': plain ioredis or node-redis
+ * objects. A user's lock with `--env` also gets 'library', but uses only the server addresses. All other locks get
+ * lockbench's client for their backend.
  */
 function portOf({ backend, library, env }: ClientChoice): PortName {
   return env !== undefined || (library !== null && backend === 'redis') ? 'library' : backend;

@@ -55,16 +55,13 @@ export async function openServers(name: BackendName, settings: ServerSettings): 
 
 type DesignWithServers = Pick<StrategyPlan, 'backend'> & { readonly topology: Topology };
 
-/**
- * Gives access to the servers of a run. Each backend, such as Redis or etcd, is prepared when it is needed for the
- * first time.
- */
+/** Provides the servers for a benchmark run. Each backend, such as Redis or etcd, is set up on first use. */
 export class ServerHosts {
   readonly #open = new Map<BackendName, Promise<ServerHost>>();
 
   constructor(private readonly settings: ServerSettings) {}
 
-  /** Returns the object that starts the servers of this backend. The first call for a backend creates the object. */
+  /** Returns the `ServerHost` that provides the servers of a backend, such as Redis. Creates it on the first call. */
   hostFor(name: BackendName): Promise<ServerHost> {
     let host = this.#open.get(name);
     if (host === undefined) this.#open.set(name, (host = openServers(name, this.settings)));
@@ -77,7 +74,7 @@ export class ServerHosts {
   }
 
   /**
-   * Prepares the servers for all lock designs, so that a missing server program is reported before the measurement
+   * Sets up the backends that the given locks need, so that a missing server program is reported before the benchmark
    * starts.
    */
   async all(designs: readonly DesignWithServers[]): Promise<readonly ServerHost[]> {

@@ -1,6 +1,7 @@
 /**
- * Decides whether a user's lock may use servers that lockbench has not named. The main process stores its decision in an
- * environment variable, because the lock runs in other processes and threads.
+ * Decides whether a user's lock may connect to unexpected servers, which lockbench did not assign to it. This protects
+ * real databases from test load. The main process stores the decision in an environment variable, because the lock runs
+ * in other processes and threads.
  */
 import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
 import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../base/user-code/connections.js';
@@ -10,15 +11,17 @@ import { backends } from './registry.js';
 export interface OtherServer {
   /** `host:port`, or the path of a Unix socket. */
   readonly address: string;
-  /** Null if it is unknown. */
+  /** Protocol that the client speaks on this connection. Null if it was not recognised. */
   readonly protocol: BackendName | null;
 }
 
 export interface Permission {
   /**
-   * - all: the user has set `--allow-other-servers`
-   * - announced: the lock may connect after a message, except to another server of its own backend if `--env` is set
-   * - known: a user at a terminal has not been asked, so the lock may connect only to the addresses in `known`
+   * Policy for connections to servers that lockbench did not assign to the lock:
+   * - all: every server is allowed (`--allow-other-servers`)
+   * - announced: lockbench prints a notice and allows it. Exception: with `--env`, a second server of the lock's own
+   *   kind, such as another Redis, is refused
+   * - known: like `announced`, but only for the addresses in `known`
    */
   readonly allows: 'all' | 'announced' | 'known';
   /** Addresses that lockbench has already shown to the user. */
@@ -27,7 +30,7 @@ export interface Permission {
 
 const variable = 'LOCKBENCH_OTHER_SERVERS';
 
-/** Sets the permission for all processes and threads that start later. */
+/** Sets which unexpected servers a user's lock may connect to. Processes and threads that start later inherit it. */
 export function setPermission(permission: Permission): void {
   process.env[variable] = JSON.stringify(permission);
 }
@@ -40,13 +43,16 @@ function currentPermission(): Permission {
 export interface OwnLock {
   readonly label: string;
   readonly backend: BackendName;
-  /** The variables of `--env`. */
+  /** Environment variables through which lockbench passes the server address to the lock (option `--env`). */
   readonly env?: readonly string[];
 }
 
 const allowAdvice = 'To put this load on that server anyway, add --allow-other-servers.';
 
-/** Returns the error for a server of the lock's backend that is not the one in the variables of `--env`. Null for all others. */
+/**
+ * Returns an error if a lock ignores the address that lockbench passed with `--env`, and connects to another server of
+ * the same kind, such as another Redis. Otherwise returns null.
+ */
 export function wrongServerError(
   { label, backend, env = [] }: OwnLock,
   { address, protocol }: OtherServer,
@@ -73,7 +79,7 @@ export function notAllowedError({ label }: OwnLock, addresses: readonly string[]
   );
 }
 
-/** Returns the message that comes before the first byte to other servers. */
+/** Returns the notice that the user sees before a lock first sends data to unexpected servers. */
 export function announcement({ label, env = [] }: OwnLock, servers: readonly OtherServer[]): string {
   const addresses = servers.map(({ address }) => address);
   const isPostgres = servers.every(({ protocol }) => protocol === 'postgres');
@@ -84,19 +90,22 @@ export function announcement({ label, env = [] }: OwnLock, servers: readonly Oth
 export interface GuardSetup {
   readonly lock: OwnLock;
   readonly topology: Pick<Topology, 'kind'>;
-  /** Returns the servers that lockbench has named, and those that it uses itself. */
+  /** Returns the expected servers: those that lockbench assigned to the lock, and those that it uses itself. */
   named(): readonly Connected[];
   announce(text: string): void;
-  /** Called in place of sending. The connection then stays silent. */
+  /** Called when a connection to a forbidden server is blocked. That connection never sends any data. */
   refuse(error: LockbenchError): void;
 }
 
-/** Applies the permission to all later connections of this process or thread. Returns the addresses that are used. */
+/**
+ * Checks every socket that this process or thread opens from now on, and blocks data to servers that the lock may not
+ * use. Returns a live set of all addresses to which connections were attempted.
+ */
 export function guardConnections({ lock, topology, named, announce, refuse }: GuardSetup): ReadonlySet<string> {
   const { allows, known } = currentPermission();
   const shown = new Set(known);
   const used = new Set<string>();
-  // Sentinels and the nodes of a cluster tell a client the addresses of further servers.
+  // With Redis Sentinel or Redis Cluster, a client legitimately discovers more server addresses at run time.
   const learnsAddresses = topology.kind === 'sentinel' || topology.kind === 'redis-cluster';
   watchConnections((address, socket) => {
     const addresses = named().map(addressOf);

@@ -1,11 +1,11 @@
-/** Finds the description of a backend by its name, or by the names of environment variables. */
+/** Looks up a backend (a kind of server, such as Redis or etcd) by its name, or by environment variable names. */
 import type { BackendName } from '../contract/index.js';
 import * as all from './all.js';
 import type { Backend, ServerAddress } from './shared/backend.js';
 
 export const backends: { readonly [Name in BackendName]: Backend<Name> } = all;
 
-/** Redis comes first, because it is the default. */
+/** Names of all backends. Redis comes first, because it is the default. */
 export const backendNames = [...new Set(['redis', ...Object.keys(all).sort()])] as readonly BackendName[];
 
 /** Returns an address as the clients of a backend expect it, such as `redis://127.0.0.1:6379`. */
@@ -14,7 +14,7 @@ export function serverUrl(address: ServerAddress, backend: BackendName = 'redis'
   return backends[backend].url(address, `${host.includes(':') ? `[${host}]` : host}:${port}`);
 }
 
-/** Returns the backend that the names of environment variables suggest, or null if they suggest none. */
+/** Guesses the kind of server from environment variable names: `REDIS_URL` gives 'redis'. Null if no name matches. */
 export function backendOfVariables(names: readonly string[]): BackendName | null {
   const matching = (field: 'variableNames' | 'generalVariableNames'): BackendName | undefined =>
     backendNames.find((backend) => names.some((name) => backends[backend][field]?.test(name)));

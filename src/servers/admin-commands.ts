@@ -33,21 +33,21 @@ export interface AdminCommands {
   /** Rejects if the server does not answer. */
   ping(admin: Admin): Promise<unknown>;
   /**
-   * Returns whether a client holds the lock with this name, according to this server. If the server stores the tokens
-   * of the holders, only the holder with `token` counts. If `token` is null, every holder counts.
+   * Returns whether this server has a record that the named lock is held.
+   * @param token Counts only the holder with this owner token, if the server stores tokens. Null counts any holder.
    */
   storesLock(name: string, token: string | null, admin: Admin): Promise<boolean>;
   /** Returns the version of the server, and the settings that affect performance or durability. */
   facts(admin: Admin): Promise<Omit<ServerFacts, 'name'>>;
   /** Returns the CPU time in ms that the server has used since its start. NaN if the server does not report it. */
   cpuMs(admin: Admin): Promise<number>;
-  /** Returns how the server changes the lease that a client asks for. Missing if it grants every lease as requested. */
+  /** Returns the server's limits and rounding for lease durations. Missing if it grants every duration as requested. */
   leaseRules?(admin: Admin): Promise<LeaseRules>;
   /** Returns whether this server is the leader of its cluster. Only etcd and ZooKeeper have a leader. */
   leads?(admin: Admin): Promise<boolean>;
   /**
-   * Starts to watch a server for restarts and for changes by other users. Most backends write the test key `key` for
-   * this purpose.
+   * Starts to watch a server for restarts and for data that other programs delete.
+   * @param key Name for a test key, whose disappearance reveals data loss. PostgreSQL does not use it.
    */
   openChangeDetector(key: string, admin: () => Promise<Admin>): Promise<ChangeDetector>;
   /**
@@ -55,7 +55,7 @@ export interface AdminCommands {
    * returned instead. Rejects with NO_PERMISSION if the server does not allow the search.
    */
   keysWith(prefix: string, admin: Admin): Promise<readonly string[]>;
-  /** Rejects with NO_PERMISSION if the server does not allow the search or the deletion. */
+  /** Deletes the keys that start with `prefix`. Rejects with NO_PERMISSION if the server forbids this. */
   removeKeysWith(prefix: string, admin: Admin): Promise<void>;
 }
 
@@ -63,14 +63,17 @@ export interface Disturbances {
   /** Events during the run that make its results invalid. Example: "primary was restarted" */
   readonly changes: readonly string[];
   /**
-   * Events that may explain why a lock failed, so that the lock design is not blamed. Example: "primary did not answer
-   * for 2.5 s"
+   * Events that may explain why a lock failed, without being the lock's fault. Example: "primary did not answer for 2.5
+   * s"
    */
   readonly doubts: readonly string[];
 }
 
 export interface DetectedChange {
-  /** Returns a text for the report, such as "primary was restarted". `server`: name of the server */
+  /**
+   * Returns a sentence for the report, such as "primary was restarted".
+   * @param server Name of the affected server.
+   */
   describe(server: string): string;
   readonly kind: keyof Disturbances;
 }
@@ -78,8 +81,8 @@ export interface DetectedChange {
 /** Detects whether a server was restarted, or whether other users changed its data. */
 export interface ChangeDetector {
   /**
-   * Returns what has happened to the server, or null if nothing has changed. Rejects if the server does not answer. If
-   * `isLast` is true, the check takes longer, but detects more changes.
+   * Checks the server, and returns the detected change or null. Rejects if the server does not answer.
+   * @param isLast True for the final check, which may take longer and detect more.
    */
   look(isLast: boolean): Promise<DetectedChange | null>;
   remove(): Promise<void>;

@@ -26,35 +26,38 @@ export interface BackendServers {
   /** Waits until the servers can work together, for example until all replicas are connected to the primary. */
   settle?(fleet: Fleet): Promise<void>;
   /**
-   * Checks that external servers have the expected roles, such as "primary" and "replica". May write only test keys
-   * under the key prefix of the run.
+   * Checks that user-provided servers have the expected roles, such as primary and replica. An implementation may write
+   * only test keys, and only under lockbench's key prefix.
    */
   verify?(fleet: Fleet, sentinels: Fleet, settings: ServerSettings): Promise<void>;
   /**
-   * Finds out how clients must use an external server, and returns its endpoint with this information. Rejects if the
-   * locks of this run cannot use the server.
+   * Inspects a user-provided server, for example to detect a connection pooler, and adds the results to its endpoint.
+   * Rejects if the selected locks cannot work on this server.
    */
   inspect?(endpoint: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint>;
   roleOf?(sentinels: Fleet, fleet: Fleet): Promise<SentinelRole>;
   /**
-   * Shows a message if another lockbench run uses the same servers. Returns null if `settings.note` is missing, because
-   * there is then no way to show a message.
+   * Returns a watcher that warns if another lockbench process uses the same servers. Returns null if `settings` has no
+   * `note` function to show the warning.
    */
   watchOtherRuns?(settings: ServerSettings): { join(fleet: Fleet): Promise<void>; close(): void } | null;
   unavailable(details: string): LockbenchError;
 }
 
 /**
- * Starts a relay between two servers of a cluster. `upstream` is the address of the server with the index `to`. Returns
- * the address to which the server with the index `from` must connect.
+ * Starts a TCP proxy between two servers of a cluster, so that faults can be injected into their connection. Returns
+ * the address of the proxy.
+ * @param from Index of the server that will connect to the proxy.
+ * @param to Index of the server to which the proxy forwards.
+ * @param upstream Real address of the server `to`.
  */
 export type RelayPeers = (from: number, to: number, upstream: Endpoint) => Promise<Endpoint>;
 
 export interface Processes {
   readonly adminCommands: AdminCommands;
   /**
-   * Returns how to start each server: one program for each role in `roles`, in the same order. With `relayPeers`, the
-   * servers of a ZooKeeper cluster connect to each other through relays.
+   * Returns how to start each server: one program for each entry of `roles`, in the same order.
+   * @param relayPeers Routes the connections between the servers through proxies. Used only by ZooKeeper.
    */
   programs(roles: readonly Role[], runFolder: string, relayPeers?: RelayPeers): Promise<readonly ServerProgram[]>;
 }
@@ -62,9 +65,7 @@ export interface Processes {
 export interface Containers {
   readonly adminCommands: AdminCommands;
   readonly image: string;
-  /**
-   * Text for error messages that tells the user how to choose another image. Example: "BENCH_ETCD_IMAGE names another"
-   */
+  /** Hint for error messages on how to choose another Docker image. Example: "To use another image, set --image" */
   readonly otherImage: string;
   /** Port on which the server listens inside the container. */
   readonly port: number;
@@ -99,16 +100,15 @@ export interface ServerSettings {
   readonly external?: Addresses<NodeEndpoint>;
   readonly keyPrefix: string;
   /**
-   * `keyPrefix` as it appears on the server if a lock library adds its own text before each key. Example:
-   * "mutex:lockbench:"
+   * Variants of the key prefix for lock libraries that prepend their own text to each key. Example: "mutex:lockbench:"
    */
   readonly otherKeyPrefixes?: readonly string[];
-  /**
-   * Prefixes of all keys that lockbench writes, in this run and in other runs. Used to find other runs on the same
-   * servers.
-   */
+  /** Key prefixes that all lockbench processes have in common. Used to detect another lockbench on the same servers. */
   readonly sharedKeyPrefixes?: readonly string[];
-  /** The clients of this run. PostgreSQL needs a connection for each of them. Default: no clients */
+  /**
+   * The number of clients and the locks that the benchmark will use. Needed, for example, to check that PostgreSQL
+   * allows enough connections. Default: no clients
+   */
   readonly clients?: Pick<Plan, 'workers' | 'contenders'> & {
     readonly ttlMs?: number;
     readonly strategies: readonly (Pick<StrategyPlan, 'backend' | 'label' | 'claims'> &
@@ -126,8 +126,8 @@ export function prefixesOf({
 }
 
 /**
- * Returns whether the run measures a lock of lockbench on this backend. Such a lock has the same permissions as
- * lockbench, but a user's own lock may log in by itself.
+ * Returns whether the benchmark includes one of lockbench's built-in locks on this backend. Built-in locks connect with
+ * lockbench's own credentials, but a user's lock may bring its own.
  */
 export function hasBuiltInLock({ clients }: ServerSettings, name: BackendName): boolean {
   return clients?.strategies.some(({ backend, file = null }) => backend === name && file === null) ?? false;

@@ -70,7 +70,7 @@ export class ContainerHost implements ServerHost {
 }
 
 /**
- * Creates the error for sentinels in containers. They do not work there, because they report addresses that are valid
+ * Creates the error for Redis Sentinel or Redis Cluster in containers. Both would give clients addresses that are valid
  * only inside the container network.
  */
 function notInContainers(what: string): LockbenchError {

@@ -1,6 +1,6 @@
 /**
- * Detects restarts and deleted keys on servers that lockbench did not start. Both can break any lock, so the lock
- * design is not to blame. During a run, lockbench checks a test key on each server four times per second.
+ * Detects restarts and deleted keys on servers that lockbench did not start. Both can break any lock, so the tested
+ * lock is not to blame. During a benchmark, each server except replicas is checked four times per second.
  */
 import { delay, nowMs } from '../base/clock.js';
 import { once } from '../base/once.js';
@@ -23,8 +23,8 @@ export async function watchDisturbances(fleet: Fleet, keyPrefix: string): Promis
   const observers = await Promise.all(
     masters.map(async (member) => {
       const admin = (): Promise<Admin> => fleet.admin(member);
-      // If the test key cannot be written, this server is not checked. If a permission is missing, the lock design
-      // reports the error when it writes its own keys.
+      // A server on which the test key cannot be written is not watched. A missing permission is reported later, when
+      // the lock writes its own keys.
       const witness = await fleet.adminCommands
         .openChangeDetector(keyPrefix.replace(/:?$/, witnessSuffix), admin)
         .catch(() => null);
@@ -33,7 +33,7 @@ export async function watchDisturbances(fleet: Fleet, keyPrefix: string): Promis
   );
   return once(async () => {
     const found = await Promise.all(observers.flat().map((observer) => observer.end()));
-    // Deletes the test keys only now, because all servers of a cluster look at the same key.
+    // Deletes the test keys only after all observers have stopped, because the servers of a cluster share one key.
     await Promise.allSettled(observers.flat().map(({ witness }) => witness.remove()));
     return { changes: found.flatMap(({ changes }) => changes), doubts: found.flatMap(({ doubts }) => doubts) };
   });
@@ -79,7 +79,7 @@ class ServerObserver {
       this.#silentMs = Math.max(this.#silentMs, nowMs() - askedMs);
       this.#answeredMs = nowMs();
     } catch (error) {
-      // A server that refuses a command is not silent.
+      // A permission error still proves that the server is responding.
       if (isForbidden(error)) this.#answeredMs = nowMs();
       this.#silentMs = Math.max(this.#silentMs, nowMs() - this.#answeredMs);
     }

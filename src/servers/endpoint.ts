@@ -13,11 +13,11 @@ export interface NodeEndpoint extends Endpoint {
   /** When to use TLS. Used only by PostgreSQL. Default: only if `tls` is true */
   readonly sslMode?: SslMode;
   /**
-   * True if the server is a connection pooler that lets several clients use one session in turn, such as PgBouncer with
-   * transaction pooling. Clients must not change such a session. Used only by PostgreSQL. Default: false
+   * True if the address belongs to a PostgreSQL connection pooler that gives one session to several clients in turn,
+   * such as PgBouncer with transaction pooling. Clients must not change the settings of such a session. Default: false
    */
   readonly sharesSessions?: boolean;
-  /** Table of the strategy `postgres-lease`. Used only by PostgreSQL. Default: lockbench_lease */
+  /** PostgreSQL table in which the lock `postgres-lease` stores its leases. Default: lockbench_lease */
   readonly leaseTable?: string;
   /**
    * The Redis sentinels that monitor this primary. Clients ask them for the current address, because a failover makes
@@ -47,8 +47,7 @@ export const sslModes = ['disable', 'allow', 'prefer', 'require', 'verify-ca', '
 export type SslMode = (typeof sslModes)[number];
 
 /**
- * Returns the TLS option that tells the server which host name the client uses. Empty for an IP address, because TLS
- * allows only names there.
+ * Returns the TLS option for Server Name Indication (SNI). Empty for an IP address, because SNI allows only host names.
  */
 export function serverNameOption(host: string): { readonly servername?: string } {
   return isIP(host) === 0 ? { servername: host } : {};

@@ -1,6 +1,6 @@
 /**
- * Uses servers that lockbench did not start. This code must not change their settings, and must delete only the keys of
- * this run.
+ * Provides servers that the user runs, instead of starting new ones. Must never change their settings, and must delete
+ * only the keys that this benchmark run has written.
  */
 import { LockbenchError, type Topology } from '../contract/index.js';
 import { formatSettingMs } from '../base/units.js';
@@ -63,7 +63,7 @@ export class ExternalHost implements ServerHost {
           : null;
       const disturbances = await watchDisturbances(fleet, settings.keyPrefix);
       const stop = async (): Promise<void> => {
-        // Ends the search for disturbances first, because it would write its test key again.
+        // Stops watching the servers for data loss first, because the watcher would write its test key again.
         await disturbances();
         await this.#removeKeys(fleet);
       };
@@ -118,8 +118,8 @@ export class ExternalHost implements ServerHost {
   }
 
   /**
-   * Shows a message if another lockbench run holds locks on the servers. If that run was killed a short time ago, its
-   * locks still exist, so the message also appears.
+   * Warns if another lockbench process holds locks on the servers. The warning also appears if that process was killed
+   * recently, because its locks still exist.
    */
   async #noteOtherRun({ members, adminCommands }: Fleet): Promise<void> {
     const { sharedKeyPrefixes = [], note } = this.settings;

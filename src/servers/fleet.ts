@@ -53,7 +53,7 @@ export class Fleet {
     return (await this.admin(member)).call(name, ...args);
   }
 
-  /** Like `call`, but uses a new connection. */
+  /** Sends one command to a server on a new connection, and closes that connection afterwards. */
   async callSeparately(
     member: Member,
     limitMs: number,
@@ -81,7 +81,7 @@ export class Fleet {
     return Promise.all(this.members.map((member) => this.#factsOf(member)));
   }
 
-  /** Returns the rules of each server that changes leases. Leaves out servers that do not allow the question. */
+  /** Returns each server's limits for lease durations. Skips servers that have no limits or forbid reading them. */
   async leaseRules(): Promise<readonly LeaseRules[]> {
     const { leaseRules } = this.adminCommands;
     if (leaseRules === undefined) return [];
@@ -117,7 +117,10 @@ export class Fleet {
     return masters.filter((_, i) => !alive[i]).map((member) => member.name);
   }
 
-  /** Returns the names of the servers that do not answer soon. Each gets a new connection, because a timeout can end it. */
+  /**
+   * Returns the names of the servers that do not answer a ping in time. Replicas are not checked. Each ping uses a new
+   * connection, because a timeout can close the connection.
+   */
   async silent(): Promise<readonly string[]> {
     const ask = async ({ endpoint }: Member): Promise<unknown> => {
       const admin = await this.adminCommands.openAdmin(endpoint, silenceMs);
@@ -125,7 +128,7 @@ export class Fleet {
     };
     const masters = this.#initialMasters();
     const answers = await Promise.allSettled(masters.map(ask));
-    // A refusal is an answer.
+    // A permission error or "too many connections" still proves that the server is responding.
     const isSilent = (answer: PromiseSettledResult<unknown>): boolean =>
       answer.status === 'rejected' &&
       !isForbidden(answer.reason) &&
@@ -141,11 +144,13 @@ export class Fleet {
       if (await leads(await this.admin(member))) return i;
       throw new Error(`${member.name} does not lead`);
     });
-    // Does not wait for the other answers, because a frozen server never answers.
+    // Resolves with the first server that says it is the leader, because a frozen server would never answer.
     return Promise.any(answers).catch(() => null);
   }
 
-  /** Deletes the keys of this run. Returns the error of a server that does not allow this, or null. */
+  /**
+   * Deletes the keys that this benchmark run has written. Returns the error if a server forbids this, otherwise null.
+   */
   async removeKeys(): Promise<Error | null> {
     const results = await Promise.allSettled(
       (await this.#currentMasters()).flatMap((member) =>

@@ -49,6 +49,6 @@ function removeRunFolder(): void {
     if (!lstatSync(runFolder).isDirectory()) return;
     rmSync(runFolder, { recursive: true, force: true, maxRetries: removeAttempts, retryDelay: removeRetryMs });
   } catch {
-    // Ignores the error, because lockbench has already removed the folder.
+    // Ignored, because lockbench has usually removed the folder already.
   }
 }

@@ -15,27 +15,28 @@ import { canReach, giveToServerUser, serverUser } from './server-user.js';
 
 export interface Guardian {
   /**
-   * Tells the guardian to kill the process `pid` when lockbench ends. `folder` is the working directory of the process.
+   * Tells the cleanup process to kill a server when lockbench ends.
+   * @param folder Working directory of the server, used to verify its identity before it is killed.
    */
   watch(pid: number, folder: string): void;
   /**
-   * Tells the guardian that the process `pid` has ended. The operating system may later give the same ID to another
-   * process, which the guardian must not kill.
+   * Tells the cleanup process that a server has ended. The operating system may reuse its process ID for another
+   * process, which must not be killed.
    */
   forget(pid: number): void;
-  /** Ends the guardian process, and waits until it has removed the temporary folder. */
+  /** Ends the cleanup process, and waits until it has removed the temporary folder. */
   close(): Promise<void>;
 }
 
-/** A message to the guardian process, sent as one line of JSON. `watch` and `forget` are process IDs. */
+/** A message to the cleanup process, sent as one line of JSON. `watch` and `forget` are process IDs of servers. */
 export type GuardianLine =
   { readonly watch: number; readonly startTime: string; readonly folder: string } | { readonly forget: number };
 
 const closeLimitMs = 2_000;
 
 /**
- * Starts the guardian process, which removes `folder` when lockbench ends. Calls `onLost` if the guardian ends before
- * lockbench.
+ * Starts the guardian, a separate process that kills leftover servers and removes `folder` when lockbench ends.
+ * @param onLost Called if the guardian ends unexpectedly.
  */
 export function openGuardian(folder: string, onLost: () => void = () => {}): Guardian {
   const main = fileURLToPath(new URL('./guardian-main.js', import.meta.url));
@@ -55,13 +56,13 @@ export function openGuardian(folder: string, onLost: () => void = () => {}): Gua
     if (!closing) onLost();
   });
   const pipe = child.stdin as Socket;
-  // Ignores write errors. They mean that the guardian has ended, but lockbench can also clean up without it.
+  // Ignores write errors. They mean that the cleanup process has ended, and a normal shutdown works without it.
   pipe.on('error', () => {});
   child.unref();
   pipe.unref();
 
-  // A short message is written to the pipe immediately. The guardian therefore gets it even if lockbench is killed
-  // directly afterwards.
+  // Node writes a short message to the pipe immediately, so the cleanup process gets it even if lockbench is killed
+  // right afterwards.
   const send = (line: GuardianLine): void => void pipe.write(`${JSON.stringify(line)}\n`);
   return {
     watch(pid, processFolder) {
@@ -90,7 +91,8 @@ const publicTempFolder = '/tmp';
 export function makeRunFolder(): string {
   const user = serverUser();
   const wanted = systemTempFolder();
-  // Programs may be copied to the folder for the other user. Their search paths cannot contain the delimiter.
+  // Server programs may be copied to this folder, which then appears in search paths such as LD_LIBRARY_PATH. Its name
+  // must therefore not contain the path delimiter (":").
   const isUsable = user === null || (canReach(wanted, user) && !wanted.includes(delimiter));
   const base = isUsable ? wanted : realpathSync.native(publicTempFolder);
   const folder = mkdtempSync(join(base, runFolderPrefix));

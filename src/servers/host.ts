@@ -17,15 +17,15 @@ import type { ShimNeeds } from './preload/preload.js';
 import { nowMs, wallClock } from '../base/clock.js';
 
 export interface ServerNeeds extends ShimNeeds {
-  /** Default: the servers of a cluster connect to each other directly. */
+  /** Puts proxies between the servers of a cluster, to inject network faults. Default: direct connections */
   readonly relayPeers?: RelayPeers;
 }
 
 export interface ServerHost {
   readonly kind: 'process' | 'container' | 'external';
   /**
-   * Starts the servers of a topology, such as a primary with two replicas, or connects to external servers. Some faults
-   * need an additional library in the server process, for example to change its clock. `needs` lists these libraries.
+   * Starts the servers of a topology, such as a primary with two replicas, or connects to the user's servers.
+   * @param needs Extras for fault injection, such as a preloaded library that changes the server's clock.
    */
   provision(topology: Topology, needs?: ServerNeeds): Promise<RunningServers>;
   /** Stops all servers that lockbench has started, and removes their temporary files. May be called twice. */
@@ -40,8 +40,8 @@ export interface RunningServers {
   readonly endpoints: readonly NodeEndpoint[];
   readonly servers: Environment['servers'];
   /**
-   * Used by faults, for example to kill a server. There is one control for each address in `endpoints`, in the same
-   * order.
+   * Handles for fault injection, for example to kill a server. There is one for each address in `endpoints`, in the
+   * same order.
    */
   readonly controls: readonly ServerControl[];
   readonly sentinels: readonly ServerControl[];
@@ -58,17 +58,17 @@ export interface RunningServers {
   /** Calls `listener` when a server stops unexpectedly. Returns a function that removes the listener. */
   onIncident(listener: (text: string) => void): () => void;
   /**
-   * Returns the keys that this run has left on the servers. With `under`, returns only keys that have this text after
-   * the prefix of the run. Rejects with NO_PERMISSION if an external server does not allow the search.
+   * Returns the keys that this benchmark run has left on the servers. Rejects with NO_PERMISSION if a server forbids
+   * the search.
+   * @param under Returns only the keys in which this text follows lockbench's key prefix.
    */
   keysLeft(under?: string): Promise<readonly string[]>;
   /**
-   * Returns restarts and changes by other users that lockbench has detected on external servers. Also stops the
-   * detection.
+   * Stops watching user-provided servers, and returns the restarts, data losses and outages that were detected on them.
    */
   disturbances(): Promise<Disturbances>;
   unreachable(): Promise<readonly string[]>;
-  /** Like `unreachable`, but for use during a measurement. */
+  /** Returns the names of unresponsive servers. Has a short timeout, so that it can be used during a measurement. */
   silent(): Promise<readonly string[]>;
   /** Returns the index of the server that leads the cluster. Null if there is no leader, or if no server answers. */
   leader(): Promise<number | null>;
@@ -87,8 +87,8 @@ export interface Watch {
 }
 
 /**
- * Creates the object through which a run uses its servers. `stop` must stop the servers, or delete the keys of this run
- * if the servers are external.
+ * Creates the handle through which a benchmark uses its running servers.
+ * @param stop Stops the servers. For user-provided servers, it only deletes the keys that the benchmark has written.
  */
 export async function runningServersOf(
   fleet: Fleet,
@@ -151,8 +151,8 @@ export async function allOrNone<T>(
 }
 
 /**
- * Used by faults to freeze, kill or restart a server, or to change its clock. This works only for servers that run as
- * child processes of lockbench.
+ * Injects faults into one server: freezes, kills or restarts it, or changes its clock. These operations work only for
+ * servers that run as child processes of lockbench.
  */
 export interface ServerControl extends FaultServer {
   readonly endpoint: NodeEndpoint;

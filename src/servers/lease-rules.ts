@@ -1,4 +1,7 @@
-/** etcd and ZooKeeper do not always grant the lease that a client asks for, and they end an expired lease late. */
+/**
+ * Describes how a server adjusts a requested lease duration. etcd and ZooKeeper clamp or round it, and they free the
+ * lock some time after the lease has expired.
+ */
 import type { ServerLease } from '../contract/index.js';
 
 export interface LeaseRules {
@@ -10,7 +13,10 @@ export interface LeaseRules {
   readonly delayMs: number;
 }
 
-/** Returns the longest lease that one of the servers grants for a TTL. Without rules, the lease is the TTL. */
+/**
+ * Returns the lease that the servers really grant for a requested TTL, and the longest time until they free the lock.
+ * If the servers differ, the largest values count.
+ */
 export function leaseFor(ttlMs: number, rules: readonly LeaseRules[]): ServerLease {
   if (rules.length === 0) return { grantedMs: ttlMs, longestMs: ttlMs };
   const grantedMs = Math.max(

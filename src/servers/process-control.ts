@@ -21,7 +21,7 @@ export interface ServerSlot {
 
 const stopLimitMs = 2_000;
 const stopPollMs = 1;
-/** Valkey 9 reads the clock at most once per ms, and estimates the time in between. */
+/** Time in ms until a server notices a changed clock. Valkey 9 reads the system clock at most once per ms. */
 const clockRefreshMs = 2;
 
 export class ProcessControl implements ServerControl {

@@ -165,9 +165,9 @@ class ServerPool {
   async #close(): Promise<void> {
     for (const fleet of this.#fleets) fleet.stopReporting();
     await stopAll(this.#running);
-    // A server that is still starting would write into the folder while it is removed.
+    // Waits for servers that are still starting, because they would write into the folder while it is being removed.
     await Promise.allSettled(this.#starts);
-    // Removing the data of PostgreSQL can take seconds, and other runs in this process must not stand still.
+    // Asynchronous, because removing PostgreSQL's data can take seconds and must not block the event loop.
     await rm(this.folder, { recursive: true, force: true });
     await this.#guardian.close();
   }

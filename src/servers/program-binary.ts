@@ -44,7 +44,7 @@ export function findProgram({ variable, names, cacheName }: ProgramWanted): Prog
   if (named !== undefined) {
     if (isProgram(named)) {
       const tree = unpackedFolderOf(named);
-      // The start script of an unpacked server finds its files only by its real path.
+      // Resolves symbolic links for a downloaded server, because its wrapper script finds its files by relative paths.
       return { path: tree === null ? resolve(named) : realpathSync(named), libraryPath: null, tree, origin: variable };
     }
     throw new LockbenchError(
@@ -77,8 +77,8 @@ function cached(name: string): ProgramBinary | null {
 }
 
 /**
- * Returns the folder into which lockbench unpacked the file `path`. Returns null for all other files. The folder
- * contains a manifest.
+ * Returns the root folder of the downloaded server to which a file belongs, or null if lockbench did not download the
+ * file. The root folder is recognised by its manifest, `lockbench.json`.
  */
 export function unpackedFolderOf(path: string): string | null {
   let folder = realpathSync(path);
@@ -105,7 +105,7 @@ const installAdvice: Way = [
   commandLine('doctor --install   # installs it into your cache folder, without root'),
 ];
 
-/** The program by which each system is recognised. */
+/** The package manager of each operating system. Finding it on PATH identifies the system. */
 const packageManagers: Readonly<Record<string, string>> = {
   macOS: 'brew',
   Fedora: 'dnf',

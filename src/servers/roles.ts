@@ -3,7 +3,7 @@ import { sentinelCount, type Topology } from '../contract/index.js';
 export interface Role {
   /** Name of the server in messages. Example: "master 3", "primary", "replica 1" */
   readonly name: string;
-  /** A primary and the nodes of an etcd or ZooKeeper cluster also have the kind `master`. */
+  /** `master` means any server that is not a replica or a sentinel. This includes all etcd and ZooKeeper nodes. */
   readonly kind: 'master' | 'replica' | 'sentinel';
   /** Whether the server belongs to a Redis Cluster. Default: false */
   readonly inRedisCluster?: true;

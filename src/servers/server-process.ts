@@ -14,8 +14,8 @@ import { processTreeOf, killProcessTree, killSession, signalTo, startTimeOf } fr
 import { giveToServerUser, type ServerUser } from './server-user.js';
 
 /**
- * A request for the process ID of the server that listens on a port. lockbench uses the ID to check that it has started
- * this server itself.
+ * A pending request for the process ID of the server on a port. The ID shows whether that server is the process that
+ * lockbench has just started.
  */
 export interface PidRequest {
   /** Process ID of the server. Null if nothing answers, or if the server is not ready. Never rejects. */
@@ -46,8 +46,8 @@ export interface ServerProgram {
    */
   env(place: ServerPlace): Readonly<Record<string, string>>;
   /**
-   * Asks the server for its process ID. lockbench compares the answer with `pid`, the process that it has started. For
-   * a server that cannot report its ID, return `pid`.
+   * Asks the server for its process ID, to check that no other program is using the port.
+   * @param pid The process that lockbench has started. Answer with it if the server cannot report its own ID.
    */
   requestPid(place: ServerPlace, limitMs: number, pid: number): PidRequest;
   readonly startLimitMs: number;
@@ -63,8 +63,8 @@ export interface ServerProgram {
   /** Signal that tells the server to shut down. Default: the server is killed with SIGKILL */
   readonly endSignal?: NodeJS.Signals;
   /**
-   * Name of the file in which the server stores its own ID in a cluster. A restart without data keeps this file, because
-   * the other servers would not accept a server with a new ID.
+   * Name of the file in which the server stores its own ID in a cluster. A restart without data keeps this file,
+   * because the other servers would not accept a server with a new ID.
    */
   readonly identityFile?: string;
   /** Removes what a killed server leaves outside of its folder. Example: shared memory */

@@ -25,8 +25,8 @@ export function serverUser(): ServerUser | null {
 }
 
 /**
- * Makes the user who runs the servers the owner of `path`, and returns this user. Returns null if the owner has not
- * changed.
+ * Makes a path private to the system user that runs the servers. Returns that user, or null if the path still belongs
+ * to lockbench's own user.
  */
 export function giveToServerUser(path: string): ServerUser | null {
   const user = serverUser();
@@ -59,7 +59,7 @@ export async function reachableBinary(
 ): Promise<ProgramBinary> {
   if (user === null) return binary;
   const original = await realpath(binary.path).catch(() => null);
-  // If the program does not exist, the error follows later, when lockbench tries to start it.
+  // A missing program is not an error yet. It is reported when lockbench tries to start it.
   if (original === null || canReach(original, user)) return binary;
   if (binary.tree !== null) {
     const { tree, libraryPath } = binary;
@@ -82,7 +82,7 @@ const copiedFolders = new Map<string, Promise<string>>();
 
 /** Returns `folder`, or a copy inside `dir` if `user` cannot access the original folder. */
 export async function reachableFolder(folder: string, user: ServerUser | null, dir: string): Promise<string> {
-  // The path can contain a symbolic link into a private folder.
+  // Checks the resolved path too, because a symbolic link may lead into a folder that the user cannot access.
   if (user === null || (canReach(folder, user) && canReach(await realpath(folder), user))) return folder;
   const place = join(dir, 'programs', basename(folder));
   const key = `${place}\n${folder}`;
@@ -96,7 +96,7 @@ async function copyFolder(folder: string, place: string): Promise<string> {
   const above = dirname(place);
   const entries = await readdir(above, { recursive: true, withFileTypes: true });
   const folders = entries.filter((entry) => entry.isDirectory()).map((entry) => join(entry.parentPath, entry.name));
-  // Allows all users to read the copied folders, because the permissions of the original folders were copied as well.
+  // Makes the copied folders readable for all users, because `cp` has kept their restrictive permissions.
   for (const each of [above, ...folders]) chmodSync(each, 0o755);
   return place;
 }

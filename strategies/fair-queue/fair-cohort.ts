@@ -13,15 +13,15 @@ import type { OnAnswer, Release } from '../shared/releases.js';
 /** The lock is passed directly to the next waiter only if at least 90 % of a full lease is left. */
 const minLeaseShare = 0.9;
 /**
- * If clients hold the lock for less than 1 ms each, the servers are not told about every new holder. Several changes
- * are then reported in one command.
+ * If the lock is held for less than this time, handovers within one process are batched: the servers learn of several
+ * handovers in one command.
  */
 const shortHoldMs = 1;
 const maxReportedTogether = 16;
 const reportDelayMs = 1;
 /**
- * Maximum number of clients in one process that get the lock directly one after another. After that, the servers choose
- * the next client.
+ * Maximum number of consecutive holders in one process without asking the servers. After that, the lock is released on
+ * the servers, and they choose the next holder.
  */
 const maxHoldersInRow = 16;
 
@@ -58,8 +58,8 @@ export class Cohort {
   #holderCount = 0;
   #startedMs = Infinity;
   /**
-   * Tokens of previous lock holders in the last command to the servers. The next command contains them again, in case
-   * the last command was lost.
+   * Owner tokens that were sent in the previous handover command. The next command repeats them, in case the previous
+   * one was lost.
    */
   #previousTokens: readonly string[] = [];
   #tokens: string[] = [];
@@ -126,7 +126,7 @@ export class Cohort {
     return [...this.#previousTokens, ...this.#tokens];
   }
 
-  /** Returns the queue entries of the holder that may still exist on the servers and must be deleted. */
+  /** Returns the holder's entries in the servers' wait queues that may still exist and must be deleted. */
   #placesOf({ waiter }: FairLease): readonly string[] {
     const isFirstHolder = this.#previousTokens.length === 0 && this.#tokens.length === 1;
     const isRemoved = isFirstHolder && waiter.placeStates.every(({ state, place }) => state === 'holds' && place === 1);

@@ -1,4 +1,4 @@
-/** Lua functions for locks with a queue. */
+/** Shared Lua code for the Redis locks that queue their waiting clients. */
 
 /**
  * Maximum number of crashed waiters that one call of a script skips. A script that runs for a long time would block all

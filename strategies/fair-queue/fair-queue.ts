@@ -22,8 +22,8 @@ export interface FairQueueRules {
 }
 
 /**
- * Number of clients that are remembered after they have left the queue. A delayed command can add such a client to the
- * queue again, and the client must then be removed.
+ * Number of clients to remember after they have left the wait queue. A delayed command can put such a client back into
+ * the queue, and it must then be removed again.
  */
 const maxAbandoned = 1000;
 /** Passing the lock to the next client usually takes two network round trips. */
@@ -71,7 +71,7 @@ export class FairQueue {
       const delayMs = env.retry.delayMs(tries, env.random);
       const leftMs = deadlineMs - env.nowMs();
       if (delayMs === null || leftMs <= 0) return { ...outcome, tries };
-      // The next attempt uses the same ticket, so the client keeps its position in the queue.
+      // A retry reuses the client's queue number (ticket), so the client keeps its position in the queue.
       ticket = waiter.placed ? waiter.ticket : null;
       const late = outcome.kind === 'refused' && outcome.why === 'too-late';
       if (!late) await env.sleep(Math.min(delayMs, leftMs), cancel);
@@ -92,12 +92,16 @@ export class FairQueue {
       return this.#send({ command, sinceMs: startedMs, untilMs: Infinity }, onAnswer);
     }
     const successor = lease.successor(this.#lines.get(lease.key), this.env.nowMs());
-    // `#grant` only resolves a promise. The next holder therefore starts after `giveBack` has sent the release.
+    // The next holder is granted the lock first, but `#grant` only resolves a promise. That holder therefore starts
+    // running after the next line has recorded the handover.
     if (successor !== null) this.#grant(successor);
     cohort.giveBack(lease, successor, onAnswer);
   }
 
-  /** Tells the servers which client holds the lock now. Call this before commands that only the holder may send. */
+  /**
+   * Tells the servers about handovers within this process that they do not know yet. Call this before a command that
+   * checks the lock's owner, such as an extension.
+   */
   reportHolder(): void {
     for (const cohort of this.#unreported) cohort.tell();
   }

@@ -1,20 +1,19 @@
 /**
- * Lua scripts for a lock with a queue.
+ * Lua scripts for a Redis lock with a wait queue.
  *
- * Each lock has three Redis keys: the lock with the token of its holder, the queue (a sorted set), and a hash that
- * shows which waiting processes are still alive. An entry of the queue has the form `token:number:session:ttl`.
+ * Each lock has three keys: the holder's token, the queue (a sorted set), and a hash with the heartbeat deadlines of
+ * the waiting processes. A queue entry has the form `token:number:session:ttl`, where `session` identifies the process.
  */
 import type { Command } from '../../src/contract/index.js';
 import { granting, living } from './fair-lua.js';
 import { evalSha, script, withSource } from '../shared/scripts.js';
 
 /**
- * Takes the lock and returns 1, if the lock is free and nobody waits. Otherwise, adds the client to the queue and
- * returns three values: the position number (ticket), the remaining TTL of the lock, and the token of the previous
- * client in the queue.
+ * Takes the lock and returns 1 if it is free and nobody waits. Otherwise, adds the client to the wait queue and returns
+ * its queue number (ticket), the lock's remaining TTL, and the token of the client ahead of it.
  *
- * Arguments: token, TTL, entry for the queue, session, proposed ticket, whether the client is new (1 or 0), how long the
- * session counts as alive (0: do not wait), and whether to renew this time (1 or 0).
+ * ARGV: 1 token, 2 TTL, 3 queue entry, 4 ID of the client's process, 5 proposed ticket, 6 whether the ticket is new (1
+ * or 0), 7 heartbeat timeout in ms (0: do not join the queue), 8 whether to record a heartbeat (1 or 0).
  */
 export const takeOrQueue = script(
   'take-or-queue',
@@ -89,8 +88,10 @@ return ours and 1 or 0`,
 );
 
 /**
- * Passes the lock to a client that the current holder has chosen. Returns 0 if the current holder had already lost the
- * lock. Arguments: token, TTL and entry of the new holder, number of tokens, and the tokens and entries of the old one.
+ * Hands the lock to a successor that the holder has chosen. Returns 0 if the holder had already lost the lock.
+ *
+ * ARGV: the successor's token, TTL and queue entry; then the number of old tokens, the old tokens, and the queue
+ * entries to remove.
  */
 const handOverToSuccessor = script(
   'hand-on',
@@ -112,9 +113,10 @@ return ours and 1 or 0`,
 export const entryStates = { gone: 0, waits: 1, holds: 2 } as const;
 
 /**
- * Tells the server that the waiting clients of one process are still alive. If the lock is free, gives the lock to the
- * first waiter. Returns the remaining TTL of the lock and the state of each client. Arguments: session, how long it counts
- * as alive, and for each client its ticket and its entry.
+ * Heartbeat for all waiting clients of one process. Also gives a free lock to the first waiter. Returns the lock's
+ * remaining TTL, followed by each client's state (see `entryStates`).
+ *
+ * ARGV: ID of the process, heartbeat timeout in ms, then the queue number and queue entry of each client.
  */
 export const renewPlaces = script(
   'look-after',
@@ -147,15 +149,16 @@ return answer`,
 );
 
 /**
- * Results of the script `yieldToEarlier`. `gone`: the client did not hold the lock. `kept`: no other client had
- * asked earlier. `yielded`: the client has given the lock to a client that had asked earlier.
+ * Results of the Lua script that offers a lock to an earlier waiter. `gone`: the caller did not hold the lock. `kept`:
+ * there was no earlier waiter. `yielded`: the caller gave the lock up and is back in the queue.
  */
 export const yieldResults = { gone: 0, kept: 1, yielded: 2 } as const;
 
 /**
- * Gives the lock on one server to a client that has asked earlier. Used by clients that have the lock on too few
- * servers, so that they do not block each other. Arguments: token, entry, session, ticket, and how long the session counts
- * as alive.
+ * Gives the lock on one server to a waiter that asked earlier than the caller. This resolves a split vote, in which
+ * several clients hold the lock on some servers, but none has a quorum.
+ *
+ * ARGV: token, queue entry, ID of the client's process, queue number, heartbeat timeout in ms.
  */
 export const yieldToEarlier = script(
   'yield-to-earlier',

@@ -1,23 +1,23 @@
 /**
- * One attempt to get a lock that has a queue on each server. A client that waits does not know exactly when a server
- * gives it the lock. To be safe, the lease starts at the last time when the client was certainly still waiting.
+ * Tracks one attempt to get a lock that has a wait queue on each server. A waiting client does not know exactly when a
+ * server granted it the lock. To be safe, it counts its lease from the last time at which it was certainly waiting.
  */
 import type { Failure } from '../../src/contract/index.js';
 import type { Try } from '../../src/base/retry.js';
 
 export interface PlaceState {
   /**
-   * State of the client on one server. `asked`: the client has asked for the lock and has no answer yet. `yielding`:
-   * the client has offered its lock to an earlier client and has no answer yet.
+   * The client's state on one server. `asked`: its lock request has no reply yet. `yielding`: it has offered the lock
+   * to an earlier waiter, and that offer has no reply yet.
    */
   state: 'none' | 'asked' | 'waits' | 'holds' | 'yielding';
   /**
-   * Number of the latest queue entry of this client on the server. A client that joins the queue again gets a new
-   * number, and ignores messages about the old entry.
+   * Version of this client's entry in the server's wait queue. It increases each time the client rejoins the queue, so
+   * that messages about an old entry can be ignored.
    */
   place: number;
   askedMs: number;
-  /** Start of the lease. The server has certainly not given the lock to this client before this time. */
+  /** Time from which the lease is counted: the earliest time at which the server can have granted the lock. */
   anchorMs: number;
   failed: boolean;
   /** True if this client is certainly not in the queue of the server and does not hold the lock there. */
@@ -40,7 +40,7 @@ export interface WaiterSpec {
   readonly deadlineMs: number;
   /** Number that sorts the queue: the waiter with the lowest ticket gets the lock first. */
   readonly ticket: number;
-  /** False if the client has already used the same ticket in an earlier attempt. */
+  /** False if this is a retry that keeps the queue number (ticket) of an earlier attempt. */
   readonly isNew: boolean;
   readonly isHeartbeat: boolean;
   readonly resolve: (outcome: Try) => void;
@@ -49,8 +49,8 @@ export interface WaiterSpec {
 export class Waiter {
   readonly placeStates: readonly PlaceState[];
   /**
-   * Number that sorts the queue (lowest first). Servers can suggest different numbers, and the client uses the highest
-   * one.
+   * The client's number in the wait queues. The lowest number is served first. If the servers assign different numbers,
+   * the client uses the highest.
    */
   ticket: number;
   placed: boolean;
@@ -60,11 +60,12 @@ export class Waiter {
   /** True if a server did not answer a request, so the client may still be in the queue of that server. */
   doubtful = false;
   failure: Failure | null = null;
-  /** Time at which the client got the lock on some servers, but not on enough servers. Null if this is not the case. */
-  minoritySinceMs: number | null = null;
   /**
-   * If the client has the lock on too few servers for this time, it offers the lock to clients that have asked earlier.
+   * Start of the current split vote, in which the client holds the lock on some servers but has no quorum. Null if
+   * there is no split vote.
    */
+  minoritySinceMs: number | null = null;
+  /** Time to wait for a quorum during a split vote. After it, the client offers its partial lock to earlier waiters. */
   eventTimeoutMs = 0;
   handOverMs = 0;
   stopListening = (): void => {};
@@ -105,7 +106,7 @@ export class Waiter {
     placeState.clean = false;
   }
 
-  /** Takes over the lock from the previous holder in the same process, without asking the server. */
+  /** Records that the previous holder in this process has passed on its lock on one server. Sends no command. */
   inherits(server: number): void {
     this.placeStates[server].state = 'holds';
   }
@@ -136,12 +137,12 @@ export class Waiter {
     return this.placeStates.some(({ state }) => state === 'waits');
   }
 
-  /** True if the client has offered its lock to an earlier client and has no answer yet. */
+  /** True while the client waits for a server's reply to its offer to give the lock to an earlier waiter. */
   get yielding(): boolean {
     return this.placeStates.some(({ state }) => state === 'yielding');
   }
 
-  /** Returns the time until which the client holds the lock on enough servers. */
+  /** Returns the time at which the lease ends, because the client no longer holds the lock on a quorum of servers. */
   validUntilMs(): number {
     const { quorum, ttlMs, driftMs } = this.spec;
     if (this.placeStates.length === 1) return this.placeStates[0].anchorMs + ttlMs - driftMs;

@@ -5,10 +5,7 @@
 import type { StrategyEnv } from '../../src/contract/index.js';
 import type { Waiter } from './fair-waiter.js';
 
-/**
- * Waiting clients tell the servers ten times per TTL that they are still alive. The interval is at least 10 ms and at
- * most 500 ms.
- */
+/** Interval between the heartbeats of waiting clients, as a fraction of the lock's TTL. Clamped to 10 to 500 ms. */
 const renewalShare = 1 / 10;
 const minIntervalMs = 10;
 const maxIntervalMs = 500;
@@ -88,8 +85,8 @@ export class LocalQueue {
   }
 
   /**
-   * Plans a check of the lock for the time when it expires. `leftMs` is the remaining TTL of the lock, or -1 if the
-   * lock never expires.
+   * Schedules a check for the moment at which the lock expires on one server.
+   * @param leftMs The lock's remaining TTL, or -1 if it never expires.
    */
   heldFor(server: number, leftMs: number): void {
     if (this.waiters.size === 0) return;
@@ -150,8 +147,8 @@ export class LocalQueue {
 }
 
 /**
- * Returns the time at which the client must offer its lock to clients that have asked earlier. Returns Infinity if this
- * is not necessary.
+ * Returns when a client without a quorum must offer its partial lock to earlier waiters. Returns Infinity if the client
+ * holds no partial lock.
  */
 function dueMs({ minoritySinceMs, eventTimeoutMs }: Waiter): number {
   return minoritySinceMs === null ? Infinity : minoritySinceMs + eventTimeoutMs;

@@ -12,14 +12,15 @@ import { send, sendToAll, type OnAnswer } from '../shared/send.js';
 
 const maxRenewedPlaces = 500;
 /**
- * The longest round-trip time is remembered, but reduced by 10 % with every answer. A single slow answer therefore does
- * not count for long.
+ * The estimate of the round-trip time is a decaying maximum: each reply reduces it by 10 %. A single slow reply
+ * therefore does not count for long.
  */
 const roundTripDecay = 0.9;
 
 export interface ServerQueueEvents {
   /**
-   * Called when the state of a waiter has changed. `first` is true if the reason is the answer to its first request.
+   * Called when a waiting client's state on a server has changed.
+   * @param first True if the cause is a reply to the client's initial lock request.
    */
   changed(waiter: Waiter, first: boolean): void;
   /** Called when an answer was lost, so it is unknown whether the waiter still holds the lock on a server. */
@@ -74,8 +75,8 @@ export class ServerQueues {
   }
 
   /**
-   * Asks all servers for the lock. If the lock is busy, the client joins the queue, but only on servers that can send
-   * it a message.
+   * Requests the lock from all servers. If the lock is busy, the client joins a server's wait queue only if its pub/sub
+   * subscription there is active, because grants arrive by pub/sub.
    */
   ask(waiter: Waiter): void {
     const done: OnReply = (server, failure, reply) => {
@@ -124,7 +125,7 @@ export class ServerQueues {
   }
 
   /**
-   * Joins the queue again on a server that has lost the queue entry of this client. The client keeps its ticket, and
+   * Rejoins the wait queue of a server that has lost this client's entry. The client keeps its queue number, and
    * therefore its position.
    */
   #askAgain(waiter: Waiter, server: number): void {
@@ -177,8 +178,8 @@ export class ServerQueues {
   }
 
   /**
-   * Handles the answer that the lock is busy. If a newer message has already reported that the client got the lock, the
-   * client keeps the lock.
+   * Handles a reply that says the lock is busy. A pub/sub message that grants the lock can overtake this reply. In that
+   * case, the client keeps the lock.
    */
   #refused(waiter: Waiter, placeState: PlaceState, [ticket, , before]: Refusal, number: number): void {
     placeState.clean = ticket === 0 && number === 1;
@@ -231,8 +232,8 @@ export class ServerQueues {
       waiter.holds(placeState, sentMs);
       this.events.changed(waiter, false);
     } else if (found === entryStates.waits) {
-      // The answer says that the client still waits. If a newer message has already reported that the client got the
-      // lock, the client keeps the lock.
+      // The reply says that the client is still waiting, but a pub/sub message that grants the lock can overtake it. In
+      // that case, the client keeps the lock.
       if (placeState.state === 'holds') placeState.anchorMs = Math.max(placeState.anchorMs, sentMs);
       else waiter.waits(placeState, sentMs);
     } else if (placeState.state !== 'asked') {

@@ -33,7 +33,7 @@ export default {
   }),
   async open(ensemble, env) {
     const urls = ensemble.endpoints.map(({ host, port }) => `${host}:${port}`);
-    // The servers shorten a session timeout that is too long for them, but kazoo does not tell its users.
+    // ZooKeeper caps the session timeout, but kazoo does not report the granted value. A test session finds the cap.
     const session = await ensemble.openSession(ttl.maxMs);
     await session.close();
     return openPythonLock({ file: 'kazoo_lock.py', library, urls, canExtend: false, maxTtlMs: session.timeoutMs }, env);

@@ -18,8 +18,8 @@ const profile = {
 } as const;
 
 /**
- * Default timeout for the answer of one server, in ms. Lockbench's own Redlock uses only 50 ms, because it repeats a
- * release that timed out. The libraries do not.
+ * Default timeout in ms for one server's reply, for Redlock libraries. lockbench's own Redlock can use 50 ms, because
+ * it retries a release that timed out. The libraries do not retry it.
  */
 export const quorumTimeoutMs = 200;
 
@@ -72,7 +72,7 @@ export function clientOptionsFor(options: PeerOptions): LibraryClientOptions {
       maintNotifications: 'disabled',
       pingInterval: 0,
       disableOfflineQueue: true,
-      // Without `rejectInFlight`, the timeout would end when the command is sent.
+      // Without `rejectInFlight`, the timeout would cover only the time until the command is sent, and not the reply.
       ...(pipelined ? {} : { commandOptions: { timeout: options.nodeTimeout, rejectInFlight: true } }),
       socket: { family: 0, noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 },
     },
@@ -89,8 +89,8 @@ export interface LibraryRetry {
 }
 
 /**
- * Libraries use the same delay before every retry. If the delays of lockbench grow with each retry, the libraries get
- * the delay before the third retry.
+ * Lock libraries support only a constant retry delay. If lockbench is set to use a growing delay (backoff), the
+ * libraries get the delay of this retry number.
  */
 const typicalRetry = 3;
 const maxRetries = 10_000;
@@ -121,7 +121,7 @@ export function retriesWithin(waitMs: number, { delayMs, limit }: LibraryRetry):
   return Math.min(fitting, limit ?? fitting);
 }
 
-/** The minimum is 10 ms, because the libraries round times and would be too inexact below that. */
+/** Allowed range of the lock's TTL. Below 10 ms, the rounding in the libraries would be too inexact. */
 const ttl = { minMs: 10, maxMs: 86_400_000 } as const;
 
 export function majorityOf(nodes: number): number {
@@ -134,8 +134,8 @@ const resolveClaims = (more: ExtraClaims, options: PeerOptions): Partial<Claims>
   typeof more === 'function' ? more(options) : more;
 
 /**
- * Describes what a Redlock library promises, for example how many servers may fail. `more` adds or changes promises for
- * a single library.
+ * Returns a function that lists the guarantees of a Redlock library, such as how many servers may fail.
+ * @param more Adds or overrides guarantees for a particular library.
  */
 export function judgeQuorum(more: ExtraClaims): (options: PeerOptions, topology: Topology) => Judgement {
   return (options, { kind, nodes: primaries }) => {

@@ -96,8 +96,8 @@ class RedisSemaphore implements LibraryAdapter<Mutex> {
   }
 
   /**
-   * Returns a client that reports each SET, and each script that succeeded. While a client holds the lock, the library
-   * runs scripts only to extend the lease.
+   * Wraps a Redis client to observe the lock library. A SET is an attempt to get the lock. A successful script while
+   * the lock is held is an extension of the lease.
    */
   #listened(client: Client, onSet: () => void, onScript: (sentMs: number) => void): Client {
     const report = async (run: () => Promise<unknown>): Promise<unknown> => {

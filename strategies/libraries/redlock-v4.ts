@@ -94,7 +94,7 @@ class RedlockV4 implements LibraryAdapter<Lock> {
     }
   }
 
-  /** Returns the `Redlock` object for releases and extensions. In the profile `tuned`, it does not retry. */
+  /** Returns the `Redlock` object for releases and extensions. It retries only with `profile=default`. */
   #defaultInstance(): Redlock {
     return this.#instance(isTuned(this.options) ? 0 : null);
   }

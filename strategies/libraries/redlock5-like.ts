@@ -67,7 +67,10 @@ export const redlock5Options = {
   },
 } as const;
 
-/** The function `using` accepts only a TTL that is 100 ms longer than its setting `automaticExtensionThreshold`. */
+/**
+ * Allowed TTLs for redlock's function `using`. It requires a TTL at least 100 ms above its setting
+ * `automaticExtensionThreshold`.
+ */
 const usingTtl = { minMs: 600, maxMs: 86_400_000 } as const;
 
 export function judgeRedlock5(options: Redlock5Options, topology: Topology): Judgement {
@@ -183,8 +186,8 @@ class Using extends Redlock5<Job> implements LibraryAdapter<Job> {
 }
 
 /**
- * Returns an object that works like `redlock`, and calls `onLock` for each new lock and each extension. The function
- * `using` does not report when the lease ends.
+ * Wraps a `Redlock` object so that it calls `onLock` after each acquire and each extension. This is needed because the
+ * library's function `using` does not expose when the lease ends.
  */
 function withLockListener(redlock: Redlock, onLock: (lock: Lock) => void): Redlock {
   const listened = Object.create(redlock) as Redlock;
@@ -193,7 +196,8 @@ function withLockListener(redlock: Redlock, onLock: (lock: Lock) => void): Redlo
     return lock;
   };
   listened.acquire = async (...args) => report(await redlock.acquire.apply(listened, args));
-  // The fork would use the settings of the acquire again, and repeat a failed extension until the waiting time is over.
+  // Drops the settings argument. With it, @sesamecare-oss/redlock would retry a failed extension as often as an
+  // acquire.
   listened.extend = async (lock, ttlMs) => report(await redlock.extend.call(listened, lock, ttlMs));
   return listened;
 }
@@ -209,8 +213,8 @@ export async function openRedlock5(
   make: RedlockConstructor,
 ): Promise<LockSession> {
   const clients = await servers.connect(clientOptionsFor(options));
-  // These settings apply to extensions and releases. By default, the library tries for about 2 s to release a lock, even
-  // if the lock no longer exists. In the profile `tuned`, it tries only once.
+  // The constructor's settings apply to extensions and releases. By default, the library retries a release for about 2
+  // s, even if the lock is gone. Retries are off unless the user chooses `profile=default`.
   const redlock = new make(clients, isTuned(options) ? { retryCount: 0 } : {});
   return options.call === 'using'
     ? new LibrarySession(servers, env, new Using(redlock, clients.length, servers, env, options))

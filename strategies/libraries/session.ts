@@ -43,8 +43,8 @@ export interface LibraryRequest extends AcquireRequest {
 }
 
 /**
- * Adapter for one lock library. If the library reports an error, the methods return a result. If the Redis client
- * reports an error, the methods throw it.
+ * Adapter for one third-party lock library. The methods turn the library's own errors, such as "lock is busy", into
+ * return values. They throw errors that come from the Redis client.
  */
 export interface LibraryAdapter<L> {
   /** If at least this number of servers fails, no client can get a lock. */
@@ -57,7 +57,7 @@ export interface LibraryAdapter<L> {
   release(lock: L): Promise<'released' | 'failed' | 'unknown' | 'not-reported'>;
   /** Returns the new end of the lease, or null if the extension failed. Missing if the library cannot extend locks. */
   extend?(held: LibraryLease<L>, ttlMs: number): Promise<number | null | 'refused'>;
-  /** Called before the Redis clients are closed. */
+  /** Cleans up the adapter. Called before lockbench closes the Redis clients. */
   close?(): Promise<void>;
 }
 
@@ -125,8 +125,8 @@ export class LibrarySession<L> implements LockSession {
   }
 
   /**
-   * Returns the number of servers with failed commands since `before`. Shows whether servers were unreachable, because
-   * the libraries do not report this.
+   * Returns on how many servers commands have failed since the snapshot `before`. This tells unreachable servers from a
+   * busy lock, which the libraries do not report.
    */
   #failedSince(before: readonly number[]): number {
     return this.servers.failedCommands().filter((failed, node) => failed > (before[node] ?? 0)).length;

@@ -119,7 +119,11 @@ class SimpleRedisMutex implements LibraryAdapter<Release> {
   }
 }
 
-/** An attempt is a SET, and then an INCR. If the INCR fails, the library forgets the key, and a later attempt gets the lock. */
+/**
+ * Wraps a Redis client to count the library's lock attempts, and to record when the successful one began. An attempt is
+ * a SET followed by an INCR. If the INCR fails, the library abandons the key, so only an attempt whose INCR succeeded
+ * starts the lease.
+ */
 function observedClient(
   client: Client,
   attempts: Attempts,

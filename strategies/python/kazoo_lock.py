@@ -9,7 +9,7 @@ from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException, LockTimeout, NoNodeError
 from lock_process import send, serve
 
-# To delete a node that does not exist is a write that changes nothing. Only a majority of the servers can answer it.
+# Heartbeats try to delete this missing node. Such a write changes nothing, but needs a majority of the servers.
 MISSING_NODE = '/lockbench-missing-node/heartbeat'
 
 
@@ -21,7 +21,7 @@ class Locks:
         self.session = None
         self.session_ends = 0
         self.last_heartbeat = 0
-        # Prevents a report about the old session after `acquire` has returned a lock of the new one.
+        # Mutex that keeps the heartbeat thread from reporting an old session's end for a lock of a new session.
         self.reporting = threading.Lock()
 
     def acquire(self, key, ttlMs, waitMs):
@@ -78,8 +78,8 @@ class Locks:
                 pass
             with self.reporting:
                 session = self.client.client_id
-                # Without a connection, `client_id` is None, and the lock lasts until `session_ends`. Another id means that
-                # the client has opened a new session, because the old one has ended, and the lock with it.
+                # While disconnected, `client_id` is None and the lock stays valid until `session_ends`. A different ID
+                # means that the session has expired and was replaced, so the lock is lost.
                 is_lost = session is not None and session != self.session
                 send({'renewedUntil': (time.time() if is_lost else self.session_ends) * 1000})
 

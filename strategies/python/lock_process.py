@@ -1,4 +1,7 @@
-"""Answers the requests of lockbench, one JSON line each. docs/own-lock.md describes them in "Locks in other languages"."""
+"""Serves lockbench's lock requests over stdin and stdout, with one line of JSON per message.
+
+The protocol is described in docs/own-lock.md, section "Locks in other languages".
+"""
 
 import json
 import os
@@ -28,7 +31,7 @@ def serve(locks):
 
 
 def exit_with_client():
-    """Ends this process if the client is killed. Otherwise, a request that still waits could get the lock later."""
+    """Exits when the parent process ends. Otherwise, a pending request could take the lock for a dead client."""
     poll = select.poll()
     # Without event flags, `poll` returns only when the other end of the pipe is closed.
     poll.register(sys.stdin, 0)
@@ -41,6 +44,6 @@ class NoLock:
         return {'lock': True}
 
 
-# Started directly, this file does nothing but answer. lockbench measures how long that takes.
+# Run as a script, this file grants every request without locking. lockbench uses it to measure the protocol overhead.
 if __name__ == '__main__':
     serve(NoLock())

@@ -19,10 +19,7 @@ const separator = '\0';
 const renewalsPerTtl = 3;
 const retryDelayMs = 20;
 const maxElections = 3;
-/**
- * Lease IDs of etcd have at most 63 bits, but a token is longer. The ID is therefore the remainder of the token divided
- * by this number.
- */
+/** Modulus that shortens a client's random token to an etcd lease ID, which has at most 63 bits. */
 const leaseIdLimit = 2n ** 61n - 1n;
 
 const noStableLeader = {
@@ -33,8 +30,8 @@ const noStableLeader = {
 
 export class EtcdQueuePlace {
   /**
-   * Number that etcd has given to the key of this client. Clients get the lock in the order of these numbers. Also used
-   * as fencing token.
+   * The etcd create revision of this client's key. Clients get the lock in the order of these revisions. Also serves as
+   * the fencing token.
    */
   createRevision = 0n;
   /** Duration of the lease. Can be longer than the requested TTL, because etcd rounds up and has a minimum. */

@@ -13,7 +13,9 @@ interface Answer extends LockFacts {
   readonly busy?: boolean;
   readonly lost?: boolean;
   readonly error?: string;
-  /** If this field is set, the line is not an answer, but the new end of the lease. In the past: the lock was lost. */
+  /**
+   * Set in unsolicited messages that report a new end of the lease. A time in the past means that the lock was lost.
+   */
   readonly renewedUntil?: number;
 }
 
@@ -35,7 +37,7 @@ const keptErrorBytes = 500;
 class LockProcess {
   onRenewed: ((untilMs: number) => void) | null = null;
   readonly #child: ChildProcess;
-  /** One function for each request without an answer. The program answers in the order of the requests. */
+  /** Callbacks of the pending requests, oldest first. The lock program answers in the same order. */
   readonly #waiting: ((answer: Answer) => void)[] = [];
   #error = '';
   #end: string | null = null;
@@ -82,7 +84,7 @@ class LockProcess {
     try {
       process.kill(-pid, signal);
     } catch {
-      // The processes have already ended.
+      // Ignored, because the process group has already ended.
     }
   }
 
@@ -104,8 +106,9 @@ class LockProcess {
 }
 
 /**
- * Runs a lock in processes of `program`, one for each client. `echo` is a program that answers in the same way, but has
- * no lock. It shows how much of the measured time is spent on talking to a process.
+ * Creates a lock that is implemented by an external program. Each client gets its own process.
+ * @param echo A program that answers requests without locking anything. Used to measure the overhead of communicating
+ *   with a process.
  */
 export function execModule(
   program: Program,
@@ -119,7 +122,7 @@ export function execModule(
       all.push(started);
       return started;
     };
-    /** Returns a process that waits for a request. Processes can end while they wait, so these are skipped. */
+    /** Returns an idle process, or starts a new one. Skips processes that have ended while they were idle. */
     const take = (): LockProcess => {
       for (let process = idle.pop(); process !== undefined; process = idle.pop()) if (!process.hasEnded) return process;
       return start();
@@ -164,7 +167,7 @@ export function execModule(
           const { lost = false } = await process.ask({ do: 'release', key, lock });
           return { lost };
         } finally {
-          // After a second release, the process may already serve another client.
+          // Only the first release returns the process to the pool. After that, it may already serve another client.
           if (!isReleased) idle.push(process);
         }
       },
@@ -183,7 +186,10 @@ function hasLock({ lock }: Answer): boolean {
   return lock !== undefined && lock !== null && lock !== false;
 }
 
-/** Any answer shows that a program is ready. Its errors are reported when it is used. */
+/**
+ * Takes and releases a lock once, to wait until the program has started. Error replies are ignored, because they also
+ * prove that the program is running.
+ */
 async function useOnce(process: LockProcess, key: string): Promise<void> {
   const answer: Answer = await process.ask({ do: 'acquire', key, ttlMs: 1000, waitMs: 0 }).catch(() => ({}));
   if (hasLock(answer)) await process.ask({ do: 'release', key, lock: answer.lock }).catch(() => {});
@@ -191,7 +197,7 @@ async function useOnce(process: LockProcess, key: string): Promise<void> {
 
 const echoRequests = 100;
 
-/** Returns the shortest time in µs that a process needs to answer, or null if the program does not start. */
+/** Returns the shortest round-trip time in µs of a request to a child process. Null if the program does not start. */
 async function roundTripUs(echo: Program): Promise<number | null> {
   const process = new LockProcess(echo, []);
   let shortestMs = Infinity;

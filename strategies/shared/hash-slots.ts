@@ -1,10 +1,15 @@
-/** A Redis Cluster runs a script only if all its keys have the same hash slot, even if the cluster has only one shard. */
+/**
+ * A Redis Cluster runs a script only if all its keys have the same hash slot, even if the cluster has only one shard.
+ */
 import { LockbenchError, type RedisNode, type StrategyEnv } from '../../src/contract/index.js';
 import { call } from './send.js';
 
 const timeoutMs = 1_000;
 
-/** Rejects if a server refuses scripts with several keys of this run. For the `check` of locks that have such scripts. */
+/**
+ * Rejects if a Redis Cluster refuses scripts with several keys under `keyPrefix`. Locks that use such scripts run this
+ * check in advance.
+ */
 export async function checkSeveralKeys(nodes: readonly RedisNode[], _: StrategyEnv, keyPrefix: string): Promise<void> {
   const command = { name: 'EVAL', args: ['return 0', 2, `${keyPrefix}unused`, `${keyPrefix}unused:second`] };
   const answers = await Promise.all(nodes.map(({ shared }) => call(shared, command, timeoutMs)));

@@ -1,5 +1,6 @@
 /**
- * Runs a lock that a user has written. `src/contract/lock-module.ts` describes what the file of the user must export.
+ * Adapts a lock that a user has written to lockbench's lock interface. `src/contract/lock-module.ts` describes what the
+ * user's file must export.
  */
 import type {
   AcquireOutcome,
@@ -28,28 +29,29 @@ import { RenewedLeases } from './renewed-leases.js';
 import { serverUrl } from '../../src/backends/registry.js';
 
 /**
- * If an acquire takes longer than half of the TTL, the lock was probably busy at first. It is then unknown when the
- * lease started.
+ * If an acquire takes longer than this fraction of the TTL, the client has probably waited for a busy lock. The start
+ * of its lease is then unknown.
  */
 const waitedShare = 0.5;
 
-/** A lock that runs in processes of its own, see `exec-module.ts`. */
+/** A lock that is implemented by an external program, such as a Python script. See `exec-module.ts`. */
 export interface ProgramLock extends HandleLock {
-  /** Shortest time in µs for a request to a process that has no lock. Null if it could not be measured. */
+  /** Overhead of communicating with the program: the shortest round trip in µs. Null if it could not be measured. */
   readonly processRoundTripUs: number | null;
   /**
-   * Starts this number of processes, and waits until they are ready. To show this, each takes and releases a lock whose name
-   * begins with `name`. The programs in `strategies/python` need no name.
+   * Starts `count` processes of the lock program, and waits until they are ready.
+   * @param name Prefix for a test lock that each process takes and releases. Without it, each process gets a `start`
+   *   request instead, which the programs in `strategies/python` understand.
    */
   start(count: number, name?: string): Promise<void>;
   release(lock: unknown): Promise<{ readonly lost: boolean }>;
-  /** Sends a signal to all processes. */
+  /** Sends a signal to all processes of the lock program. */
   signal(signal: NodeJS.Signals): void;
 }
 
-/** A lock whose lease can be extended without a call of `extend`. */
+/** A lock that extends its own lease automatically, and reports each extension. */
 export interface RenewedLock {
-  /** Registers a function that gets the new end of the lease, in ms like `Date.now()`. */
+  /** Registers a listener that gets the new end of the lease after each extension, as a Unix time in ms. */
   onRenewed(listener: (expiresAt: number) => void): void;
 }
 
@@ -101,7 +103,7 @@ function handlesOf(lock: JobLock): HandleLock {
   return {
     acquire: (key, ttlMs) =>
       new Promise((resolve, reject) => {
-        // The job can begin before `withLock` has returned its promise.
+        // `withLock` may call this callback synchronously, before `ended` is assigned. So `ended` is read lazily.
         const job = (): Promise<void> =>
           new Promise((end) => resolve({ end, ended: () => ended } satisfies RunningJob));
         const ended: Promise<unknown> = Promise.resolve(lock.withLock(key, ttlMs, job));
@@ -143,7 +145,7 @@ export class ModuleSession implements LockSession {
     private readonly lock: HandleLock | ProgramLock,
     private readonly env: StrategyEnv,
     clientOptions: Readonly<Record<string, unknown>> = {},
-    /** Missing if the lock does not extend its lease by itself. */
+    /** Tracks when a self-renewing lease ends. Missing if the lock does not extend its lease by itself. */
     private readonly leases?: RenewedLeases,
   ) {
     this.clientOptions = clientOptions;
@@ -174,9 +176,10 @@ export class ModuleSession implements LockSession {
       if (isRenewed(lock))
         lock.onRenewed((untilMs) => {
           const endMs = monotonicMs(untilMs);
-          // A report that the lock is lost can come long after the end of the lease, and must not make the lease longer.
+          // An end in the past means that the lock was lost. Such a report can arrive late, and must not extend the
+          // lease.
           grant.validUntilMs = endMs > this.env.nowMs() ? endMs : Math.min(endMs, grant.validUntilMs);
-          // If the new end is in the past, this notifies the holder.
+          // Calls the holder's `onLost` listeners if the new end of the lease is in the past.
           grant.isOver(this.env.nowMs());
         });
       void this.leases?.follow(grant, request.ttlMs);
@@ -187,7 +190,7 @@ export class ModuleSession implements LockSession {
 
   async release(grant: Grant): Promise<ReleaseOutcome> {
     const lease = grant as ModuleLease;
-    // A lock of the user does not say whether it was lost.
+    // A user's JavaScript lock does not report on release whether it was lost, so the end of its lease decides.
     const isOver = lease.hasEnded(this.env.nowMs());
     letGo(grant);
     this.#held.delete(lease);
@@ -245,7 +248,7 @@ export class ModuleSession implements LockSession {
   }
 }
 
-/** The request may have reached the server before the lock threw the error. */
+/** Converts an error of a user's lock to a `Failure`. The server may have executed the request before the error. */
 function failureOf(cause: unknown): Failure {
   return { code: 'ERR', fate: 'maybe-executed', message: hideSecrets(String(cause)), cause };
 }

@@ -44,7 +44,7 @@ export class NodeRemovals {
     }
   }
 
-  /** Deletes a node that may exist. ZooKeeper did not answer the request to create the node. */
+  /** Cleans up after a create request that ZooKeeper did not answer: deletes the node if it was created. */
   undo(parent: string, prefix: string): void {
     const remove = async (): Promise<ZookeeperAnswer<null>> => {
       const found = await this.find(parent, prefix);

@@ -1,6 +1,6 @@
 /**
- * Commands that release or extend a Redis lock only if the caller owns it. Redis 8.4 and Valkey 9.0 have commands for this
- * (`DELEX`, `DELIFEQ`, `SET ... IFEQ`). Older servers need Lua scripts.
+ * Commands that release or extend a Redis lock only if the caller owns it. Redis 8.4 and Valkey 9.0 have commands for
+ * this (`DELEX`, `DELIFEQ`, `SET ... IFEQ`). Older servers need Lua scripts.
  */
 import {
   LockbenchError,
@@ -27,7 +27,7 @@ export const releaseOptions = {
 } as const;
 
 export interface ReleaseOptions {
-  /** Missing if a program opens the lock without this option. The lock then uses Lua scripts. */
+  /** Value of the option `release`: "auto", "native" or "script". If it is missing, the lock uses Lua scripts. */
   readonly release?: string;
 }
 
@@ -50,8 +50,9 @@ function nativeCommands(name: (typeof names)[number]): OwnerCommands {
 }
 
 /**
- * Asks the servers which commands they have. With `keyPrefix`, also tries the commands on an unused key, because the user
- * may lack a permission. A server that does not answer counts as equal to the others.
+ * Chooses between the native commands of newer Redis servers (DELEX, DELIFEQ) and Lua scripts. Asks the servers which
+ * commands they have, and ignores servers that do not answer. If `keyPrefix` is set, also tries the command on an
+ * unused key, because an ACL may forbid it.
  */
 export async function ownerCommands(
   nodes: readonly RedisNode[],
@@ -71,7 +72,8 @@ export async function ownerCommands(
     const tried = keyPrefix === undefined ? [] : await askAll(native.release(`${keyPrefix}unused`, 'nobody'));
     const refusal = tried.map(({ failure }) => failure?.message ?? '').find((text) => /^(NOPERM|ERR) /.test(text));
     if (refusal?.startsWith('NOPERM') === true) forbidden ??= { name, message: refusal };
-    // Without an answer to the test, `auto` takes the script, which works on every server.
+    // With `release=auto`, being listed by COMMAND INFO is not enough if a trial was sent: the trial must succeed.
+    // Otherwise, the lock uses the Lua script, which works on every server.
     const trustsList = known.length > 0 && (keyPrefix === undefined || choice === 'native');
     if (refusal === undefined && (trustsList || tried.some(({ failure }) => failure === null))) return native;
   }
@@ -89,12 +91,14 @@ export async function ownerCommands(
   );
 }
 
-/** Returns whether the server has released or extended the lock. */
+/** Returns whether the reply to a release or an extension means success: the caller still owned the lock. */
 export function isOwned(reply: Reply): boolean {
   return reply === 1 || reply === 'OK';
 }
 
-/** Returns whether a release checks who owns the lock. A plain DEL does not, and can delete the lock of another client. */
+/**
+ * Returns whether a release checks who owns the lock. A plain DEL does not, and can delete the lock of another client.
+ */
 export function checksOwner({ name, script }: Command): boolean {
   return script !== undefined || name in deletions;
 }

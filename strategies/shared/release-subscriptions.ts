@@ -54,7 +54,8 @@ class KeySubscription {
 
   /**
    * Waits for a message that the lock was released. Returns true if the client should try again, and false after a
-   * timeout or a cancellation. If `again` is true, the client goes to the front of the queue.
+   * timeout or a cancellation.
+   * @param again True if the client has waited before. It then goes to the front of the queue.
    */
   sleep(again: boolean, delayMs: number, leftMs: number, cancel: Cancel): Promise<boolean> {
     this.#unsubscribe ??= this.node.subscribe(

@@ -10,8 +10,8 @@ import { send, sendToAll } from './send.js';
 export interface Release {
   readonly command: Command;
   /**
-   * Time at which the client sent its first command for the lock. If a server was already down at that time, the lock
-   * does not exist on that server.
+   * Time at which the client sent its first command for the lock. A server that has been down since then cannot have
+   * the lock, and needs no release.
    */
   readonly sinceMs: number;
   /**
@@ -90,8 +90,8 @@ export class Releases {
         if (!connection.up) return 'unreachable';
         if (connection.connectionNumber === incarnation) {
           if (failure.code !== 'TIMEOUT') return 'unreachable';
-          // The answer came after the timeout and was ignored. It may have been the error NOSCRIPT, which means that
-          // the lock still exists. The release is therefore sent once more.
+          // The reply came after the timeout and was discarded. It may have been the error NOSCRIPT, in which case the
+          // lock still exists. The release is therefore sent once more.
           if (isRepeated) return 'settled';
           isRepeated = true;
         }

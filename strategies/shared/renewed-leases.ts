@@ -1,26 +1,29 @@
 /**
- * Finds out when the lease of a user's lock ends, if the lock extends its lease by itself. The lock does not report this,
- * so the expiry of its Redis key is read from time to time.
+ * Tracks the end of a lease that a user's lock renews automatically. The lock does not report its renewals, so
+ * lockbench polls the expiry of the lock's Redis key.
  */
 import { noCancel } from '../../src/base/cancel.js';
 import type { StrategyEnv } from '../../src/contract/index.js';
 import type { Lease } from './lease.js';
 
-/** The expiry is read this many times per TTL. */
+/** Number of times per TTL that the expiry of the lock's Redis key is polled. */
 const readsPerTtl = 5;
 
 export class RenewedLeases {
-  /** `expiresInMs` returns the remaining time of a Redis key in ms on each server, and a negative number if there is none. */
+  /**
+   * @param expiresInMs Returns the remaining TTL of a Redis key on each server, as PTTL does: in ms, or negative if the
+   *   key is missing or has no expiry.
+   */
   constructor(
     private readonly env: StrategyEnv,
     private readonly expiresInMs: (key: string) => Promise<readonly number[]>,
   ) {}
 
-  /** Keeps the end of a lease up to date until the lock is released or lost. */
+  /** Polls the expiry of the lock's key and updates `lease.validUntilMs`, until the lock is released or lost. */
   async follow(lease: Lease, ttlMs: number): Promise<void> {
     for (;;) {
       await this.env.sleep(ttlMs / readsPerTtl, noCancel);
-      // After a pause of this client, the key can belong to the next client. Its expiry must not be used then.
+      // Stops if the lease has ended, for example while this process was paused. The key may have a new owner by now.
       if (lease.isReleased || lease.isOver(this.env.nowMs())) return;
       const startMs = this.env.nowMs();
       const leftMs = await this.#leftMs(lease.key, ttlMs);
@@ -30,7 +33,7 @@ export class RenewedLeases {
 
   async #leftMs(key: string, ttlMs: number): Promise<number> {
     const { leaseKey } = this.env;
-    // Without a known key, the lease counts as extended as long as this client is running.
+    // If the lock's Redis key is unknown, assumes that the lease is renewed for as long as this client runs.
     if (leaseKey == null) return ttlMs;
     const times = await this.expiresInMs(leaseKey.join(key)).catch(() => []);
     const majority = Math.floor(times.length / 2);

@@ -7,8 +7,8 @@ export type Answer =
 const always = (): boolean => true;
 
 /**
- * Sends a command to all nodes. If a node does not know the Lua script yet, sends the whole script. If `wanted` then
- * returns false, the script is only loaded, but not run.
+ * Sends a command to all Redis servers. If a server does not know a Lua script's hash, sends it the whole script.
+ * @param wanted Called before such a retry. If it returns false, the script is only loaded, but not run.
  */
 export function sendToAll(
   nodes: readonly { readonly shared: RedisConnection }[],
@@ -90,7 +90,7 @@ export function ballot(
   });
 }
 
-/** Like `ballot`, but asks one node after another. Shows how much time parallel requests save. */
+/** Collects votes like `ballot`, but asks one server after another. Exists to show how much parallel requests save. */
 export async function ballotSequentially(
   nodes: readonly RedisNode[],
   command: Command,

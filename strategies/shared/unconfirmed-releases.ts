@@ -30,8 +30,8 @@ export class UnconfirmedReleases {
   #waiting: (() => void)[] = [];
 
   /**
-   * Pass `timers` if nobody calls `retry` when a server is back. One release is then sent again from time to time, to
-   * test whether the server answers.
+   * @param timers Enables polling: one unconfirmed release is resent from time to time, to test whether the server is
+   *   back. Needed if the caller cannot detect reconnects and call `retry`.
    */
   constructor(private readonly timers: Pick<StrategyEnv, 'after'> | null = null) {}
 
@@ -42,8 +42,8 @@ export class UnconfirmedReleases {
   }
 
   /**
-   * Call this before you send `count` releases without the method `send`. Then call `end` for each successful release,
-   * and `finish` for each failed one.
+   * Counts `count` releases as in flight, for callers that send them without the method `send`. Afterwards, call `end`
+   * for each successful release and `finish` for each failed one.
    */
   begin(count: number): void {
     this.#inFlight += count;
@@ -56,8 +56,8 @@ export class UnconfirmedReleases {
   }
 
   /**
-   * Call this when a release has failed. `attempt` sends the release again. If this fails too, the release is stored
-   * for later.
+   * Runs `attempt` for a release that `begin` has counted. If the server does not confirm the release, stores it for a
+   * later retry.
    */
   async finish(attempt: Attempt, server?: unknown): Promise<Outcome> {
     const outcome = await attempt();

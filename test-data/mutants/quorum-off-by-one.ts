@@ -1,6 +1,6 @@
 /**
- * A deliberately broken Redlock for tests. It needs only 2 of 5 servers to get a lock, instead of 3, so two clients can
- * have the lock at the same time.
+ * A deliberately broken Redlock for tests. Its quorum is one too small, for example 2 of 5 servers, so two clients can
+ * hold the lock at the same time.
  */
 import type { LockStrategy } from '../../src/contract/index.js';
 import redlock, { type RedlockOptions } from '../../strategies/redlock.js';

@@ -3,21 +3,25 @@ import { openEtcdAdmin, type EtcdAdmin } from './etcd-admin.js';
 import type { AdminCommands } from '../../servers/admin-commands.js';
 
 /**
- * Descriptions of etcd's durability, for the report. By default, etcd confirms a write when most nodes have synced it
- * to disk. With the etcd option `--unsafe-no-fsync`, the nodes do not wait for their disks.
+ * Labels for the report that describe etcd's durability. By default, etcd confirms a write when a majority of the nodes
+ * has synced it to disk. With the etcd option `--unsafe-no-fsync`, the nodes do not wait for their disks.
  */
 export const synced = 'quorum fsync';
 export const unsynced = 'quorum, not synced';
 
-/** Lifetime of a test key in seconds, in case this run is killed before it deletes the key. Each check renews it. */
+/**
+ * Lease in seconds of the test keys that lockbench writes to detect data loss or missing permissions. The lease removes
+ * a key if lockbench is killed before it can clean up.
+ */
 const witnessSeconds = 60;
 const secondMs = 1000;
 /** etcd looks for expired leases twice per second. */
 const expiryDelayMs = 500;
 
 /**
- * `durability` describes when writes are safe on disk, for example "quorum fsync". The caller must pass this text,
- * because etcd does not report the setting.
+ * Returns the administrative operations for etcd servers.
+ * @param durability Label for the report, such as "quorum fsync". The caller must supply it, because etcd does not
+ *   report this setting.
  */
 export function etcdAdminCommands(durability: string): AdminCommands {
   return {
@@ -39,9 +43,9 @@ export function etcdAdminCommands(durability: string): AdminCommands {
       return leader === memberId;
     },
     async leaseRules(admin) {
-      // The shortest lease depends on the election timeout of the server.
+      // Requests a lease of 1 s to learn the server's minimum, which depends on its election timeout.
       const { lease, ttlSeconds } = await asEtcd(admin).grant(1);
-      // The lease may have expired already.
+      // Errors are ignored, because this short lease may have expired already.
       await asEtcd(admin)
         .revoke(lease)
         .catch(() => {});

@@ -27,7 +27,7 @@ export interface EtcdAdmin extends Admin {
   addMember(peerUrl: string): Promise<readonly EtcdMember[]>;
   removeMember(id: bigint): Promise<void>;
   keysWith(prefix: string): Promise<readonly string[]>;
-  /** Like `keysWith`, but the node answers from its own data. This works without a leader. */
+  /** Returns the keys with this prefix from the node's local data. Unlike `keysWith`, this works without a leader. */
   localKeysWith(prefix: string): Promise<readonly string[]>;
   removeKeysWith(prefix: string): Promise<void>;
   /** Creates a lease. etcd may grant a longer TTL than requested. */
@@ -35,11 +35,9 @@ export interface EtcdAdmin extends Admin {
   renew(lease: bigint): Promise<void>;
   /** Ends a lease, and deletes its keys. */
   revoke(lease: bigint): Promise<void>;
-  /** Creates a key if it does not exist. Returns the number that etcd has given to the write that created the key. */
+  /** Creates a key that must not exist yet, and returns its etcd create revision. */
   createKey(key: string, lease: bigint): Promise<bigint>;
-  /**
-   * Returns the number that etcd has given to the write that created the key. Returns null if the key does not exist.
-   */
+  /** Returns the etcd create revision of a key, or null if the key does not exist. */
   revisionOf(key: string): Promise<bigint | null>;
 }
 
@@ -53,7 +51,10 @@ function newLease(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n;
 }
 
-/** `timeoutMs` applies to opening the connection, and to each command. */
+/**
+ * Opens an administrative connection to one etcd node.
+ * @param timeoutMs Timeout for connecting, and for each later request.
+ */
 export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): Promise<EtcdAdmin> {
   const deadlines = new Deadlines();
   const lostListeners = new Set<() => void>();

@@ -124,8 +124,8 @@ export class EtcdClient implements EtcdCluster {
   }
 
   /**
-   * Counts the failure, and uses the next node for later requests. If several requests to the same node fail, only the
-   * first failure changes the node.
+   * Counts a failed request. If the node is unreachable or timed out, later requests go to the next node. Several
+   * concurrent failures on one node cause only one switch.
    */
   #switchNode(at: number, failure: Failure): void {
     const node = this.#nodes[at]!;

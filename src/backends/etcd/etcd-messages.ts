@@ -71,7 +71,7 @@ export function keysIn(message: Message): readonly EtcdKey[] {
  * with `prefix`: usually the new key and the one before it.
  */
 export function createRequest(key: string, lease: bigint, prefix: string): Buffer {
-  // The condition "create revision = 0" is true if the key does not exist.
+  // etcd has no "exists" condition. A key that does not exist has the create revision 0.
   const absent = encode([1, equal], [2, creation], [3, key], [5, 0]);
   const put = encode([2, encode([1, key], [3, lease])]);
   const readNewest = encode([1, rangeRequest({ prefix, limit: 2 })]);

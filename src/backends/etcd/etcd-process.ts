@@ -1,6 +1,6 @@
 /**
- * Starts etcd processes as the nodes of one local cluster. The node names contain a random text. With these names,
- * lockbench checks that its own nodes answer, and not another etcd on the same port.
+ * Starts etcd processes as the nodes of one local cluster. The node names contain a random part, so lockbench can tell
+ * its own nodes from another etcd on the same port.
  */
 import { existsSync } from 'node:fs';
 import { request } from 'node:http';
@@ -100,7 +100,7 @@ class EtcdProgram {
       'initial-cluster-token': this.token,
       'heartbeat-interval': heartbeatMs,
       'election-timeout': electionMs,
-      // Turned off, because this check refuses new members until all nodes have been connected for five seconds.
+      // etcd's strict check is off, because it refuses new members until all nodes have been connected for 5 s.
       'strict-reconfig-check': false,
       'auto-compaction-mode': 'revision',
       'auto-compaction-retention': keptRevisions,

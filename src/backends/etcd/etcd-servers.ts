@@ -21,7 +21,7 @@ export const etcdServers: BackendServers = {
   findProcesses(persistence) {
     const binary = findEtcd();
     if (binary === null) return { missing: 'there is no etcd on PATH or in the cache folder of lockbench' };
-    // etcd always writes to disk. With the persistence `none`, it at least does not wait until the data is on the disk.
+    // etcd always writes to disk. The closest it gets to `--persistence none` is to skip fsync.
     const withoutFsync = persistence === 'none' && canSkipFsync(etcdVersion(binary));
     return {
       adminCommands: etcdAdminCommands(withoutFsync ? unsynced : synced),
@@ -68,8 +68,8 @@ function peerUrlOf(role: Role): string {
 }
 
 /**
- * Checks that `fleet` contains every server of one etcd cluster exactly once. Otherwise, lockbench would report a wrong
- * number of servers that may fail.
+ * Checks that the user has listed every server of one etcd cluster exactly once. Otherwise, lockbench would
+ * miscalculate how many server failures the cluster tolerates.
  */
 async function verifyEtcd(fleet: Fleet): Promise<void> {
   const seen = new Map<bigint, Member>();

@@ -40,8 +40,8 @@ export class EtcdWatches {
   }
 
   /**
-   * Ends all watches with the result 'gap'. It tells the callers to read their keys again, because the deletion of a
-   * key may not have been reported.
+   * Ends all watches with the result 'gap', which means that a deletion may have been missed. The callers must then
+   * read their keys again.
    */
   giveUp(): void {
     const stream = this.#stream;

@@ -215,9 +215,9 @@ export class Frames {
 
 export type Status = Readonly<Record<string, unknown>>;
 
-/** gRPC status codes of requests that etcd rejected without executing them. */
+/** gRPC status codes with which etcd rejects a request without executing it. */
 const rejectionCodes: ReadonlySet<number> = new Set([3, 5, 6, 7, 8, 9, 11, 12, 16]);
-/** Matches error messages which prove that the request was not executed. */
+/** Matches the etcd error messages that prove that a request was not executed. */
 const notForwarded = /no leader|proposal dropped|server stopped before|not capable|too many requests/;
 /** Errors of a cluster that refuses all writes, because it needs a login or its database is full. */
 const refusals = [
@@ -228,7 +228,8 @@ const unavailable = 14;
 const unknown = 2;
 const deadlineExceeded = 4;
 /**
- * Matches the error message of a node that got no answer from the leader in time. The request may still be executed.
+ * Matches the error of an etcd node that got no answer from the leader in time. The leader may still execute the
+ * request.
  */
 const timedOut = /request timed out/;
 

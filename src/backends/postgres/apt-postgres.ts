@@ -38,8 +38,8 @@ async function keep(root: string, ready: string, staging: string): Promise<void>
 }
 
 /**
- * Copies the unpacked PostgreSQL from `root` to `ready`. Keeps the folder structure, because PostgreSQL finds its files
- * by relative paths. Returns the folder in `root` from which it has copied the programs.
+ * Copies PostgreSQL from the unpacked packages in `root` to the folder `ready`. Keeps the folder structure, because
+ * PostgreSQL finds its files by relative paths. Returns the source folder of the programs.
  */
 async function copyPostgres(root: string, ready: string): Promise<string> {
   await repairLinks(root);

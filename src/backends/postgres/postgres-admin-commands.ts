@@ -1,4 +1,3 @@
-/** Inspects PostgreSQL servers with SQL. */
 import { delay, nowMs } from '../../base/clock.js';
 import { unlessForbidden, type Admin, type AdminCommands } from '../../servers/admin-commands.js';
 import { LockbenchError, type Reply } from '../../contract/index.js';
@@ -21,7 +20,10 @@ const sessionsEnded = `SELECT pg_postmaster_start_time()::text,
   coalesce((to_jsonb(stat) ->> 'sessions_killed')::int, 0)
   FROM pg_stat_database AS stat WHERE datname = current_database()`;
 
-/** Does not count the sessions that lockbench itself has ended, for example in a fault test. */
+/**
+ * Returns the server's start time and the number of sessions that administrators have terminated. Sessions that
+ * lockbench itself terminated, for example to inject a fault, are not counted.
+ */
 async function readCounters(admin: Admin): Promise<{ readonly startedAt: string; readonly ended: number }> {
   const [[startedAt, ended]] = (await admin.call(sessionsEnded)) as unknown as readonly [readonly [string, number]];
   return { startedAt, ended: ended - (admin as PostgresAdmin).endedSessions };
@@ -56,7 +58,7 @@ export const postgresAdminCommands: AdminCommands = {
         const now = await readCounters(await admin());
         if (now.startedAt !== before.startedAt)
           return { describe: (server) => `${server} was restarted`, kind: 'changes' };
-        // Ended sessions only raise doubts about the results, because they may have belonged to other programs.
+        // Terminated sessions do not invalidate the results, because they may have belonged to other programs.
         return now.ended > before.ended
           ? {
               describe: (server) =>

@@ -86,8 +86,8 @@ export function postgresIn(folder: string): PostgresBinaries | null {
 }
 
 /**
- * Returns programs that the operating system user `user` is allowed to run. If necessary, copies them to a folder below
- * `dir`.
+ * Returns PostgreSQL programs that the system user `user` can run. If that user cannot access the downloaded programs,
+ * copies them to a folder below `dir`.
  */
 export async function reachablePostgres(
   binaries: PostgresBinaries,

@@ -1,7 +1,7 @@
 /**
- * Checks an external server before a run. An advisory lock belongs to a PostgreSQL session, so each client needs a
- * session of its own. Poolers do not guarantee that: with transaction pooling, PgBouncer gives one session to several
- * clients in turn. A lock that needs no session can use such a pooler.
+ * Checks a user's PostgreSQL server before a benchmark. An advisory lock belongs to a database session, so each client
+ * needs its own session. A connection pooler can break this: with transaction pooling, PgBouncer gives one session to
+ * several clients in turn. Only locks that do not depend on a session can use such a pooler.
  */
 import { randomBytes } from 'node:crypto';
 import type { Client } from 'pg';
@@ -13,19 +13,23 @@ import { closeConnection, openConnection, query, unreachable } from './postgres-
 import { chooseLeaseTable } from './postgres-lease-table.js';
 import { maxSessions } from './postgres-pool.js';
 
-/** Longer than for other checks, because the server may have to start a process for each of many connections. */
+/** Timeout for connecting and for each query. Long, because PostgreSQL starts a process for each connection. */
 const limitMs = 5_000;
-/** Number of clients that check their sessions again, one after the other. */
+/** Number of test connections that send extra queries, to detect a pooler that switches sessions between queries. */
 const clientsToRepeat = 4;
 const nameBytes = 8;
 
 /**
- * Reads a setting that belongs to the session, then changes it. Only lockbench uses this setting, so other programs that
- * share the session are not affected. The order is certain, because PostgreSQL evaluates columns from left to right.
+ * Reads a session variable and overwrites it with the client's name. A client that reads another name shares its
+ * session. The read comes first, because PostgreSQL evaluates columns from left to right. Only lockbench uses this
+ * variable, so other programs are not affected.
  */
 const exchange = `SELECT current_setting('lockbench.client', true), set_config('lockbench.client', $1, false)`;
 
-/** Returns the endpoint with all information that the clients of this run need. */
+/**
+ * Inspects a user's server. Returns its endpoint, extended by whether a pooler shares sessions and by the table for
+ * `postgres-lease`.
+ */
 export async function inspectPostgres(given: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint> {
   const endpoint = await withPooling(given, settings);
   if (settings.clients?.strategies.some(({ name }) => name === 'postgres-lease') !== true) return endpoint;
@@ -34,14 +38,15 @@ export async function inspectPostgres(given: NodeEndpoint, settings: ServerSetti
 }
 
 /**
- * Finds out whether clients share sessions, and returns the endpoint with this information. Rejects if a lock of this
- * run needs a session of its own and would not get it, or if the server accepts fewer connections than the run needs.
+ * Detects a connection pooler that shares sessions between clients, and records this in the returned endpoint. Rejects
+ * if a selected lock cannot work behind such a pooler, or if the server allows too few connections.
  */
 async function withPooling(endpoint: NodeEndpoint, { clients }: ServerSettings): Promise<NodeEndpoint> {
   const { strategies = [], workers = 0, contenders = 0 } = clients ?? {};
   const locks = strategies.filter(({ backend }) => backend === 'postgres');
   const connections = locks.length * workers * Math.min(contenders, maxSessions) + 1;
-  // A pooler that does not reset its sessions gives the session of this client, with its setting, to a later one.
+  // A single connection comes first. It leaves a session variable behind, which later connections see if a pooler
+  // reuses sessions without resetting them.
   const hasOldSetting = await openTogether(endpoint, 1, locks);
   const sharesSessions = (await openTogether(endpoint, connections, locks)) || hasOldSetting;
   return sharesSessions ? { ...endpoint, sharesSessions } : endpoint;
@@ -101,7 +106,7 @@ class Visitor {
 function refuseLocksWithSession({ host, port }: NodeEndpoint, locks: readonly Lock[]): void {
   const labelsOf = (needsNoSession: boolean): string =>
     locks
-      // For a user's own lock, the test shows whether it works behind a pooler.
+      // A user's own lock is allowed behind a pooler by default, because the test will show whether it works there.
       .filter(({ claims, env }) => (claims.needsNoSession ?? env !== undefined) === needsNoSession)
       .map(({ label }) => label)
       .join(',');

@@ -1,6 +1,7 @@
 /**
- * The table of the strategy `postgres-lease`. A run uses the table `lockbench_lease` if an administrator has prepared it.
- * Otherwise, each run on a user's server has a table of its own and drops it, so that runs do not depend on each other.
+ * Manages the table in which the lock `postgres-lease` stores its leases. If an administrator has created the table
+ * `lockbench_lease`, all benchmark runs share it. Otherwise, each run on a user's server creates its own table and
+ * drops it at the end.
  */
 import { createHash } from 'node:crypto';
 import { LockbenchError } from '../../contract/index.js';
@@ -24,7 +25,10 @@ const rights = `SELECT quote_ident(current_user), current_setting('transaction_r
 const tablesOfRuns = `SELECT relname::text FROM pg_class
   WHERE relname ~ '^${sharedTable}_[0-9a-f]{${idDigits}}$' AND relkind = 'r' AND pg_table_is_visible(oid) ORDER BY 1`;
 
-/** Returns the name of the table for a run on a user's server. Rejects if the user can neither use nor create one. */
+/**
+ * Returns the name of the lease table to use on a user's server. Rejects if the database user may neither use the
+ * shared table nor create a new one.
+ */
 export async function chooseLeaseTable(admin: Admin, { keyPrefix, note }: ServerSettings): Promise<string> {
   const [[user, isReadOnly, mayCreate, mayUse, mayDelete]] = (await admin.call(rights, sharedTable)) as unknown as [
     [string, ...(number | null)[]],
@@ -55,7 +59,7 @@ export async function chooseLeaseTable(admin: Admin, { keyPrefix, note }: Server
   );
 }
 
-/** A table that the user may not read cannot contain locks of this run, so it counts as missing. */
+/** Returns whether the table exists and the database user may read it. An unreadable table has none of our locks. */
 async function isReadable(table: string, admin: Admin): Promise<boolean> {
   const [[answer]] = (await admin.call(`SELECT ${may('SELECT')}`, table)) as unknown as [[number | null]];
   return answer === 1;
@@ -70,7 +74,7 @@ export async function heldLeases(table: string, keyPrefix: string, admin: Admin)
   return names(admin.call(`SELECT name FROM ${table} WHERE ${startsWithPrefix} AND ${isHeld}`, keyPrefix));
 }
 
-/** Drops the table of a run. In the table that runs share, deletes only the rows that begin with `keyPrefix`. */
+/** Removes the leases of a benchmark run: drops its private table, or deletes its rows from the shared table. */
 export async function removeLeases(table: string, keyPrefix: string, admin: Admin): Promise<void> {
   if (!(await isReadable(table, admin))) return;
   if (table !== sharedTable) {
@@ -78,7 +82,7 @@ export async function removeLeases(table: string, keyPrefix: string, admin: Admi
     return;
   }
   const rows = `FROM ${table} WHERE ${startsWithPrefix}`;
-  // A run without rows does not need the privilege to delete.
+  // Looks for rows first, so that the DELETE privilege is needed only if there is something to delete.
   if ((await names(admin.call(`SELECT name ${rows} LIMIT 1`, keyPrefix))).length > 0)
     await admin.call(`DELETE ${rows}`, keyPrefix);
 }

@@ -15,6 +15,6 @@ export async function heldBy(
   return (await admin.call(heldLocks, keyPrefix)) as unknown as readonly (readonly [number, string])[];
 }
 
-/** Returns the process IDs of the sessions that hold an advisory lock. */
+/** SQL query for the process IDs of the sessions that hold the advisory lock with the name $1. */
 export const sessionsOfLock = `SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted
   AND ((classid::bigint << 32) | objid::bigint) = hashtextextended($1, 0)`;

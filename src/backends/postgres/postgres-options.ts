@@ -24,7 +24,7 @@ export const serverSettings = {
  */
 const sharedName = 'lockbench';
 
-/** PostgreSQL keeps only the first 63 bytes of `clientName`. */
+/** Returns the connection options for the package `pg`. PostgreSQL truncates `clientName` to 63 bytes. */
 export function connectionConfig(endpoint: NodeEndpoint, connectTimeoutMs: number, clientName: string): ClientConfig {
   const { host, port, username, password, database, sharesSessions } = endpoint;
   return {

@@ -29,7 +29,9 @@ class PgPool implements SqlServer {
   readonly #sessions = new Set<PgSession>();
   readonly #idle: PgSession[] = [];
   readonly #borrowers = new BorrowQueue<BorrowedSession>((reason) => this.#unavailable(reason));
-  /** Names of the settings that the server has accepted for the latest session. */
+  /**
+   * Names of the PostgreSQL settings, such as `tcp_user_timeout`, that the server accepted on the newest connection.
+   */
   settings: readonly string[] = [];
   #opening = 0;
   #closed = false;

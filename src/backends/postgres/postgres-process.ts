@@ -68,7 +68,7 @@ export function postgresProgram(
       const template = await templateIn(runFolder, binaries);
       await run('cp', ['-R', template, dataFolder(folder)], { cwd: folder, ...asUser(user), timeout: createTimeoutMs });
       if (primary === null) return;
-      // The primary has started from the same template, so a replica can continue from there.
+      // A replica needs no base backup, because its data folder is a copy of the same template as the primary's.
       writeFileSync(join(dataFolder(folder), 'standby.signal'), '');
       appendFileSync(
         join(dataFolder(folder), 'postgresql.auto.conf'),
@@ -130,8 +130,7 @@ function removeSharedMemory(folder: string): void {
   try {
     execFileSync('ipcrm', ['-m', segment], { timeout: toolTimeoutMs, stdio: 'ignore' });
   } catch {
-    // Ignores errors of `ipcrm`, because the shared memory may no longer exist, or the program `ipcrm` may not be
-    // installed.
+    // Ignored, because the shared memory may be gone already, or `ipcrm` may not be installed.
   }
 }
 

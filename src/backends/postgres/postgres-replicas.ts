@@ -7,7 +7,7 @@ type Server = Pick<FaultServer, 'call'>;
 const limitMs = 10_000;
 const pollMs = 5;
 
-/** Returns the value of the setting `primary_conninfo`. */
+/** Returns the connection string with which a replica connects to its primary (setting `primary_conninfo`). */
 export function connectionTo({ host, port }: Pick<Endpoint, 'host' | 'port'>): string {
   return `host=${host} port=${port} user=lockbench application_name=replica-via-${port}`;
 }
@@ -33,21 +33,24 @@ export function followPostgres(replica: Server, primary: Pick<Endpoint, 'host' |
   return change(replica, 'primary_conninfo', connectionTo(primary));
 }
 
-/** Waits until replicas receive the changes of `primary`. `through`: the address that each replica connects to. */
+/**
+ * Waits until all replicas stream changes from the primary.
+ * @param through For each replica, the address at which it connects to the primary.
+ */
 export function waitForReplicas(primary: Server, through: readonly Pick<Endpoint, 'port'>[]): Promise<void> {
   const names = through.map(({ port }) => `'replica-via-${port}'`).join(', ');
   const query = `SELECT count(*) = ${through.length} FROM pg_stat_replication WHERE state = 'streaming' AND application_name IN (${names})`;
   return until(primary, query, 'the replicas did not connect to the primary');
 }
 
-/** From now on, a commit waits until this number of replicas has stored it. 0 turns this off. */
+/** Turns on synchronous replication: each commit waits until `replicas` replicas have stored it. 0 turns it off. */
 export async function waitAtCommitsFor(primary: Server, replicas: number): Promise<void> {
   await change(primary, 'synchronous_standby_names', replicas === 0 ? '' : `ANY ${replicas} (*)`);
   const query = `SELECT count(*) = ${replicas} FROM pg_stat_replication WHERE sync_state <> 'async'`;
   await until(primary, query, 'the replication did not become synchronous');
 }
 
-/** Returns whether a commit is waiting for a replica. */
+/** Returns whether a commit on the primary is blocked, waiting for a synchronous replica. */
 export async function isCommitWaiting(primary: Server): Promise<boolean> {
   return (await valueOf(primary, "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'")) === 1;
 }

@@ -68,7 +68,7 @@ export class PgSession implements SqlSession {
     private readonly endpoint: NodeEndpoint,
     private readonly tally: SqlCounters,
     readonly backendId: number,
-    /** Names of the settings in `serverSettings` that the server has accepted. */
+    /** Names of the PostgreSQL settings, such as `tcp_user_timeout`, that the server accepted for this session. */
     readonly settings: readonly string[],
   ) {
     client.on('error', (error) => this.#lose(error.message));
@@ -97,9 +97,9 @@ export class PgSession implements SqlSession {
   interrupt(): void {
     if (this.#waiting === 0 || this.lost) return;
     const { processID, secretKey, connection } = this.client as unknown as ServerIdentity;
-    // With TLS, closes the connection instead of sending a cancel request, because that request would need a second TLS
-    // connection. The server then also stops the running statement. Also does this behind a pooler, because PgBouncer
-    // 1.18 can crash if a client sends cancel requests and ends: https://github.com/pgbouncer/pgbouncer/pull/846
+    // In two cases, closing the connection replaces the cancel request, and also stops the running statement. With TLS,
+    // the request would need a second TLS connection. Behind a pooler, it can crash PgBouncer 1.18:
+    // https://github.com/pgbouncer/pgbouncer/pull/846
     if (connection.stream instanceof TLSSocket || processID !== this.backendId) {
       this.#failCurrent?.({ code: 'RESET', fate: 'maybe-executed', message: 'interrupted', sqlState: null });
       this.#lose('interrupted');
@@ -154,7 +154,7 @@ export class PgSession implements SqlSession {
   }
 
   #refused(error: unknown, settle: (answer: SqlAnswer) => void): void {
-    // The statement has already failed when the connection was lost.
+    // If the connection was lost, `#lose` has already reported the statement as failed.
     if (this.lost) return;
     const { code, severity, message } = error as { code?: unknown; severity?: unknown; message: string };
     const sqlState = typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : null;
@@ -171,9 +171,9 @@ export class PgSession implements SqlSession {
   }
 
   /**
-   * Returns the name of the prepared statement for `text`. Returns undefined if the next statement may run in another
-   * session, which does not know the name. Also returns undefined if there are already too many prepared statements,
-   * because each one uses memory on the server.
+   * Returns the name under which a statement is prepared, or undefined to run it unprepared. Behind a pooler that
+   * shares sessions, nothing is prepared, because the next session would not know the name. The number of prepared
+   * statements is limited, because each one uses memory on the server.
    */
   #nameOf(text: string): string | undefined {
     if (this.endpoint.sharesSessions === true) return undefined;

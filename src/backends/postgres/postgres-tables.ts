@@ -9,7 +9,7 @@ const connectLimitMs = 10_000;
 
 export function readSqlFile(path: string): string {
   try {
-    // pg_dump writes these lines, which only psql understands.
+    // Removes the `\restrict` and `\unrestrict` lines that pg_dump writes, because only psql understands them.
     return readSmallFile(path).replaceAll(/^\\(un)?restrict .*/gm, '');
   } catch (cause) {
     const message = `--sql: ${relative('', path)} cannot be read: ${whyUnreadable(cause)}`;
@@ -17,13 +17,13 @@ export function readSqlFile(path: string): string {
   }
 }
 
-/** Returns whether an error says that a table, a type, a schema or a function is there already, as after an earlier run. */
+/** Returns whether a PostgreSQL error says that a table, type, schema or function already exists. */
 export function alreadyExists(error: unknown): boolean {
   const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
   return /^42(P07|P06|710|723)$/.test(String(code)) || (cause !== undefined && alreadyExists(cause));
 }
 
-/** The statements run in one transaction, so a file with an error changes nothing. */
+/** Runs the statements in an SQL file. They run in one transaction, so a file with an error changes nothing. */
 export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<void> {
   const sql = readSqlFile(path);
   const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
@@ -32,7 +32,7 @@ export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<
   } catch (cause) {
     if (alreadyExists(cause)) return;
     const { message, position } = cause as { message: string; position?: string };
-    // PostgreSQL counts characters, and not their UTF-16 units.
+    // PostgreSQL gives the error position in Unicode characters, but JavaScript indexes strings by UTF-16 units.
     const before = Array.from(sql).slice(0, Number(position) - 1);
     const line = position === undefined ? '' : `:${before.join('').split('\n').length}`;
     throw new LockbenchError(

@@ -1,12 +1,12 @@
 /**
- * Reads the messages between PostgreSQL and a user's client. Each message has a letter for its type, its length, and its
- * body. Texts have one character for each byte (latin1). Source: PostgreSQL documentation, "Frontend/Backend Protocol".
+ * Parses the PostgreSQL wire protocol. A message consists of a type letter, a length and a body. Bytes are stored as
+ * latin1 strings, with one character per byte. Source: PostgreSQL documentation, "Frontend/Backend Protocol".
  */
 
 export interface WireMessage {
   readonly type: string;
   readonly body: string;
-  /** The whole message. */
+  /** The raw message, including its type letter and length. */
   readonly bytes: string;
 }
 
@@ -40,13 +40,13 @@ export function statementsIn(bytes: string): number {
 }
 
 export interface ServerError {
-  /** True if the server ends the session. */
+  /** True if the server closes the session after this error. */
   readonly isFatal: boolean;
   readonly code: string;
   readonly message: string;
 }
 
-/** Reads the body of an error message, in which each field begins with a letter. */
+/** Parses the body of a PostgreSQL ErrorResponse message. The first letter of each field identifies the field. */
 export function serverErrorOf(body: string): ServerError {
   const fields = new Map(body.split('\0').map((field) => [field[0], field.slice(1)]));
   const severity = fields.get('V') ?? fields.get('S');

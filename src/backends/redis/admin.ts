@@ -18,17 +18,17 @@ export interface RedisAdmin extends Admin {
   subscribe(channel: string, listener: (payload: string) => void): Promise<void>;
 }
 
-/** An error with which the server has answered a command. */
+/** An error reply from Redis, as opposed to a connection error or a timeout. */
 class ErrorReply extends Error {}
 
-/** Returns whether the server has answered with an error. False if there was no answer. */
+/** Returns true for an error reply from Redis, and false for a connection error or a timeout. */
 export function isRefusal(error: unknown): error is Error {
   return error instanceof ErrorReply || isForbidden(error);
 }
 
 /**
- * Sends a command that lockbench can do without. Returns undefined if the server answers with an error, because hosted
- * servers lack many commands for administrators, and each provider has its own error message for them.
+ * Sends an optional command, and returns undefined if Redis answers with any error. Hosted Redis services disable many
+ * administrative commands, and each provider words the error differently.
  */
 export async function callIfAllowed(
   admin: Pick<Admin, 'call'>,
@@ -43,12 +43,17 @@ export async function callIfAllowed(
   }
 }
 
-/** Rejects if the server cannot serve this user. A user who may not send PING is connected and logged in. */
+/**
+ * Sends PING to check the connection. A permission error counts as success, because it proves that the login worked.
+ */
 export async function ping(admin: Admin): Promise<void> {
   await unlessForbidden(admin.call('PING'));
 }
 
-/** `timeoutMs` applies separately to opening the connection, to the login, and to each later command. */
+/**
+ * Opens an administrative connection to a Redis server and logs in.
+ * @param timeoutMs Separate timeout for connecting, for the login, and for each later command.
+ */
 export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Promise<RedisAdmin> {
   const admin = new AdminConnection(endpoint, timeoutMs);
   try {
@@ -204,7 +209,7 @@ function unreachable(endpoint: NodeEndpoint, timeoutMs: number, error: unknown):
   const text = secret === undefined || secret === '' ? message : message.replaceAll(secret, '***');
   const limit = match?.[1] === noAnswer ? ` within ${timeoutMs} ms` : '';
   const reason = match === undefined ? text : `${match[1]}${limit} (${text})`;
-  // A server without TLS waits for the rest of the TLS handshake, or closes the connection.
+  // A timeout or a closed connection during the TLS handshake often means that the server does not use TLS.
   const hint =
     endpoint.tls && (match?.[1] === noAnswer || match?.[1] === closedConnection)
       ? 'The server may not use TLS on this port. In this case, use redis:// instead of rediss://.'

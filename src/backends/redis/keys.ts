@@ -27,7 +27,7 @@ export async function keysWith(prefix: string, admin: Admin, maxKeys = Infinity)
   return [...found];
 }
 
-/** Returns all keys that contain the name of a lock, because each lock design names its keys differently. */
+/** Returns all Redis keys that contain the lock's name, because lock libraries add different prefixes and suffixes. */
 export async function keysOfLock(name: string, server: Pick<Admin, 'call'>): Promise<readonly string[]> {
   const pattern = `*${patternFor(name)}`;
   const keys = await callIfAllowed(server, 'KEYS', pattern);
@@ -40,7 +40,7 @@ export async function keysOfLock(name: string, server: Pick<Admin, 'call'>): Pro
 export async function storesLock(name: string, token: string | null, admin: Admin): Promise<boolean> {
   const keys = await keysOfLock(name, admin);
   if (token === null) return keys.length > 0;
-  // GET fails if the key is not a string, for example a hash. The token is then unknown, and the key counts.
+  // GET fails if the key is not a string, for example a hash. Such a key is assumed to belong to this holder.
   const values = await Promise.all(keys.map((key) => admin.call('GET', key).catch(() => token)));
   return values.some((value) => value !== null && String(value).includes(token));
 }

@@ -52,7 +52,7 @@ async function clientFactory(request: ClientRequest): Promise<Factory> {
 }
 
 function libraryClientOf(request: ClientRequest): LibraryClientName {
-  // A lock with a client of its own only needs the addresses of the servers.
+  // Locks that bring their own Redis client choose no library. They use only the addresses, so any default will do.
   const client = request.client ?? 'ioredis';
   if (client !== 'pipelined') return client;
   throw new LockbenchError(
@@ -134,7 +134,7 @@ class Servers implements LibraryServers {
 
   async close(): Promise<void> {
     for (const one of this.#clients) one.destroy();
-    // Waits for the end of the event loop turn, because Node does not close the sockets earlier.
+    // Yields to the event loop, so that Node really closes the sockets.
     await yieldTurn();
   }
 }

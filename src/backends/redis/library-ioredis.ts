@@ -59,7 +59,7 @@ function accessOptions({ host, tls, username, password }: NodeEndpoint) {
   };
 }
 
-/** Creates one client for all servers of a Redis Cluster. It connects to each server when it needs it. */
+/** Creates an ioredis `Cluster` client whose commands are counted. It connects to each server on first use. */
 export function createCountedCluster(
   endpoints: readonly NodeEndpoint[],
   { ioredis }: Pick<LibraryClientOptions, 'ioredis'>,
@@ -131,7 +131,10 @@ function countWrites(redis: Redis, pipelined: Pipelined, watch: LibraryMeter): v
 }
 
 const sentTo = Symbol('sentTo');
-/** `sentTo`: index of the last server that received the command. A Redis Cluster can redirect it to another server. */
+/**
+ * An ioredis command, tagged with the index of the server that last received it. The index changes when a Redis Cluster
+ * redirects the command.
+ */
 type CountedCommand = Parameters<Redis['sendCommand']>[0] & { [sentTo]?: number };
 
 /**
@@ -170,8 +173,8 @@ export function ioredisFailure(error: unknown): Failure | null {
   if (name === 'ReplyError') return serverFailure(message, true);
   if (message === 'Command timed out') return { ...timeoutFailure(0), message };
   if (/^(Stream|Cluster) isn't (writeable|ready)/.test(message)) return downFailure(message);
-  // ioredis repeats a pipeline after a lost connection. If the pipeline was partly answered, it rejects the other
-  // commands with "Command aborted".
+  // After a reconnect, ioredis resends a pipeline that got no replies. If a pipeline was partly answered, ioredis
+  // rejects its remaining commands with "Command aborted".
   if (
     name === 'MaxRetriesPerRequestError' ||
     /^(Connection is closed|Command aborted due to connection close|Too many Cluster redirections)/.test(message)

@@ -8,8 +8,8 @@ export class LibraryMeter implements Meter {
   roundTrips = 0;
   readonly #failures: FailureCounts[] = [];
   /**
-   * The latest command. Null if a reply has arrived since then. If the same command is sent to several servers, it
-   * counts as one round trip.
+   * Text of the last command sent, or null if a reply has arrived since. Used to count a command that goes to several
+   * servers in parallel as one round trip.
    */
   #fanOut: string | null = null;
   #isPaused = false;
@@ -43,7 +43,7 @@ export class LibraryMeter implements Meter {
     }
   }
 
-  /** Returns the number of commands without a reply, for each server. */
+  /** Returns, for each server, how many commands failed because of a timeout or a connection problem. */
   failed(): readonly number[] {
     return this.#failures.map(({ unanswered: { DOWN, RESET, TIMEOUT } }) => DOWN + RESET + TIMEOUT);
   }

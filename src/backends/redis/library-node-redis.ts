@@ -101,7 +101,7 @@ export function nodeRedisFailure(error: unknown): Failure | null {
     syscall === 'connect'
   )
     return downFailure(text);
-  // The command timed out before it was sent.
+  // `TimeoutError` means that the command timed out in the client's queue, before it was sent.
   if (error instanceof TimeoutError) return { code: 'TIMEOUT', fate: 'not-executed', message: text };
   if (error instanceof TimeoutReadError) return { ...timeoutFailure(0), message: text };
   // node-redis passes errors of the socket, such as "read ECONNRESET", to all commands without an answer.

@@ -10,7 +10,7 @@ import { adminLimitMs, type Fleet, type Member } from '../../servers/fleet.js';
 import { keysWith } from './keys.js';
 
 const channelPrefix = 'lockbench:run:';
-/** Maximum number of keys that are checked for leftovers of killed runs. */
+/** Maximum number of keys to inspect when searching for keys that a killed lockbench process left behind. */
 const leftoverLimit = 1_000;
 const keysShown = 3;
 
@@ -18,8 +18,7 @@ export interface OtherRunsSettings {
   readonly keyPrefix: string;
   readonly sharedKeyPrefixes: readonly string[];
   /**
-   * Shows a message to the user. Called for each other run that is active, and for each killed run that has left keys
-   * on a server.
+   * Shows a warning to the user: another lockbench process is using the server, or a killed one has left keys on it.
    */
   readonly note: (text: string) => void;
 }
@@ -76,8 +75,8 @@ export class OtherRuns {
   }
 
   /**
-   * Reports the keys that killed runs have left on the server. Ignores keys with an expiry, because Redis deletes them
-   * automatically.
+   * Warns about keys that killed lockbench processes have left on the server. Ignores keys with an expiry, because
+   * Redis deletes them automatically.
    */
   async #reportLeftovers(admin: Admin, member: Member, running: readonly string[]): Promise<void> {
     const leftovers = new Map<string, string[]>();

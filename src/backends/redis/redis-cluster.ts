@@ -67,8 +67,8 @@ export async function formCluster(fleet: Fleet): Promise<void> {
 }
 
 /**
- * Returns why the cluster cannot be used yet. Returns null if each server is ready and knows all others. The cluster may
- * have more replicas than `fleet`. Skips the checks whose commands a server does not allow.
+ * Returns why a Redis Cluster is not usable yet, or null if every server is ready and knows all the others. Extra
+ * replicas are allowed. A check is skipped if the server forbids its command.
  */
 export async function findClusterProblem(fleet: Fleet): Promise<string | null> {
   const problems = await Promise.all(fleet.members.map((member) => findServerProblem(fleet, member)));

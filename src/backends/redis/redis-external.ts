@@ -1,6 +1,7 @@
 /**
- * Checks that the servers in `--redis` have the roles that a run needs. Hosted servers and ACLs hide much of what a
- * server knows about itself. lockbench then writes a test key, and looks on which servers it appears.
+ * Checks that the servers in `--redis` have the roles that the benchmark needs, such as primary and replica. Hosted
+ * services and ACLs often hide this information. In that case, lockbench writes a test key and checks on which servers
+ * it appears.
  */
 import { randomBytes } from 'node:crypto';
 import { delay, nowMs } from '../../base/clock.js';
@@ -97,7 +98,7 @@ async function verifyDistinct(fleet: Fleet): Promise<void> {
     if (ids.indexOf(id) < i) throw listedTwice(fleet.members[i]!, fleet.members[ids.indexOf(id)]!);
 }
 
-/** Finds a master that is listed with two different addresses, if it hides its run ID. */
+/** Rejects if one Redis master is listed under two addresses. Uses a test key, for servers that hide their run ID. */
 async function verifyIndependent(fleet: Fleet, settings: Settings): Promise<void> {
   const masters = fleet.members.filter(({ kind }) => kind === 'master');
   if (masters.length < 2 || !(await fieldOfEach(fleet, 'server', 'run_id')).includes(undefined)) return;
@@ -133,8 +134,9 @@ async function verifyReplicas(fleet: Fleet, settings: Settings): Promise<void> {
 }
 
 /**
- * Writes a test key to `member`, calls `check`, and deletes the key. If a server refuses one of the commands, warns that
- * lockbench could not check the statement `what`.
+ * Writes a temporary key to one server, calls `check`, and deletes the key. If a server refuses a command, only warns.
+ * @param what Completes the warning "lockbench could not check ...".
+ * @param check Gets a function that tells whether the key is visible on another server.
  */
 async function withTestKey(
   fleet: Fleet,

@@ -19,13 +19,16 @@ export async function infoOf(admin: Admin, section: string): Promise<ReadonlyMap
   return parseInfo((await callIfAllowed(admin, 'INFO', section)) ?? '');
 }
 
-/** Reads a reply in which names and values alternate. */
+/** Converts a Redis reply of the form [name, value, name, value, ...] to a map. */
 export function fieldsOf(reply: Reply | undefined): ReadonlyMap<string, string> {
   const words = Array.isArray(reply) ? (reply as readonly Reply[]).map(String) : [];
   return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1] ?? ''] as const] : [])));
 }
 
-/** Unlike INFO and ROLE, the command HELLO needs no permission. Its argument keeps the protocol of the connection. */
+/**
+ * Returns the server details from the Redis command HELLO, which needs no ACL permission, unlike INFO and ROLE. The
+ * argument 2 keeps the connection on RESP2.
+ */
 async function helloOf(admin: Admin): Promise<ReadonlyMap<string, string>> {
   return fieldsOf(await callIfAllowed(admin, 'HELLO', 2));
 }
@@ -49,7 +52,7 @@ export interface ReportedRole {
   readonly isLinked: boolean | null;
 }
 
-/** Asks for the role with ROLE, INFO and HELLO, until the server allows one of these commands. */
+/** Returns the replication role of a Redis server. Tries the commands ROLE, INFO and HELLO, until one is allowed. */
 export async function reportedRoleOf(admin: Admin): Promise<ReportedRole> {
   const reply = await callIfAllowed(admin, 'ROLE');
   if (reply !== undefined) return { role: roleIn(reply), isLinked: linkedIn(reply) };

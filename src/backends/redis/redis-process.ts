@@ -13,7 +13,7 @@ import { sentinelConfig } from './sentinels.js';
 const host = '127.0.0.1';
 const sentinelFileName = 'sentinel.conf';
 
-/** Name of the Unix socket in the folder of each Redis server. Simulations use it. */
+/** File name of the Unix socket in each Redis server's folder. Simulated test runs connect through this socket. */
 export const socketName = 'redis.sock';
 
 export function redisSettings(persistence: Persistence): readonly string[] {

@@ -66,7 +66,7 @@ export const redisServers: BackendServers = {
       port,
       login: { password },
       container: (role, [primary]) => ({
-        // Does not begin with the name of the program, because the official Docker images add it.
+        // Only arguments: the entry point of the official Docker images prepends the program name.
         command: [
           ...redisSettings(persistence),
           '--requirepass',

@@ -1,6 +1,6 @@
 /**
- * Detects restarts, deleted keys and full memory on a Redis server that other people also use. These events may make
- * the results invalid.
+ * Detects restarts, deleted keys and evictions on a shared Redis server, because they can invalidate the results.
+ * Rewrites a test key regularly, and checks that it still has its value.
  */
 import { witnessSuffix } from '../../base/run-keys.js';
 import type { Admin } from '../../servers/admin-commands.js';
@@ -14,10 +14,10 @@ const maxNames = 1_000;
 const writeRefusal = /^(READONLY|OOM|MISCONF|NOREPLICAS|LOADING|MASTERDOWN)\b/;
 
 interface State {
-  /** Missing if the server does not report it. */
+  /** The `run_id` from INFO, which changes when Redis restarts. Undefined if the server hides it. */
   readonly runId: string | undefined;
   readonly flushes: number;
-  /** NaN if the server does not report it. */
+  /** Number of keys that Redis has evicted because its memory was full. NaN if the server hides it. */
   readonly evicted: number;
 }
 
@@ -32,7 +32,7 @@ export async function openRedisWitness(name: string, admin: () => Promise<Admin>
       break;
     } catch (error) {
       if (!(error as Error).message.startsWith('MOVED ') || attempt === maxNames) throw error;
-      // Each primary of a Redis Cluster accepts only some keys. The text in braces decides which primary that is.
+      // In a Redis Cluster, this primary accepts only keys of its own hash slots. Tries another hash tag (`{...}`).
       key = name.replace(witnessSuffix, `:{${attempt}}${witnessSuffix}`);
     }
   }

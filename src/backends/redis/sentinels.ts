@@ -92,9 +92,9 @@ async function findProblem(sentinel: Caller, name: string, replicas: number, oth
 }
 
 /**
- * Returns the name of the primary in Redis Sentinel, and the addresses that the sentinels use for the servers. Compares
- * run IDs, because lockbench may use other addresses for the same servers. Compares addresses only if a server hides
- * its run ID.
+ * Returns what clients need to find the primary through Redis Sentinel: its name, and the server addresses that the
+ * sentinels report. Servers are matched by run ID, because lockbench may know them under other addresses. A server that
+ * hides its run ID is matched by address.
  */
 export async function roleOf(sentinels: Fleet, servers: Fleet): Promise<SentinelRole> {
   const runIds = await Promise.all(

@@ -9,25 +9,35 @@ export type ServerAddress = LibraryEndpoint & { readonly database?: string; read
 export type ParsedAddresses = { readonly endpoints: readonly NodeEndpoint[] } | { readonly problem: string };
 
 /**
- * Describes one kind of server, such as etcd. Every command loads this description, so its large parts are imported
- * only when they are needed.
+ * Describes one kind of server, such as etcd. Every lockbench command loads all descriptions, so `servers`, `client`
+ * and `installation` import their code lazily.
  */
 export interface Backend<Name extends PortName = PortName> {
-  /** The name for messages, such as "PostgreSQL". */
+  /** Product name for messages, such as "PostgreSQL". */
   readonly product: string;
-  /** Help text of the option that lists the user's own servers. */
+  /** Help text of the command-line option for the addresses of running servers, such as `--etcd`. */
   readonly addressHelp: string;
-  /** Matches the environment variables in which apps usually keep the address of such a server. */
+  /**
+   * Matches the names of environment variables in which apps usually keep this server's address, such as `REDIS_URL`.
+   */
   readonly variableNames: RegExp;
-  /** Matches variables such as `DATABASE_URL`. They choose this backend only if no `variableNames` match. */
+  /** Matches generic variable names such as `DATABASE_URL`. Used only if no backend's `variableNames` match. */
   readonly generalVariableNames?: RegExp;
-  /** The topologies for a user's own lock, the default first. Default: all topologies of Redis */
+  /**
+   * Server layouts on which a user's own lock can be tested. The first is the default. Default: the layouts of Redis
+   */
   readonly ownLockTopologies?: readonly [TopologyKind, ...TopologyKind[]];
-  /** Set if the servers write every change to disk, whatever `--persistence` says. */
+  /** True if the servers write every change to disk, even with `--persistence none`. */
   readonly alwaysWritesToDisk?: true;
-  /** Returns an address as the usual clients expect it. `hostAndPort` is a text such as `[::1]:6379`. */
+  /**
+   * Formats a server address as this product's client libraries expect it, such as `redis://127.0.0.1:6379`.
+   * @param hostAndPort Host and port, with an IPv6 host already in brackets: `[::1]:6379`.
+   */
   url(address: ServerAddress, hostAndPort: string): string;
-  /** Parses the option that lists the user's own servers. Redis has none, because its login is in another option. */
+  /**
+   * Parses the value of an address option such as `--etcd`. Missing for Redis, whose parser also needs the credentials
+   * from another option.
+   */
   parseAddresses?(text: string): ParsedAddresses;
   servers(): Promise<BackendServers>;
   client(): Promise<ClientOpener<Name>>;

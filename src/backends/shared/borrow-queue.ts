@@ -41,8 +41,8 @@ export class BorrowQueue<T> {
   }
 
   /**
-   * Gives free connections to the waiting callers, until `next` returns null. `next` returns a free connection, or null
-   * if there is none.
+   * Hands free connections to the waiting callers, in order of arrival.
+   * @param next Returns a free connection, or null if none is left.
    */
   serve(next: () => T | null): void {
     for (const borrower of this.#waiting) {

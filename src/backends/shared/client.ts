@@ -30,7 +30,9 @@ interface Opened<E extends PortName> {
   /** Name, version and options of the client library, for the report. Must not contain addresses or credentials. */
   readonly options: Readonly<Record<string, unknown>>;
   isUp(): boolean;
-  /** Resolves when all commands that were sent on shared connections are answered or have failed. */
+  /**
+   * Resolves when all commands sent so far have been answered or have failed. Ignores connections lent to one caller.
+   */
   answered(): Promise<void>;
   /** Returns the number of failed commands for each server and each reason. */
   failures(): readonly NodeFailure[];
@@ -67,8 +69,8 @@ export class RoundMeter implements Meter {
   commands = 0;
   roundTrips = 0;
   /**
-   * The last command that was sent, or null after a reply. It is stored because sending the same command to several
-   * servers counts as only one round trip.
+   * The last command sent, or null if a reply has arrived since. Used to count a command that goes to several servers
+   * in parallel as one round trip.
    */
   #fanOut: Command | null = null;
 

@@ -24,8 +24,8 @@ export function runsScript(command: Command): boolean {
 }
 
 /**
- * Converts an error reply from the server. A script may have written data before it failed, but a single command that
- * failed has written nothing.
+ * Converts a Redis error reply to a `Failure`. A failed script may have written data before the error, but a failed
+ * single command has written nothing.
  */
 export function serverFailure(message: string, isScript: boolean): Failure {
   const end = message.indexOf(' ');

@@ -77,8 +77,8 @@ export async function unpackJava(): Promise<{ readonly path: string }> {
 }
 
 /**
- * Copies the unpacked Java from `root` to `ready`. Keeps the folder structure, because Java finds its files by relative
- * paths.
+ * Copies Java from the unpacked packages in `root` to the folder `ready`. Keeps the folder structure, because Java
+ * finds its files by relative paths.
  */
 async function keep(root: string, ready: string, staging: string): Promise<void> {
   await repairLinks(root);

@@ -30,8 +30,8 @@ export function findJava(): JavaBinary | null {
 }
 
 /**
- * Returns a Java program that the operating system user `user` is allowed to run. If necessary, copies Java to a folder
- * below `dir`.
+ * Returns a Java program that the system user `user` can run. If that user cannot access the downloaded Java, copies it
+ * to a folder below `dir`.
  */
 export async function reachableJava(java: JavaBinary, user: ServerUser | null, dir: string): Promise<JavaBinary> {
   if (java.tree === null) return java;

@@ -12,14 +12,15 @@ import type { LeaseRules } from '../../servers/lease-rules.js';
 const settingNames = ['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout'] as const;
 
 /**
- * `durability` describes when writes are safe on disk, for example "quorum fsync". The caller must pass this text,
- * because ZooKeeper does not report the setting.
+ * Returns the administrative operations for ZooKeeper servers.
+ * @param durability Label for the report, such as "quorum fsync". The caller must supply it, because ZooKeeper does not
+ *   report this setting.
  */
 export function zookeeperAdminCommands(durability: string): AdminCommands {
   return {
     openAdmin: openZookeeperAdmin,
     ping: (admin) => admin.call('WORD', 'ruok'),
-    // Not every lock design writes its token to ZooKeeper.
+    // Ignores the holder's token, because not every lock implementation writes it to ZooKeeper.
     storesLock: async (name, _, admin) => (await queueOf(name, admin)).length > 0,
     async facts(admin) {
       const about = String(await admin.call('WORD', 'srvr'));
@@ -46,8 +47,8 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
           const link = await admin();
           if ((await link.call('OWNER', node)) !== null) return null;
           node = String(await link.call('CREATE', path));
-          // A missing test entry does not prove that the server lost data. The entry also disappears if lockbench's own
-          // session has timed out.
+          // A missing test znode does not prove data loss. The znode is ephemeral, so it also disappears if lockbench's
+          // own session times out.
           return {
             describe: (server) =>
               `a test entry of lockbench disappeared from ${server}, so locks may also have disappeared`,
@@ -74,20 +75,26 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
   };
 }
 
-/** The tick in the sample configuration of ZooKeeper. */
+/** The `tickTime` (ZooKeeper's basic time unit) in its sample configuration. */
 const usualTickMs = 2_000;
-/** Session timeouts in ms that are shorter and longer than the limits of every usual server. */
+/** Extreme session timeouts in ms. The server clamps a request for them, which reveals its minimum and maximum. */
 const [shortSessionMs, longSessionMs] = [100, 86_400_000];
-/** A session ends at the next tick after its timeout. A follower reports its sessions to the leader every half tick. */
+/**
+ * Maximum delay, in ZooKeeper ticks, with which an expired session is closed. Sessions are closed only at the next
+ * tick. In a cluster, followers report session activity to the leader up to half a tick late.
+ */
 const ticksOfDelay = { standalone: 1, cluster: 1.5 };
 
-/** By default, ZooKeeper does not allow the command `conf`. lockbench then opens sessions to find the limits. */
+/**
+ * Returns the server's limits for session timeouts. Reads them with the command `conf`. ZooKeeper forbids that command
+ * by default, so the fallback is to open test sessions.
+ */
 async function leaseRules(admin: Admin): Promise<LeaseRules> {
   const configuration = String(await admin.call('WORD', 'conf'));
   const setting = (name: string): number => Number(fieldIn(configuration, name));
   const minMs = setting('minSessionTimeout') || Number(await admin.call('TIMEOUT', shortSessionMs));
   const maxMs = setting('maxSessionTimeout') || Number(await admin.call('TIMEOUT', longSessionMs));
-  // The shortest session is two ticks, unless an administrator has set it.
+  // If the tick length is hidden, estimates it: by default, ZooKeeper's minimum session timeout is two ticks.
   const tickMs = setting('tickTime') || Math.max(minMs / 2, usualTickMs);
   const kind = (await admin.call('ROLE')) === 'standalone' ? 'standalone' : 'cluster';
   return { minMs, maxMs, stepMs: 1, delayMs: tickMs * ticksOfDelay[kind] };

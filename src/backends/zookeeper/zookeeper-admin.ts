@@ -5,7 +5,7 @@ import { ZkSession, type SessionSettings } from './zookeeper-session.js';
 import { isProhibited } from './zookeeper-wire.js';
 import { sendAdminCommand, modeIn, unreachable } from './zookeeper-four-letter-words.js';
 
-/** Session timeout in ms. */
+/** Timeout in ms of the ZooKeeper session for administrative commands. */
 const sessionMs = 10_000;
 const alreadyDeleted: ReadonlySet<string> = new Set(['no-node', 'not-empty']);
 
@@ -29,7 +29,7 @@ export async function openZookeeperAdmin(endpoint: NodeEndpoint, limitMs: number
      * the moment.
      */
     ROLE: async () => modeIn(await sendAdminCommand('srvr', endpoint, limitMs)) ?? '',
-    /** A server that does not allow the command answers with an error text. */
+    /** Sends a ZooKeeper "four-letter word" command, such as `ruok`. A forbidden command returns an error text. */
     WORD: async (word) => {
       const answer = await sendAdminCommand(String(word), endpoint, limitMs);
       if (answer === '') throw unreachable(endpoint, 'the server closed the connection without an answer');

@@ -38,9 +38,9 @@ export interface ConnectionSettings {
 export interface ConnectionEvents {
   /** Called when the server has answered the handshake. `sentMs` is the time at which the handshake was sent. */
   opened(session: SessionCredentials & { readonly timeoutMs: number }, sentMs: number): void;
-  /** Called after each answer. `zxid` is ZooKeeper's latest transaction ID. */
+  /** Called for each reply from the server. `zxid` is the latest transaction ID that the server has seen. */
   heard(zxid: Buffer): void;
-  /** Called after each answer to a write, which a majority of the servers has confirmed. */
+  /** Called for each reply to a write. Such a reply proves that the server was in contact with a majority. */
   confirmed(sentMs: number): void;
   changed(path: string): void;
   failed(code: 'RESET' | 'TIMEOUT'): void;
@@ -48,7 +48,10 @@ export interface ConnectionEvents {
 }
 
 const writes: ReadonlySet<Op> = new Set([ops.create, ops.delete]);
-/** The parent is missing too. Otherwise, ZooKeeper could refuse the request because of missing permissions. */
+/**
+ * Path of a znode that does not exist. Heartbeats try to delete it. Its parent does not exist either, so that no ACL
+ * can reject the request.
+ */
 const missingNode = '/lockbench-missing-node/heartbeat';
 
 /** Receives either a failure or the server's answer. The other argument is null. */
@@ -115,12 +118,12 @@ export class ZookeeperConnection {
   }
 
   /**
-   * Sends a write that changes nothing, because the node to delete does not exist. ZooKeeper treats it like any other
-   * write.
+   * Sends a heartbeat: a request to delete a znode that does not exist. It changes nothing, but ZooKeeper processes it
+   * like any other write, so only a server in contact with a majority can answer.
    */
   sendHeartbeat(): void {
     const request = this.#newRequest(ops.delete, Infinity, () => {});
-    // Nobody waits for the answer. If it is missing, this must not count as a failed request.
+    // Marks the heartbeat as answered in advance, so that a missing reply is not counted as a failed request.
     request.answered = true;
     this.#write(request, requests.delete(missingNode));
   }

@@ -1,15 +1,15 @@
 /**
- * Keeps a ZooKeeper session alive, and calculates until when the session is certainly valid. Answers to pings and reads
- * prove nothing: a server still sends them for some seconds after it has lost the other servers, which can end the
- * session in the meantime. So each heartbeat is a write, which only a majority of the servers can answer. Source:
- * ZooKeeper, LearnerHandler.java and SessionTrackerImpl.java.
+ * Keeps a ZooKeeper session alive, and calculates until when the session is certainly valid. Pings and reads cannot
+ * prove this, because a server that is cut off from the cluster still answers them for some seconds. Each heartbeat is
+ * therefore a write, which needs a majority of the servers. Source: ZooKeeper, LearnerHandler.java and
+ * SessionTrackerImpl.java.
  */
 import { after, nowMs } from '../../base/clock.js';
 import { atTurnEnd } from '../../base/event-loop-turn.js';
 
 /**
- * Time between two heartbeats, as a share of the session timeout. A follower reports to the leader only every half tick
- * which sessions are alive. The shortest session timeout is two ticks, so the leader knows of a heartbeat before the
+ * Heartbeat interval, as a fraction of the session timeout. ZooKeeper followers report session activity to the leader
+ * every half tick, and a session lasts at least two ticks. With 1/4, the leader learns of each heartbeat before the
  * next one is sent.
  */
 export const heartbeatShare = 1 / 4;
@@ -28,11 +28,11 @@ export class SessionHeartbeat {
   #connected = false;
   #over = false;
   #heardMs = -Infinity;
-  /** Time at which the last heartbeat was sent. A write of a lock also counts as a heartbeat. */
+  /** Time at which the last confirmed heartbeat was sent. A lock's own writes also count as heartbeats. */
   #lastMs = -Infinity;
-  /** Earliest time for the next heartbeat. Its answer proves that the leader knows of the last one. */
+  /** Earliest time for the next heartbeat. By then, the ZooKeeper leader has had time to learn of the previous one. */
   #nextMs = Infinity;
-  /** Time of the last call of `heartbeatDue`. */
+  /** Time at which the session was last asked to send a heartbeat. */
   #requestedMs = -Infinity;
   #stopTimer = (): void => {};
 
@@ -52,14 +52,15 @@ export class SessionHeartbeat {
   }
 
   /**
-   * Call this function after each handshake. `timeoutMs` is the session timeout that the server chose. `sentMs` is the
-   * time at which the handshake was sent.
+   * Starts the heartbeats. Call this after each handshake with a server.
+   * @param timeoutMs The session timeout that the server granted.
+   * @param sentMs The time at which the handshake was sent.
    */
   connected(timeoutMs: number, sentMs: number): void {
     this.#timeoutMs = timeoutMs;
     this.#connected = true;
     this.#lastMs = sentMs;
-    // The server has already told the leader of the handshake, so the next heartbeat can follow at once.
+    // The first heartbeat can follow at once, because the server reports a handshake to the leader without delay.
     this.#nextMs = sentMs;
     this.heard();
     this.#check();
@@ -70,19 +71,22 @@ export class SessionHeartbeat {
     this.#requestedMs = -Infinity;
   }
 
-  /** Call this function after each answer. */
+  /** Records that the server is responding. Call this for each reply. */
   heard(): void {
     this.#heardMs = nowMs();
   }
 
-  /** Call this function after each answer to a write. `sentMs` is the time at which the write was sent. */
+  /**
+   * Extends the time until which the session is certainly valid. Call this for each reply to a write.
+   * @param sentMs The time at which the write was sent.
+   */
   confirmed(sentMs: number): void {
     if (sentMs < this.#nextMs) return;
     const untilMs = this.#lastMs + this.#timeoutMs;
     this.#lastMs = sentMs;
     this.#nextMs = sentMs + this.#timeoutMs * heartbeatShare;
     const now = nowMs();
-    // After `#validUntilMs`, the session may have expired, and its locks may be lost.
+    // If this confirmation comes too late, the session may have expired in between, and its locks may be lost.
     if (now >= this.#validUntilMs) this.#reportLapse();
     this.#validUntilMs = untilMs;
     if (now < untilMs) this.#lapsed = false;
@@ -119,7 +123,7 @@ export class SessionHeartbeat {
     return Math.min(lapseMs, this.#isWaiting ? Infinity : this.#nextMs, this.#silentMs());
   }
 
-  /** Whether the next heartbeat was sent, but has no answer yet. */
+  /** Whether a heartbeat has been sent and is still waiting for its reply. */
   get #isWaiting(): boolean {
     return this.#requestedMs >= this.#nextMs;
   }

@@ -71,8 +71,8 @@ function allJarsIn(folder: string): Pick<ZookeeperJars, 'classPath' | 'folder'> 
 }
 
 /**
- * Returns jar files that the operating system user `user` is allowed to read. If necessary, copies them to a folder
- * below `dir`.
+ * Returns ZooKeeper jar files that the system user `user` can read. If that user cannot access the originals, copies
+ * them to a folder below `dir`.
  */
 export async function reachableJars(jars: ZookeeperJars, user: ServerUser | null, dir: string): Promise<ZookeeperJars> {
   const java = await reachableJava(jars.java, user, dir);

@@ -1,4 +1,4 @@
-/** Finds locks and their holders. Works with every lock that puts its clients into a numbered queue. */
+/** Finds locks and their holders in ZooKeeper. Works with every lock that queues its clients as sequential znodes. */
 import type { Admin } from '../../servers/admin-commands.js';
 
 type Server = Pick<Admin, 'call'>;
@@ -13,16 +13,15 @@ export async function childrenOf(path: string, server: Server): Promise<readonly
   return (await server.call('CHILDREN', path)) as readonly string[];
 }
 
-/** Returns the nodes of the clients that hold the lock or wait for it. The first one belongs to the holder. */
+/** Returns the znode paths of all clients that hold or wait for a lock, in queue order. The holder comes first. */
 export async function queueOf(lock: string, server: Server): Promise<readonly string[]> {
-  // Each lock design encodes other characters, so the names are compared after decoding.
+  // Compares decoded names, because lock implementations differ in which characters they URL-encode.
   const parent = (await childrenOf('/', server)).find((name) => lockName(name) === lock);
   if (parent === undefined) return [];
   const queue = await childrenOf(`/${parent}`, server);
   return queue.toSorted((a, b) => numberOf(a) - numberOf(b)).map((name) => `/${parent}/${name}`);
 }
 
-/** Returns the node of the client that holds the lock. */
 export async function findHeldNode(server: Server, lock: string): Promise<LockNode> {
   const [path] = await queueOf(lock, server);
   const owner = path === undefined ? null : await server.call('OWNER', path);
@@ -31,7 +30,7 @@ export async function findHeldNode(server: Server, lock: string): Promise<LockNo
   return { path, session: String(owner) };
 }
 
-/** Returns the name of the lock that a node belongs to. Returns an empty string if another program made the node. */
+/** Decodes a URL-encoded znode name to the name of its lock. Returns an empty string if the encoding is invalid. */
 export function lockName(node: string): string {
   try {
     return decodeURIComponent(node);
@@ -44,7 +43,7 @@ function numberOf(name: string): number {
   return Number(/\d{10}$/.exec(name)?.[0] ?? Infinity);
 }
 
-/** Returns whether the client of this session is connected to this server. */
+/** Returns whether the ZooKeeper session with the given ID is connected to the given server. */
 export async function hasSession(server: Server, session: string): Promise<boolean> {
   const connections = String(await server.call('WORD', 'cons'));
   return connections.includes(`sid=0x${BigInt(`0x${session}`).toString(16)},`);

@@ -14,7 +14,7 @@ const pollMs = 5;
  */
 const openTimeoutFactor = 3;
 
-/** Describes the ZooKeeper client in the report. */
+/** Name and settings of the ZooKeeper client, as shown in the report. */
 const options = {
   library: 'node:net',
   version: process.versions.node,

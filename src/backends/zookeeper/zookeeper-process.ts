@@ -26,8 +26,8 @@ export interface Membership {
   /** Number of this server in the cluster, starting at 1. */
   readonly number: number;
   /**
-   * Lines of the configuration file, one for each server of the cluster. Example: "server.1=host:port:port". The first
-   * port is for the data of the leader, and the second one for elections.
+   * The `server.N=host:port:port` lines of ZooKeeper's configuration file, one for each server. Followers connect to
+   * the leader on the first port. The second port is for leader elections.
    */
   readonly lines: readonly string[];
   readonly clientPort: number;
@@ -35,7 +35,11 @@ export interface Membership {
 
 const connectDirectly: RelayPeers = (_, __, upstream) => Promise.resolve(upstream);
 
-/** The relays of `relayPeers` forward only the data of the leader, because a follower without it cannot work. */
+/**
+ * Assigns ports to the servers of a ZooKeeper cluster, and returns the cluster configuration of each server.
+ * @param relayPeers Puts a proxy between two servers. Only the leader-follower traffic is proxied, because cutting it
+ *   is enough to stop a follower.
+ */
 export async function membershipsOf(
   nodes: number,
   relayPeers: RelayPeers = connectDirectly,
@@ -82,7 +86,7 @@ export function zookeeperProgram(
       'org.apache.zookeeper.server.quorum.QuorumPeerMain',
       configurationFile,
     ],
-    // Without a locale, Java on Linux cannot open a path with other characters than ASCII.
+    // Without a UTF-8 locale, Java on Linux cannot open paths that contain non-ASCII characters.
     env: () => ({ LC_ALL: 'C.UTF-8' }),
     requestPid: ({ folder, port }, limitMs, pid) =>
       question(async () => {
@@ -99,7 +103,10 @@ export function zookeeperProgram(
   };
 }
 
-/** These paths are relative to the folder of the server, because its configuration file cannot contain every character. */
+/**
+ * Paths are relative to the server's folder, because an absolute path may contain characters that ZooKeeper's
+ * configuration file does not support.
+ */
 const configurationFile = './zoo.cfg';
 const dataFolder = './data';
 
@@ -135,8 +142,8 @@ const minSessionMs = 400;
 const maxSessionMs = 60_000;
 
 /**
- * ZooKeeper waits for the disk either after every write or never. The persistence `everysec` therefore has the same
- * effect as `always`.
+ * Returns the settings for ZooKeeper's configuration file. ZooKeeper syncs to disk either after every write or never,
+ * so the persistence level `everysec` behaves like `always`.
  */
 export function zookeeperSettings(persistence: Persistence) {
   return {

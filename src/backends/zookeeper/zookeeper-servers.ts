@@ -64,8 +64,8 @@ export const zookeeperServers: BackendServers = {
 };
 
 /**
- * Checks that the servers belong to one cluster: exactly one of them must be the leader. Does not notice if a server of
- * the cluster is missing in `fleet`.
+ * Checks that the listed ZooKeeper servers form one cluster with exactly one leader. Cannot detect that a follower is
+ * missing from the list.
  */
 async function verifyZookeeper(fleet: Fleet): Promise<void> {
   await awaitAllServing(fleet);
@@ -84,7 +84,9 @@ async function verifyZookeeper(fleet: Fleet): Promise<void> {
   }
 }
 
-/** Rejects if lockbench may not create, list and delete nodes. The test node ends with the session in any case. */
+/**
+ * Rejects if lockbench may not create, list and delete znodes. The test znode is ephemeral, so it never stays behind.
+ */
 async function verifyWrites(fleet: Fleet, keyPrefix: string): Promise<void> {
   const member = fleet.members[0]!;
   const attempt = (action: string, command: string, path: string): Promise<unknown> =>

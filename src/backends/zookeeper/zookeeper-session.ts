@@ -39,7 +39,7 @@ export interface SessionSettings {
   readonly identity?: SessionCredentials;
   readonly meter: Meter;
   failed(node: number, code: 'DOWN' | 'RESET' | 'TIMEOUT'): void;
-  /** Called if a server refuses a request because of its rules, such as an ACL. */
+  /** Called if a server refuses a request because of an ACL, a quota, a required login or read-only mode. */
   prohibited?(node: number, failure: ZookeeperFailure): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes ZooKeeper messages. Source: the file `zookeeper.jute` of ZooKeeper, which lists the fields of each
- * message. A text or a list begins with its length.
+ * Encodes and decodes ZooKeeper messages. Source: the file `zookeeper.jute` of ZooKeeper, which lists the fields of
+ * each message. A text or a list begins with its length.
  */
 import type { Znode, ZookeeperFailure, ZookeeperRefusal } from '../../contract/index.js';
 
@@ -10,7 +10,7 @@ export type Op = (typeof ops)[keyof typeof ops];
 /** Each answer contains the number of its request (xid). Watch events have this fixed number instead. */
 export const watchXid = -1;
 
-/** ZooKeeper's error codes that lock designs must distinguish. Source: class `KeeperException.Code` of ZooKeeper. */
+/** ZooKeeper error codes that a lock must tell apart. Source: ZooKeeper's class `KeeperException.Code`. */
 const refusals: Readonly<Record<number, ZookeeperRefusal>> = {
   [-101]: 'no-node',
   [-110]: 'node-exists',
@@ -18,7 +18,7 @@ const refusals: Readonly<Record<number, ZookeeperRefusal>> = {
   [-112]: 'expired',
 };
 
-/** Errors of a server that refuses the writes of a lock again and again. */
+/** ZooKeeper errors that a retry does not fix, such as a missing permission or an exceeded quota. */
 const prohibitions: Readonly<Record<number, Pick<ZookeeperFailure, 'code' | 'message'>>> = {
   [-102]: { code: 'NOPERM', message: 'the ACL of the node does not allow this (NoAuth)' },
   [-119]: { code: 'READONLY', message: 'the server is in read-only mode (NotReadOnly)' },
@@ -43,7 +43,7 @@ export const noIdentity: SessionCredentials = { id: Buffer.alloc(8), password: B
 const protocolVersion = 0;
 const flags = { persistent: 0, 'ephemeral-sequential': 3 } as const;
 const allPermissions = 31;
-/** Allows every client to read, change and delete a node. */
+/** Encoded ZooKeeper ACL that allows every client to read, change and delete a node. */
 const openToAll = Buffer.concat([int(1), int(allPermissions), text('world'), text('anyone')]);
 const anyVersion = -1;
 
@@ -51,7 +51,7 @@ export function connectFrame({ id, password }: SessionCredentials, lastZxid: Buf
   return frameOf(int(protocolVersion), lastZxid, int(timeoutMs), id, int(password.length), password);
 }
 
-/** Each function returns the fields of a request as bytes. */
+/** Encoders for the bodies of ZooKeeper requests. */
 export const requests = {
   create: (path: string, kind: keyof typeof flags): Buffer =>
     Buffer.concat([text(path), text(''), openToAll, int(flags[kind])]),
@@ -118,7 +118,7 @@ export function failureOf(error: number): ZookeeperFailure {
   };
 }
 
-/** Returns whether the server has refused a request because of its rules, such as an ACL. */
+/** Returns whether ZooKeeper refused a request because of an ACL, a quota, a required login or read-only mode. */
 export function isProhibited({ code }: ZookeeperFailure): boolean {
   return Object.values(prohibitions).some((one) => one.code === code);
 }

@@ -10,16 +10,16 @@ import { newestFolder, readNewestServer, type NewestServer } from './newest-serv
 import { manifestName } from '../program-binary.js';
 
 export interface NewestRequest extends Pick<NewestServer, 'name' | 'variable' | 'path'> {
-  /** Name of the folder for this server. */
+  /** Name of the subfolder of lockbench's cache into which the server is unpacked. */
   readonly folder: string;
   readonly packages: readonly string[];
-  /** See `PackageRequest`. */
+  /** Selects the dependencies to download, if `packages` names a metapackage such as "postgresql". */
   readonly dependencyPattern?: RegExp;
   /** Matches the names of the packages with libraries that the server needs. Default: all libraries */
   readonly libraries?: RegExp;
-  /** Copies the server from the unpacked packages in `root` to `ready`. */
+  /** Copies the files that the server needs from the unpacked packages in `root` to the output folder `ready`. */
   keep(root: string, ready: string): Promise<void>;
-  /** Returns the command that prints the version of the server in the folder `ready`. */
+  /** Returns the command that prints the version of the server that was unpacked to the folder `ready`. */
   versionCommand(ready: string): readonly [program: string, ...args: string[]];
 }
 
@@ -55,7 +55,7 @@ export async function unpackNewest(
   }
 }
 
-/** Returns null if the newest version is already there. */
+/** Downloads and unpacks the newest version of a server that starts here. Returns null if it is already cached. */
 async function unpackServer(
   request: NewestRequest,
   packages: DebianPackages,
@@ -86,7 +86,7 @@ async function unpackServer(
   throw reason;
 }
 
-/** The packages in Debian's suites for developers. */
+/** Downloads packages from Debian unstable and experimental, without changing the system's apt configuration. */
 class DebianPackages {
   readonly root: string;
   readonly #archives: string;
@@ -108,14 +108,14 @@ class DebianPackages {
     const source = { Types: 'deb', URIs: archive, Suites: suites, Components: 'main', 'Signed-By': keyring };
     const lines = Object.entries(source).map(([key, value]) => `${key}: ${value}\n`);
     await writeFile(sources, lines.join(''));
-    // With an empty list of installed packages, apt also downloads the C library.
+    // Pretends that no package is installed, so that apt also downloads basic dependencies such as the C library.
     await writeFile(status, '');
     const options = await aptOptions(staging, [
       `Dir::State::status=${status}`,
       `Dir::Etc::sourcelist=${sources}`,
       'Dir::Etc::sourceparts=/dev/null',
       'Dir::Etc::preferencesparts=/dev/null',
-      // Images of Debian for containers turn this off. Each call of apt would then read all package lists again.
+      // Turns apt's package cache on. Debian's container images turn it off, which makes every apt call slow.
       'Dir::Cache::pkgcache=packages.bin',
     ]);
     await call('apt-get', [...options, '-q', 'update'], staging);

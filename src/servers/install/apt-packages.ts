@@ -34,8 +34,8 @@ export interface PackageRequest {
    */
   readonly dependencyPattern?: RegExp;
   /**
-   * Names of packages with shared libraries. They are downloaded only if apt cannot find the dependencies of
-   * `packages`.
+   * Packages with shared libraries that the server needs. Used only as a fallback if apt cannot resolve the
+   * dependencies itself.
    */
   readonly libraries: readonly string[];
   keep(root: string, ready: string, staging: string): Promise<void>;
@@ -86,7 +86,7 @@ export async function inStagingFolder(target: string, use: (staging: string) => 
   }
 }
 
-/** Moves the folder `ready` to `target`. If another process has just created `target`, keeps that one. */
+/** Replaces the folder `target` by the folder `ready`. If a concurrent process wins the race, keeps its result. */
 export async function replaceFolder(ready: string, target: string): Promise<void> {
   await rm(target, { recursive: true, force: true });
   await rename(ready, target).catch(() => {});
@@ -172,7 +172,7 @@ export async function dependencies(
   return [...new Set(names)];
 }
 
-/** Runs a program, and returns what it prints. */
+/** Runs a program, and returns its standard output. */
 export async function call(program: string, args: readonly string[], cwd: string, more = {}): Promise<string> {
   const env = { ...process.env, LC_ALL: 'C', ...more };
   const { stdout } = await run(program, args, { cwd, timeout: commandLimitMs, maxBuffer: outputLimitBytes, env });
@@ -216,10 +216,7 @@ export async function repairLinks(root: string): Promise<void> {
   }
 }
 
-/**
- * Returns the path of the folder in `above` whose name matches `form`. Null if there is no such folder, or more than
- * one.
- */
+/** Returns the path of the only subfolder of `above` whose name matches the pattern. Null if none or several match. */
 export async function findSingleFolder(above: string, form: RegExp): Promise<string | null> {
   const entries = await readdir(above, { withFileTypes: true }).catch(() => []);
   const found = entries.filter((entry) => entry.isDirectory() && form.test(entry.name));
@@ -227,8 +224,8 @@ export async function findSingleFolder(above: string, form: RegExp): Promise<str
 }
 
 /**
- * Copies a folder, but leaves out paths that match `useless`. Copies the files to which symbolic links point, so broken
- * links must be repaired first (see `repairLinks`).
+ * Copies a folder recursively, except for paths that match the pattern `useless`. Follows symbolic links, so call
+ * `repairLinks` first.
  */
 export async function copyFolderTree(from: string, to: string, useless: RegExp): Promise<void> {
   const filter = (path: string): boolean => !useless.test(path.slice(from.length));

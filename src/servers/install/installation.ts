@@ -11,14 +11,14 @@ export interface Download {
 
 /** Tells `lockbench doctor` how to find and to install the servers of one backend. */
 export interface Installation {
-  /** The name in the output of `lockbench doctor`. */
+  /** Name of the server in the output of `lockbench doctor`. */
   readonly title: string;
   /** Returns the path and the version of the installed server, or the reason why none was found. May throw. */
   describe(): { readonly found: string } | { readonly missing: string };
-  /** Returns the advice for a user who does not have the server. */
+  /** Returns installation instructions for a user who does not have the server. */
   advice(): string;
   readonly downloads: readonly Download[];
-  /** The newest versions that Debian has. They are installed beside the usual ones. */
+  /** Servers to download from Debian unstable or experimental, in addition to the system's own version. */
   readonly newest: readonly NewestRequest[];
 }
 

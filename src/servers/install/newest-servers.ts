@@ -1,6 +1,6 @@
 /**
- * The newest servers, which `bench doctor --install` unpacks into lockbench's cache folder. lockbench uses them only if
- * the user sets an environment variable to their path.
+ * Finds the newest server versions, which `lockbench doctor --install` unpacks into the cache folder. lockbench uses
+ * such a server only if the user sets an environment variable to its path.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,9 +12,9 @@ export interface NewestServer {
   readonly version: string;
   /** Version of the Debian package. Example: "5:8.6.3-1" */
   readonly packageVersion: string;
-  /** Environment variable that chooses this server. */
+  /** Environment variable that the user sets to select this server. Example: "BENCH_ETCD" */
   readonly variable: string;
-  /** Value for `variable`: the path of the program, or of its folder. */
+  /** Path of the program or of its folder. The user selects the server by setting `variable` to this path. */
   readonly path: string;
 }
 
@@ -22,7 +22,7 @@ export function newestFolder(name: string): string {
   return join(cacheFolder('newest'), name);
 }
 
-/** Returns the unpacked server in this folder, or null if there is none. */
+/** Returns the details of a downloaded server, or null if there is none. `name` is its cache folder, such as "etcd". */
 export function readNewestServer(name: string): NewestServer | null {
   const folder = newestFolder(name);
   try {

@@ -1,6 +1,6 @@
 /**
- * Makes programs from a newer Debian run on an older one. They need a newer C library than the machine has, so each of
- * them is started by the program loader of its own C library.
+ * Makes programs from a newer Debian release run on an older one. They need a newer C library, so a wrapper script
+ * starts each program with the dynamic loader (ld-linux) of that library.
  */
 import { chmod, cp, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
@@ -10,8 +10,10 @@ import { call, filesBelow } from './apt-packages.js';
 const loaderPath = /\/lib\/[^/]*-linux-gnu[^/]*\/ld-linux[^/]*$/;
 
 /**
- * Copies the libraries that `programs` and `plugins` need from `root`, the folder with the unpacked packages, to the
- * folder `ready`. Replaces each program by a script that starts it with these libraries.
+ * Bundles programs with their shared libraries, and replaces each program by a wrapper script that uses them.
+ * @param root Folder with the unpacked packages.
+ * @param ready Output folder.
+ * @param plugins Shared objects that the programs load at run time. Their libraries are bundled too.
  */
 export async function addLibraries(
   root: string,
@@ -38,7 +40,7 @@ export async function addLibraries(
   }
 }
 
-/** Copies one program from /usr/bin, with its libraries. */
+/** Copies one program and its shared libraries from the unpacked packages in `root` to the output folder `ready`. */
 export async function keepProgramWithLibraries(root: string, ready: string, program: string): Promise<void> {
   const copy = join(ready, 'bin', program);
   await cp(join(root, 'usr', 'bin', program), copy, { dereference: true });
@@ -46,8 +48,8 @@ export async function keepProgramWithLibraries(root: string, ready: string, prog
 }
 
 /**
- * The script finds all files relative to itself, because lockbench may copy the whole folder to another place. It calls
- * no other program, because PATH may be empty.
+ * Returns a shell script that starts a program with its bundled libraries. The script uses relative paths, because
+ * lockbench may copy the whole folder. It calls no external tool, because PATH may be empty.
  */
 function startScript(toRoot: string, loader: string, program: string): string {
   return `#!/bin/sh

@@ -52,20 +52,24 @@ export function shimClock(library: string, file: string): ServerClock {
   };
 }
 
-/** The file from which a server reads its time, and the library that reads it. */
+/**
+ * The control file through which lockbench sets a server's clock. `how` says which preloaded library reads the file:
+ * lockbench's own compiled one, or libfaketime.
+ */
 export interface ClockFile {
   readonly path: string;
   readonly how: 'compiler' | 'libfaketime';
 }
 
 /**
- * Returns a function that stops the clock of a running server at a time in ms since 1970. Keeps the file open, because
- * simulations call this function very often. `serverMs`: asks the server for its time.
+ * Returns a function that freezes a running server's clock at a given Unix time in ms. Keeps the control file open,
+ * because simulations set the time very often.
+ * @param serverMs Returns the server's current time.
  */
 export function frozenClock({ path, how }: ClockFile, serverMs: () => number): (epochMs: number) => void {
   const fd = openSync(path, 'r+');
   if (how === 'libfaketime') {
-    // At the speed 0, the time of the server is its start plus an offset.
+    // With a clock speed of 0, libfaketime reports the server's start time plus the configured offset.
     const setOffset = (ms: number): void => {
       writeSync(fd, faketimeText(ms, 0).padEnd(faketimeBytes), 0);
     };
@@ -116,7 +120,7 @@ export function findFaketime(roots: readonly string[] = libraryRoots): string | 
   return null;
 }
 
-/** Length of the file, so that a new text replaces the old one completely. */
+/** Fixed length of libfaketime's control file. Each setting is padded to it, to overwrite the previous one fully. */
 const faketimeBytes = 40;
 
 function faketimeText(offsetMs: number, rate: number): string {
@@ -124,8 +128,8 @@ function faketimeText(offsetMs: number, rate: number): string {
 }
 
 /**
- * Changes the clock with libfaketime. libfaketime applies a new speed to the whole time since the start of the server,
- * so the time would jump. `offsetMs` corrects this jump.
+ * Changes a server's clock with libfaketime. libfaketime applies a new speed retroactively, from the start of the
+ * server, which would make the time jump. The written offset compensates for this jump.
  */
 export function faketimeClock(library: string, file: string): ServerClock {
   let startedMs = nowMs();

@@ -1,7 +1,7 @@
 /**
- * C source code of a library that records how many bytes of each file a server has synced to disk, and that can make
- * each sync slower. It reads the file size before each sync, because data that is written during the sync may not reach
- * the disk. It does not use a mutex, because a server that is killed would never unlock it.
+ * C source code of a library that intercepts fsync in a server. It records how many bytes of each file are safely on
+ * disk, and can delay each sync. The file size is read before the sync, because data written during the sync may not
+ * reach the disk. There is no mutex, because a killed server would never unlock it.
  */
 export const fsyncFileVariable = 'LOCKBENCH_FSYNC_FILE';
 

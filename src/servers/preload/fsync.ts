@@ -1,6 +1,6 @@
 /**
- * Simulates slow disks, and power failures by removing all data that was not synced to disk. Killing the server is not enough, because
- * the operating system would still write this data to disk.
+ * Simulates slow disks and power failures. For a power failure, lockbench removes all data that the server had not
+ * synced. Killing the server is not enough, because the operating system would still write that data to disk.
  */
 import { readdirSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ export class SyncTable {
     return this.#file.read(0, 1)[offsets.pid] === BigInt(pid);
   }
 
-  /** Makes each sync take `ms` longer. Returns how many syncs were delayed so far. */
+  /** Delays each fsync call of the server by `ms`. Returns how many calls have been delayed so far. */
   delay(ms: number): number {
     this.#delayMs = ms;
     this.#file.write(offsets.delayMs * 8, BigInt64Array.of(BigInt(Math.round(ms))));

@@ -1,6 +1,6 @@
 /**
- * Builds the libraries that some faults need in a server process, for example to change its clock. The environment
- * variable LD_PRELOAD makes the server load them.
+ * Builds the libraries that fault injection needs inside a server process, for example to change its clock. The server
+ * loads them through the environment variable LD_PRELOAD.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -73,8 +73,8 @@ export class Preloads {
 }
 
 /**
- * Throws the error of a server that did not start. Redis 8, Valkey 9 and their memory allocator crash with libfaketime,
- * but not with lockbench's own library.
+ * Rethrows a server's startup error, and adds a hint if libfaketime was loaded. Redis 8 and Valkey 9 crash with
+ * libfaketime because of their memory allocator, but work with lockbench's own clock library.
  */
 export function explainFailure({ clock }: Shims, error: Error): never {
   if (clock?.file.how !== 'libfaketime') throw error;

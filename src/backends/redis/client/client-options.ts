@@ -34,7 +34,9 @@ export const nodeRedisOptions = {
   disableClientInfo: true,
   maintNotifications: 'disabled',
   pingInterval: 0,
-  /** 0 turns off the timeouts of node-redis, because lockbench has the same timeouts for all client libraries. */
+  /**
+   * Turns off the command timeout of node-redis, because lockbench applies its own timeouts to all client libraries.
+   */
   commandOptions: { timeout: 0 },
 } as const;
 

@@ -25,12 +25,12 @@ export interface HandshakeSettings {
   readonly scripts: readonly ScriptDecl[];
 }
 
-/** A command of the handshake. */
+/** One of the commands that set up a new Redis connection, such as AUTH or SCRIPT LOAD. */
 interface Step {
   readonly command: Command;
-  /** Checks the reply. Returns a text for a temporary failure, an error for a permanent one, or null. */
+  /** Checks the reply. Returns null on success, a message for a temporary failure, and an error for a permanent one. */
   problemIn?(reply: Reply): string | LockbenchError | null;
-  /** Replaces this step if the server lacks the command or forbids it. Null if the step can be left out. */
+  /** Fallback to send if the server lacks or forbids the command. Null means that the command can be skipped. */
   readonly instead?: Step | null;
 }
 
@@ -89,7 +89,10 @@ const role: Step = {
   },
 };
 
-/** Without SCRIPT LOAD, it is enough that the server runs scripts. A lock then sends its script at the first use. */
+/**
+ * Returns the command that preloads a Lua script. If SCRIPT LOAD is unavailable, only checks that EVAL works. The lock
+ * then sends the script's source on first use.
+ */
 function loadStep(decl: ScriptDecl): Step {
   return {
     command: { name: 'SCRIPT', args: ['LOAD', decl.lua], script: decl },
@@ -123,7 +126,7 @@ export interface RoleAddress {
   readonly name: string;
   /** Returns the current address, or null if no sentinel has reported one yet. */
   now(): NodeEndpoint | null;
-  /** Returns the index of the server at this address. Missing if the address never changes. */
+  /** Returns the position of the current primary in the list of servers. Missing if the address is fixed. */
   serverIndex?(): number | null;
   /**
    * If true, a new connection checks that the server is really the primary, because the address from a sentinel may be

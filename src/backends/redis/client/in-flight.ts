@@ -39,8 +39,8 @@ export class UnansweredCommands {
   #stopTimer = (): void => {};
 
   /**
-   * `expired` is called for each command that times out. The command stays in the queue, because its reply may still
-   * arrive.
+   * @param expired Called for each command that times out. The command stays in the queue, because its reply may still
+   *   arrive.
    */
   constructor(private readonly expired: (tag: number, timeoutMs: number, done: OnReply) => void) {}
 
@@ -63,7 +63,7 @@ export class UnansweredCommands {
     this.#next += 1;
   }
 
-  /** Call this function after writing to the socket. The timeout of a command begins when the command is written. */
+  /** Starts the timeouts of the commands that were just written. Call this after each write to the socket. */
   wrote(): void {
     const { timeoutMs, dueMs } = this.#ring;
     const writtenMs = nowMs();
@@ -148,8 +148,8 @@ export class UnansweredCommands {
     if (this.#timerDueMs === -Infinity) return;
     this.#timerDueMs = Infinity;
     let earliestMs = Infinity;
-    // Reads `this.#ring` again for each command, because a callback may send new commands and so replace `#ring` by a
-    // larger one.
+    // The loop reads `this.#ring` for each command, because a callback may send new commands, which can reallocate the
+    // ring buffer.
     for (let count = this.#first; count < this.#unwritten; count += 1) {
       const ring = this.#ring;
       const at = this.#indexOf(count);

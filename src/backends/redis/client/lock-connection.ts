@@ -1,6 +1,6 @@
 /**
- * A Redis connection for locks. `PersistentConnection` reconnects it, and this object stays the same. Each command gets exactly one result, and
- * never before `send` returns. No command is sent twice.
+ * The Redis connection that a lock sends its commands to. This object survives reconnects: only the underlying socket
+ * is replaced. Each command gets exactly one result, and never before `send` returns. No command is sent twice.
  */
 import { atTurnEnd } from '../../../base/event-loop-turn.js';
 import type { Command, Failure, RedisConnection, OnReply, Reply } from '../../../contract/index.js';
@@ -143,7 +143,7 @@ export class LockConnection implements RedisConnection, ReplyHandler {
   #push(connection: RawConnection, command: Command, timeoutMs: number, tag: number, done: OnReply): void {
     this.#inFlight.push(runsScript(command), timeoutMs, tag, done);
     if (connection.push(command, this)) this.#write();
-    // `#endTurn` must be scheduled after `push`, because some client libraries schedule their own write in `push`, and
+    // The flush is scheduled after `connection.push`, because some client libraries schedule their own write there, and
     // that write must happen first.
     if (this.#turnOpen) return;
     this.#turnOpen = true;
@@ -162,8 +162,8 @@ export class LockConnection implements RedisConnection, ReplyHandler {
 }
 
 /**
- * Reports the failure only at the end of the event loop turn. Otherwise, a caller that retries immediately would block
- * the event loop.
+ * Fails a command asynchronously, at the end of the event loop turn. A synchronous failure would let a caller that
+ * retries immediately block the event loop.
  */
 function refuse(failure: Failure, tag: number, done: OnReply): void {
   atTurnEnd(() => done(tag, failure, null));

@@ -22,7 +22,7 @@ export interface NodeSet {
   readonly nodes: readonly RedisNode[];
   readonly meter: Meter;
   failures(): readonly NodeFailure[];
-  /** Resolves when all reachable servers have confirmed all subscriptions and answered all earlier commands. */
+  /** Resolves when every reachable server has confirmed its subscriptions and answered all commands sent so far. */
   answered(): Promise<void>;
   close(): Promise<void>;
 }
@@ -54,7 +54,7 @@ export async function openNodes(
   const resolvers: SentinelResolver[] = [];
   const close = async (): Promise<void> => {
     for (const one of [...nodes, ...resolvers]) one.close();
-    // Waits for the end of the event loop turn, because Node does not close the sockets earlier.
+    // Yields to the event loop, so that Node really closes the sockets.
     await yieldTurn();
   };
   const opening = new Promise<void>((resolve, reject: (error: LockbenchError) => void) => {
@@ -96,10 +96,11 @@ export async function openNodes(
 const answerLimitMs = 5_000;
 
 async function answeredBy(node: ClientNode): Promise<void> {
-  // Subscriptions have their own connection, which can take long to open. A fair lock joins its queue only after that.
+  // Waits for pub/sub subscriptions, whose separate connection can be slow to open. A lock with a server-side queue
+  // cannot enqueue its clients until it is subscribed.
   const untilMs = nowMs() + answerLimitMs;
   while (node.shared.up && node.isSubscribing() && nowMs() < untilMs) await delay(1);
-  // Redis answers in order, so the reply to a new PING comes last.
+  // Redis answers in order, so the reply to this PING proves that all earlier commands were answered.
   await new Promise<void>((resolve) => node.shared.send({ name: 'PING', args: [] }, answerLimitMs, 0, () => resolve()));
 }
 

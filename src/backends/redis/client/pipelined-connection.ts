@@ -21,8 +21,8 @@ export function connectPipelined(
 }
 
 /**
- * If there is only one server and it is idle, the first 32 commands are sent immediately, so that the server can start
- * to work. Sending fewer commands would cost more time than it saves.
+ * Batch size for an idle server, if the lock uses only one. The first 32 commands are flushed early, so that the server
+ * can start working. Smaller batches would cost more time than they save.
  */
 const earlyWriteSize = 32;
 /** Maximum number of commands in one write. Larger writes are not faster. */

@@ -19,7 +19,7 @@ export interface RawConnection {
    * Adds a command to the queue. Returns true if the queue is so long that the caller should call `flush` immediately.
    */
   push(command: Command, handler: ReplyHandler): boolean;
-  /** Sends all commands in the queue. */
+  /** Writes all queued commands to the socket. */
   flush(): void;
   subscribe(channel: string): Promise<void>;
   unsubscribe(channel: string): Promise<void>;
@@ -41,8 +41,8 @@ export interface RawConnectionEvents {
 }
 
 /**
- * Opens a connection. `isOnlyServer` is true if the lock uses only one Redis server. Some clients are optimised for
- * this case.
+ * Opens a connection to a Redis server.
+ * @param isOnlyServer True if the lock uses only one server. lockbench's own client flushes earlier in this case.
  */
 export type Connector = (
   endpoint: NodeEndpoint,

@@ -30,7 +30,7 @@ export class SentinelResolver implements RoleAddress {
   ) {
     this.name = `the primary of ${role.masterName}`;
     this.#addressQuery = { name: 'SENTINEL', args: ['GET-MASTER-ADDR-BY-NAME', role.masterName] };
-    // The queries to the sentinels have their own counter, so that they do not count as commands of the lock.
+    // Sentinel queries use a separate counter, so that they are not reported as commands of the measured lock.
     const meter = new RoundMeter();
     this.#links = role.sentinels.map(
       (sentinel) =>
@@ -72,8 +72,8 @@ export class SentinelResolver implements RoleAddress {
   }
 
   /**
-   * Returns the index of the primary in the list of servers. Returns null if the sentinel does not answer, or names an
-   * unknown server.
+   * Asks one sentinel for the primary, and returns the primary's index in the list of servers. Returns null if the
+   * sentinel does not answer, or names an unknown server.
    */
   #askOne(lane: RedisConnection): Promise<number | null> {
     return new Promise((resolve) => {

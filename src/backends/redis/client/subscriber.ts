@@ -55,7 +55,7 @@ export class Subscriber {
     };
   }
 
-  /** Returns whether the server has yet to confirm a subscription. */
+  /** Returns whether any subscription is still waiting for the server's confirmation. */
   isSubscribing(): boolean {
     return [...this.#channels.values()].some(({ listeners, state }) => listeners.size > 0 && state !== 'live');
   }
