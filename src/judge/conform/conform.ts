@@ -22,9 +22,9 @@ import { notTested } from './run-case.js';
 
 export interface ConformPlan {
   readonly contestants: readonly Contestant[];
-  /** Returns the test cases for a complete strategy. */
+  /** Returns the test cases for a lock that implements the full `LockStrategy` interface. */
   cases(contestant: Contestant): readonly ConformCase[];
-  /** Tests for the small lock files that users write. */
+  /** Settings for testing lock files, which export only a simple interface such as `withLock`. */
   readonly lockFiles: Pick<LockFileSetup, 'isWanted' | 'sentencesOf' | 'onPhase'>;
   readonly servers: ServerChoice;
   readonly image: string;
@@ -40,7 +40,7 @@ export interface ConformPlan {
  */
 const parallelContestants = 3;
 
-/** Tests all locks of the plan. Rejects with NO_REDIS, NO_SERVER or SERVER_FAILED if the servers cannot be started. */
+/** Tests all given locks. Rejects with NO_REDIS, NO_SERVER or SERVER_FAILED if the servers cannot be started. */
 export async function conform(plan: ConformPlan): Promise<ConformDocument> {
   // Check first that the server programs are available. If one is missing, the user then gets one error message instead
   // of one from each child process.
@@ -75,7 +75,7 @@ export async function conform(plan: ConformPlan): Promise<ConformDocument> {
     }
   };
   const stop = (error: unknown): void => {
-    // After Ctrl-C, keep the results so far. Errors of processes that were ended have no meaning.
+    // After Ctrl-C, keep the results so far, and ignore errors from the child processes that were killed.
     if (plan.signal.aborted) return;
     failed.abort();
     throw error;
@@ -86,11 +86,11 @@ export async function conform(plan: ConformPlan): Promise<ConformDocument> {
   return { schemaVersion: conformSchemaVersion, partial, exitCode: exitCodeOf(results), results };
 }
 
-/** Expected time in seconds for all tests of a lock file, and for each test case of a complete strategy. */
+/** Expected time in seconds for all tests of a user's lock file. `caseSeconds` is for one test case of other locks. */
 const lockFileSeconds = 6;
 const caseSeconds = 0.5;
 
-/** Locks that are tested at the same time share the CPU cores. */
+/** Number of CPU cores that is assumed when estimating the total duration of the tests. */
 const parallelCores = 2;
 
 function announce(plan: ConformPlan): void {
@@ -103,12 +103,16 @@ function announce(plan: ConformPlan): void {
   plan.onStart(total(counts.map(({ count }) => count)), Math.max(...seconds, total(seconds) / parallelCores));
 }
 
-/** Returns the tests for lock files. The test with real jobs always runs, because the others need its results. */
+/**
+ * Returns the selected tests for a user's lock file. `realJobs` always runs, because the other tests use its results.
+ */
 function wantedForFiles({ lockFiles }: ConformPlan): readonly Described[] {
   return [realJobs, ...lockFileCases.filter(({ name }) => lockFiles.isWanted(name))];
 }
 
-/** Returns the test cases that need a complete strategy. */
+/**
+ * Returns the test cases that cannot run on a simple lock file, because they need the full `LockStrategy` interface.
+ */
 function casesForOthers(plan: ConformPlan, contestant: Contestant): readonly ConformCase[] {
   return plan.cases(contestant).filter(({ name }) => !lockFileCases.some((one) => one.name === name));
 }
@@ -122,7 +126,7 @@ function notForLockFiles(one: Described): CaseResult {
   return caseResult(one, { verdict: 'not-applicable', fails: false, evidence: needsCompleteStrategy }, 0);
 }
 
-/** Returns whether the lock comes from a small lock file, and not from a file with a complete strategy. */
+/** Returns whether the lock comes from a user's simple lock file, rather than from a full `LockStrategy`. */
 function isLockFile({ env }: Contestant): boolean {
   return env !== undefined;
 }
@@ -134,7 +138,7 @@ function resultOf(contestant: Contestant, cases: readonly CaseResult[]): Contest
 }
 
 /**
- * If a test case has failed and the test suite itself also had an error, the exit code reports the failed test case.
+ * Returns the exit code for the results. A failed test case takes precedence over an error in the test suite itself.
  */
 function exitCodeOf(results: readonly ContestantResult[]): number {
   const verdicts = results.flatMap(({ cases }) => cases.map(({ verdict }) => verdict));

@@ -14,7 +14,7 @@ export type HolderRequest =
   | { readonly kind: 'open'; readonly spec: HolderSpec }
   | { readonly kind: 'hold'; readonly key: string; readonly ttlMs: number }
   | { readonly kind: 'contend' | 'enqueue'; readonly contention: Contention }
-  /** Asks for the result of the last request `enqueue`. */
+  /** Asks for the result of the most recent `enqueue` request. */
   | { readonly kind: 'collect' };
 
 export type HolderAnswer =
@@ -47,7 +47,7 @@ export async function startHolder(spec: HolderSpec): Promise<OtherProcess> {
     async enqueue(contention) {
       await child.ask({ kind: 'enqueue', contention }, limitMs, 'enqueued').catch(blame);
       const pending = child.ask({ kind: 'collect' }, limitMs, 'contended').then(({ intervals }) => intervals, blame);
-      // A test case that kills the process never awaits the result.
+      // Prevent an unhandled rejection, because a test case that kills the process never awaits this promise.
       pending.catch(() => {});
       return { pending };
     },

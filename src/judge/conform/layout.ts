@@ -19,8 +19,8 @@ const probeKey = 'conform:probe';
 export async function findLayout(client: Client, masters: readonly ControlledServer[]): Promise<Layout> {
   const before = await keysOf(masters);
   const grant = await client.hold(probeKey);
-  // `hold` ends when a majority of the servers has answered. Wait for the other servers too, because a slow server
-  // could otherwise create its key after the release.
+  // `client.hold` returns once a majority of the servers has answered. Wait for the other servers too, because a slow
+  // server could otherwise create its key after the release.
   await client.answered();
   await client.quiesce();
   const held = await keysOf(masters);

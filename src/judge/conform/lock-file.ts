@@ -1,6 +1,6 @@
 /**
- * Tests a lock from a user's file. This is the same search for mistakes as in all other commands. Each test case names a
- * part of it. A case that also exists for complete strategies has the same name there.
+ * Runs the conformance tests for a user's lock file. It runs one fault-injection search, and derives the result of each
+ * test case from it. A test case that also exists in `cases/` has the same name in both places.
  */
 import { nowMs } from '../../base/clock.js';
 import type { LockTest, StrategyPlan } from '../../contract/index.js';
@@ -18,7 +18,7 @@ export interface LockFileSetup {
   readonly signal: AbortSignal;
   /** Returns whether a test case should be reported. */
   isWanted(name: string): boolean;
-  /** Puts the results of the search into words, one sentence for each finding. */
+  /** Describes the test result in words, with one sentence for each problem found. */
   sentencesOf(test: LockTest): readonly string[];
   onPhase?(text: string): void;
 }
@@ -30,7 +30,7 @@ export interface Described {
 }
 
 interface LockFileCase extends Described {
-  /** The plots and faults of which the search must have played one. */
+  /** Names of scenarios and faults. The test case passes only if at least one of them was run. */
   readonly needs: readonly string[];
   readonly needsQuorum?: true;
 }

@@ -1,6 +1,6 @@
 /**
- * Types of the conformance test results. `bench conform --format json` prints the results in this format, so changes
- * can break the scripts of users.
+ * Types of the conformance test results. `lockbench conform --format json` prints the results in this format, so
+ * changes can break the scripts of users.
  */
 import type { Claims, ClientName, BackendName, Options, Topology } from '../../contract/index.js';
 
@@ -12,10 +12,10 @@ export const conformSchemaVersion = 1;
  */
 export type CaseVerdict = 'pass' | 'fail' | 'not-claimed' | 'not-applicable' | 'undecided' | 'error';
 
-/** Name of the first test of a lock file, which `bench --strategy FILE` runs, too. */
+/** Name of the main test of a user's lock file. `lockbench --strategy FILE` runs the same test. */
 export const realJobsName = 'real-jobs';
 
-/** The reason why most test cases are not applicable to lock files. */
+/** Message for the test cases that are skipped because a simple lock file does not return detailed results. */
 export const needsCompleteStrategy =
   'this test needs the exact results of a complete strategy, but a lock file is tested with real jobs';
 
@@ -27,11 +27,11 @@ export interface CaseResult {
   /** True if the lock failed the test, even if it does not promise the tested behaviour. */
   readonly fails: boolean;
   /**
-   * Explains why the test case did not pass, or describes limits of a lock that passed it, one in each line. Empty if
-   * there is nothing to explain.
+   * Explains why the test case did not pass. For a passed test, lists any limitations of the lock, one per line. Empty
+   * if there is nothing to explain.
    */
   readonly evidence: string;
-  /** Promises that the test case checks, but that the lock does not make. */
+  /** Guarantees that the test case checks, but that the lock does not claim to give. */
   readonly missingClaims: readonly (keyof Claims)[];
   readonly durationMs: number;
 }
@@ -41,7 +41,7 @@ export interface ContestantResult {
   readonly strategy: string;
   readonly options: Options;
   readonly backend: BackendName;
-  /** Like `backend`, or `library` if the lock comes from a published library. For programs that know only this name. */
+  /** Same as `backend`, but `library` for a lock from a published library. Kept for scripts that read this field. */
   readonly engine: BackendName | 'library';
   /** Name of the Redis client library. Null if the lock does not use Redis. */
   readonly client: ClientName | null;

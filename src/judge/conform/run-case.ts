@@ -114,7 +114,10 @@ export function notTested({ name, behaviour, source }: ConformCase): CaseResult 
   return { case: name, behaviour, source, verdict: 'not-applicable', evidence, ...empty };
 }
 
-/** Throws if the process has no files left, because the lock is not to blame for that. */
+/**
+ * Converts an error from a test case into its result. Throws if the process has run out of file descriptors, because
+ * that is not the fault of the lock.
+ */
 export function resultOf(error: unknown): AttemptResult {
   checkOpenFiles();
   if (error instanceof Violation) return { verdict: 'fail', fails: true, evidence: hideSecrets(error.message) };

@@ -81,7 +81,7 @@ function ensureValid(call: string, outcome: unknown, isValid: boolean, problem: 
   ensure(isValid, () => `${call}() returned ${shownAsJson(outcome)}, but ${problem}`);
 }
 
-/** Infinity is also a valid time. It means that the lock does not expire. */
+/** Returns whether `value` is a valid expiry time. Infinity is valid, and means that the lock does not expire. */
 function isTime(value: unknown): boolean {
   return typeof value === 'number' && !Number.isNaN(value);
 }

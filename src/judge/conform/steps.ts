@@ -108,7 +108,10 @@ export function ensureApart(intervals: readonly Interval[]): void {
   }
 }
 
-/** `situation` completes the sentence "acquire() took too long while ...". */
+/**
+ * Runs `work`, and fails the test if it takes longer than the client's time limit.
+ * @param situation Completes the error message "acquire() took too long while ...".
+ */
 export async function ensureWithin<T>(
   client: Client,
   call: string,

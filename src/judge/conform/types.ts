@@ -20,8 +20,8 @@ export interface ConformCase {
   readonly behaviour: string;
   readonly source: string;
   /**
-   * Promises of the lock that the test case checks, such as `expires`. A failure counts only if the lock makes all of
-   * these promises.
+   * Guarantees that the test case checks, such as `expires`. A failure counts only if the lock claims to give all of
+   * them.
    */
   readonly claims: readonly (keyof Claims)[];
   readonly needs?: Needs;
@@ -51,7 +51,7 @@ export interface CaseContext {
   readonly topology: Topology;
   readonly claims: Claims;
   readonly options: Options;
-  /** True if a library or a program stores the tokens of its locks, and not the grant. */
+  /** True if a library or an external program manages the owner tokens, so changing a grant's token has no effect. */
   readonly hasOwnTokens: boolean;
   /** The servers that store the lock: several independent masters, or a single server. */
   readonly masters: readonly ControlledServer[];
@@ -72,8 +72,8 @@ export interface CaseContext {
   /** Starts a client in another process. The process is killed when the test case ends. */
   process(options?: Pick<OpenOptions, 'answerWaitMs'>): Promise<OtherProcess>;
   /**
-   * Returns what the lock promises with this number of masters, for example how many of them may fail. Returns null if
-   * the lock does not support this number.
+   * Returns the guarantees of the lock with this number of masters, for example how many of them may fail. Returns null
+   * if the lock does not support this number.
    */
   claimsWith(nodes: number): Claims | null;
   /** Simulates another client that holds the lock, by writing a different value to the lock's key. */
@@ -180,7 +180,7 @@ export async function listCases(): Promise<readonly ConformCase[]> {
   return [...cases.filter(({ name }) => name === firstCase), ...cases.filter(({ name }) => name !== firstCase)];
 }
 
-/** These promises are tested only if a lock explicitly makes them. All other promises are tested by default. */
+/** Guarantees that are tested only if a lock explicitly claims them. All others are tested by default. */
 const optInClaims: readonly (keyof Claims)[] = ['fifo'];
 
 export function missingClaims({ claims: needed }: ConformCase, claims: Claims): readonly (keyof Claims)[] {

@@ -28,7 +28,7 @@ export function createWorld(
   const relays: Relay[] = [];
   const processes: OtherProcess[] = [];
   const keysBefore = keys;
-  /** Keys of earlier test cases do not count, because a client library can repeat an old command when it reconnects. */
+  /** Detects keys of earlier test cases. They are ignored, because a client may resend old commands on reconnect. */
   const isFromEarlierCase = (key: string): boolean => Number(/conform:[^:]*:(\d+)/.exec(key)?.[1]) <= keysBefore;
 
   const open = async (wanted: OpenOptions = {}): Promise<Client> => {

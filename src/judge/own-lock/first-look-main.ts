@@ -1,6 +1,6 @@
 /**
- * Uses a lock from a user's file once, and reports where it wants to connect. Only connections to a stand-in server are
- * really opened. Runs in a child process, because it replaces functions of Node.
+ * Uses a lock from a user's file once, and reports where it tries to connect. Only connections to local fake servers
+ * are really opened. Runs in a child process, because it patches functions of Node.js.
  */
 import { answerRequests, failOnEndlessLoop } from '../../base/child-process.js';
 import { after, delay } from '../../base/clock.js';
@@ -14,9 +14,9 @@ import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
 import { serverUrl } from '../../backends/registry.js';
 
-/** Time in ms that a lock gets for its first use, and for its next step after a connection that never answers. */
+/** Time in ms to wait for the first use of the lock, and for further activity after a blocked connection. */
 const patienceMs = 500;
-/** Clients that a module has created connect a moment later. */
+/** Time in ms to wait at the end, because clients that the lock file has created may connect a moment later. */
 const settleMs = 20;
 const ttlMs = 1000;
 
@@ -32,7 +32,7 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
   let endSoon = (): void => {};
   const onClient = (protocol: BackendName | null): void => {
     speaks ??= protocol;
-    // Only Redis clients get answers.
+    // The fake server answers only Redis clients, so there is no point in waiting for other clients.
     if (protocol !== 'redis') endSoon();
   };
   const named = await Promise.all(
@@ -54,7 +54,7 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
         protocols.set(address, protocol);
         return false;
       });
-      // The first message shows the protocol, and clients send it only when they seem to be connected.
+      // Pretend that the socket is connected, so that the client sends a first message that reveals its protocol.
       socket._read = () => {};
       after(0, () => {
         Reflect.set(socket, 'connecting', false);
@@ -70,13 +70,13 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
     const use = async (): Promise<void> => {
       const module = await loadLockModule(file!);
       after(patienceMs, done);
-      // Nothing can hold back the connections of such code, so the lock is not used.
+      // Do not call the lock if it runs code whose connections cannot be intercepted, such as worker threads.
       if (unseen !== null) return;
       isLoaded = true;
       const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy as StrategyPlan) : null);
       if (opens !== null) await useOnce(await opens({ urls }));
     };
-    // The later tests report errors of the lock.
+    // Ignore errors of the lock here. The real tests report them later.
     void use()
       .catch(() => {})
       .then(() => delay(settleMs))

@@ -7,13 +7,13 @@ import type { BackendName } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 
 export interface FirstLook {
-  /** The servers that lockbench has not named. */
+  /** Servers other than the test servers that the lock tries to connect to. */
   readonly servers: readonly OtherServer[];
-  /** The backend whose protocol the lock uses with the servers that lockbench has named. Null if it is unknown. */
+  /** The protocol that the lock speaks to the test servers, such as `redis`. Null if unknown. */
   readonly speaks: BackendName | null;
   /** The reason why lockbench cannot see all connections, such as "starts threads". Null if it can. */
   readonly unseen: string | null;
-  /** The packages that the file gets from lockbench, because they are not installed beside it. */
+  /** Packages that the user's file imports but has not installed. lockbench supplies its own copies. */
   readonly standIns: readonly string[];
 }
 
@@ -22,10 +22,10 @@ export interface LookRequest {
   readonly strategy: LockSource;
 }
 
-/** Time in ms for the first use of the lock, beside the time for loading. */
+/** Time limit in ms for the first use of the lock. It is added to the time limit for loading the file. */
 const useLimitMs = 15_000;
 
-/** The results by file, variables and servers, because several parts of a command need them. */
+/** Cache of results by lock file and server settings, because one command may ask several times. */
 const looks = new Map<string, Promise<FirstLook>>();
 
 export function lookAtLock(strategy: LockSource): Promise<FirstLook> {
@@ -47,7 +47,7 @@ async function look(strategy: LockSource): Promise<FirstLook> {
     );
   } catch (error) {
     if (!child.isLost || isEndlessLoop(error)) throw error;
-    // The lock has ended or blocked its process. The later tests report this, and guard its connections too.
+    // The lock has crashed or blocked its process. The real tests report that later, and also check its connections.
     return { servers: [], speaks: null, unseen: null, standIns: [] };
   } finally {
     await child.kill();

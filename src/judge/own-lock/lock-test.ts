@@ -1,4 +1,4 @@
-/** Searches for the mistakes of a lock from a user's file: in virtual time if that is possible, and else in real time. */
+/** Searches for bugs in a lock from a user's file. Uses simulated time if possible, and real time otherwise. */
 import { ServerHosts } from '../../backends/open-servers.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
@@ -23,22 +23,22 @@ import { backends } from '../../backends/registry.js';
 
 const usualMs = { virtual: 5_000, real: 50_000 } as const;
 
-/** Returns how long the search usually takes for a lock, in ms. */
+/** Returns the typical duration in ms of the bug search for a lock. Zero if the lock is not a user's lock module. */
 export function lockTestMs(strategy: StrategyPlan): number {
   return strategy.env === undefined ? 0 : usualMs[whyRealTime(strategy) === null ? 'virtual' : 'real'];
 }
 
-/** Returns null if the lock may be able to run in virtual time. */
+/** Returns why the lock cannot run in simulated time. Null if no reason is known in advance. */
 function whyRealTime({ file, backend }: StrategyPlan): string | null {
   if (backend !== 'redis') return `${backends[backend].product} cannot run in virtual time`;
   return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
 }
 
-/** Limit for a search in real time, so that it takes about a minute. */
+/** Maximum number of test scenarios in real time, so that the search takes about a minute. */
 const mostRealStories = 130;
 
 export interface LockTestRequest extends RealSetup {
-  /** Set to count what the lock costs, too. Default: false */
+  /** True to also measure the costs of the lock, such as the commands it sends. Default: false */
   readonly hasCosts?: boolean;
   onPhase?(text: string): void;
 }
@@ -48,7 +48,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
   const stories = storiesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = whyRealTime(strategy);
-  // In virtual time, a lock could mistake a server of the story for its own one.
+  // Do not simulate a lock that uses other servers. It could mistake a simulated server for one of those.
   if (other !== undefined) reason ??= `a lock that connects to ${other.address} cannot run in virtual time`;
   if (reason === null)
     try {
@@ -111,7 +111,7 @@ export async function testInRealTime(
       onProgress: (played) => onProgress?.(played, Infinity),
     });
     await (story === undefined ? search.run() : search.playOne(story)).catch((error: unknown) => {
-      // An interrupted search keeps what it has found.
+      // If the user interrupts the search, keep the results so far.
       if (!request.signal.aborted) throw error;
     });
     const { learned, usedServers } = runner;
@@ -139,7 +139,7 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
     : error;
 }
 
-/** Starts servers with the tables of a lock, and stops them after `use`. */
+/** Starts temporary servers, creates any tables that the lock needs, and calls `use`. Stops the servers afterwards. */
 export async function withOwnServers<T>(
   strategy: StrategyPlan,
   { servers, image }: Pick<Plan, 'servers' | 'image'>,
@@ -162,7 +162,10 @@ export async function withOwnServers<T>(
   }
 }
 
-/** `others`: the addresses of the lock's own servers. */
+/**
+ * Adds a warning to the result if the lock did not use all test servers.
+ * @param others Addresses of the other servers that the lock connects to.
+ */
 function withServerNotes(
   test: LockTest,
   { strategy, endpoints }: RealSetup,
@@ -171,7 +174,7 @@ function withServerNotes(
 ): LockTest {
   const { usedServers: used } = test;
   const unused = endpoints.filter((_, at) => used?.includes(at) === false).map(addressOf);
-  // A client of a cluster or of a primary with replicas can connect to the other servers later.
+  // With a cluster or replicas, unused servers are normal, because the client may connect to them later.
   const isPlain = ['single', 'quorum'].includes(strategy.topology.kind);
   const note: LockFinding | null =
     used?.length === 0

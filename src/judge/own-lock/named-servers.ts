@@ -2,7 +2,10 @@ import { guardConnections, type GuardSetup } from '../../backends/other-servers.
 import { placeOfUrl, serverVariables } from '../../base/user-code/server-variables.js';
 import type { LockSource } from '../real-time/protocol.js';
 
-/** Tells the lock in this process which servers it must use, and guards all others. Returns the addresses that it uses. */
+/**
+ * Passes the server addresses to the lock through environment variables, and checks all later connections of this
+ * process. Returns a live set of the addresses that the lock connects to.
+ */
 export function nameServers(
   lock: LockSource,
   urls: readonly string[],

@@ -1,4 +1,4 @@
-/** The command `simulate` with real processes. */
+/** Runs `lockbench simulate` with real processes and servers instead of simulated time. */
 import type { Plan, Simulation } from '../../contract/index.js';
 import { simulationOf, type SimulationRequest } from '../virtual-time/simulate.js';
 import { testInRealTime, withOwnServers } from './lock-test.js';

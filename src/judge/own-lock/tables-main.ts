@@ -1,4 +1,7 @@
-/** Calls the function `setup` of a user's file, if it has one. Runs in a child process, which ends its connections. */
+/**
+ * Calls the `setup` function of a user's lock file, if there is one. Runs in a child process, so that any connections
+ * it leaves open are closed on exit.
+ */
 import { alreadyExists } from '../../backends/postgres/postgres-tables.js';
 import { answerRequests } from '../../base/child-process.js';
 import { importFile } from '../../base/user-code/import-file.js';

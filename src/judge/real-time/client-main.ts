@@ -1,4 +1,4 @@
-/** Runs the clients of a user's lock in real time. This is a child process, so that a story can pause and kill it. */
+/** Entry point of a child process that runs a user's lock. A separate process lets tests pause and kill the clients. */
 import { exitWithParent, sendToParentNow } from '../../base/child-process.js';
 import { stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
@@ -11,10 +11,10 @@ import { runCall } from '../stories/call.js';
 import { nameServers } from '../own-lock/named-servers.js';
 import type { FromClient, OpenRequest, ToClient } from './protocol.js';
 
-/** Time in ms for the first call. */
+/** Time limit in ms for the warm-up call, which opens the lock's connections. */
 const warmUpMs = 5_000;
 
-/** The methods of an `exec:` lock, which runs in programs. */
+/** Extra methods of a lock that runs in external programs (`exec:`), for starting and signalling those programs. */
 interface Programs {
   signal(signal: NodeJS.Signals): void;
   start(count: number, name: string): Promise<void>;

@@ -1,4 +1,6 @@
-/** A real process with a user's lock. It reaches each server through a relay of its own. */
+/**
+ * Controls a child process that runs a user's lock. Where possible, the child connects through fault-injecting proxies.
+ */
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { Child } from '../../base/child-process.js';
 import { after } from '../../base/clock.js';
@@ -17,28 +19,30 @@ import { serverUrl } from '../../backends/registry.js';
 export interface ClientSetup {
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
-  /** The prefix of the lock names of all stories. */
+  /** Prefix of the lock names in all test scenarios. */
   readonly namePrefix: string;
-  /** False if the clients must connect to the servers directly. */
+  /** True if the process connects through proxies. False if it must connect to the servers directly. */
   readonly hasRelays: boolean;
-  /** Receives the error of a lock that has connected to a server that it may not use. */
+  /** Called when the lock tries to connect to a server that it is not allowed to use. */
   onRefusal(error: LockbenchError): void;
 }
 
-/** The part of a process in one story. A process without faults can have parts in several stories. */
+/** Links a process to a test scenario that uses it. A process without faults can serve several scenarios at once. */
 export interface Part extends Role {
   readonly listener: StageListener;
 }
 
-/** Time in ms for the first call, beside the time for loading. */
+/** Time limit in ms for the first lock call. It is added to the time limit for loading the lock file. */
 const warmUpLimitMs = 15_000;
-/** A paused process must first let its programs go on. */
+/**
+ * Time in ms that the child gets to kill its external programs and exit. A paused child must finish its pause first.
+ */
 const dieLimitMs = 5_000;
 const announced = new Set<string>();
 
 export class ClientProcess {
   readonly parts = new Set<Part>();
-  /** Resolves when the lock is ready. Rejects if the file is unusable. */
+  /** Resolves when the lock is ready. Rejects if the user's lock file cannot be used. */
   readonly opened: Promise<Opened>;
   hasEnded = false;
   relays: readonly StoryRelay[] = [];
@@ -46,7 +50,7 @@ export class ClientProcess {
   readonly #calls: ((event: CallEvent) => void)[] = [];
   #onOpened: (result: Opened | LockError) => void = () => {};
 
-  /** `clients`: the number of stories that can use this process at the same time. */
+  /** @param clients Number of test scenarios that can use this process at the same time. */
   constructor(
     private readonly setup: ClientSetup,
     warmUpName: string,
@@ -62,14 +66,14 @@ export class ClientProcess {
     this.opened.catch(() => {});
   }
 
-  /** True if several stories use this process. It then has no faults. */
+  /** True if several test scenarios use this process. Faults are never injected into a shared process. */
   get isShared(): boolean {
     return this.clients > 1;
   }
 
   async #open(warmUpName: string): Promise<Opened> {
     const { strategy, endpoints, hasRelays, namePrefix } = this.setup;
-    // Timers of an earlier story can still send requests.
+    // Match requests to scenarios by lock name, because timers from a finished scenario can still send requests.
     const roleIn = (words: string | null): Role | undefined =>
       [...this.parts].find(({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(namePrefix)));
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
@@ -104,7 +108,7 @@ export class ClientProcess {
 
   pause(ms: number): void {
     this.#child.send({ kind: 'pause', ms });
-    // An answer must not overtake this message.
+    // Hold back the server's replies too, so that none reaches the child before the pause message does.
     for (const relay of this.relays) relay.holdAnswers(ms);
   }
 

@@ -1,21 +1,21 @@
-/** Splits the bytes of one connection into requests and answers. Texts have one character for each byte (latin1). */
+/** Splits the traffic of one connection into requests and replies. Bytes are stored as latin1 strings. */
 import { isGreeting } from '../virtual-time/command-kinds.js';
 import type { KnownScripts } from '../virtual-time/known-scripts.js';
 import { refusal } from '../virtual-time/network.js';
 import { endOfReply, readRequests, request, type Commands } from '../virtual-time/resp.js';
 
 export interface Sent {
-  /** The bytes for the server. */
+  /** The raw bytes to forward to the server. */
   readonly bytes: string;
-  /** Empty if the bytes are only about the connection, and no step of a story. */
+  /** The parsed commands. Empty for connection setup, where no faults are injected. */
   readonly commands: Commands;
   readonly replies: number;
-  /** Bytes that the server answers with errors in place of `bytes`. Null if a server would not refuse this request. */
+  /** Bytes to send instead of `bytes` to make the server reply with errors. Null if the request must not be refused. */
   readonly refused: string | null;
 }
 
 export interface Answer {
-  /** In the Redis protocol, also for other servers. */
+  /** The reply in the Redis protocol. Replies of other servers are converted to this format. */
   readonly text: string;
   readonly isInTransaction?: boolean;
 }
@@ -23,7 +23,10 @@ export interface Answer {
 export interface Conversation {
   /** Takes bytes from the client, and returns the requests that are complete now. */
   sent(chunk: string): readonly Sent[];
-  /** The same for the server. `awaited`: the number of missing replies. */
+  /**
+   * Takes bytes from the server, and returns the replies that are complete now.
+   * @param awaited Number of replies that are still outstanding.
+   */
   answered(chunk: string, awaited: number): readonly Answer[];
 }
 
@@ -33,7 +36,7 @@ export class RedisConversation implements Conversation {
   #unread = '';
   #unanswered = '';
 
-  /** `scripts` returns the scripts that the client can see, or null if the server has not forgotten any. */
+  /** @param scripts Returns the Lua scripts loaded since a simulated SCRIPT FLUSH, or null if there was no flush. */
   constructor(private readonly scripts: () => KnownScripts | null) {}
 
   sent(chunk: string): readonly Sent[] {
@@ -47,7 +50,7 @@ export class RedisConversation implements Conversation {
     const { scripts } = this;
     return [
       {
-        // The fault at this request can make the server forget its scripts.
+        // Computed lazily, because this very request may trigger a simulated SCRIPT FLUSH.
         get bytes() {
           const known = scripts();
           return known === null
@@ -66,13 +69,13 @@ export class RedisConversation implements Conversation {
     let rest = this.#unanswered + chunk;
     for (let end; answers.length < awaited && rest !== '' && (end = endOfReply(rest, 0)) >= 0; rest = rest.slice(end))
       answers.push({ text: rest.slice(0, end) });
-    // Messages of a subscription answer no request.
+    // Discard leftover bytes if no reply is outstanding. They are pub/sub messages.
     this.#unanswered = answers.length < awaited ? rest : '';
     return answers;
   }
 }
 
-/** Returns null if the client sends its commands as plain lines. */
+/** Parses Redis requests. Returns null if they are not in RESP format, for example inline commands. */
 function parse(bytes: string): ReturnType<typeof readRequests> | null {
   try {
     return readRequests(bytes);

@@ -16,7 +16,7 @@ interface Redis {
   nodes?(role: 'master'): readonly Redis[];
 }
 
-/** A server with more keys than this is not searched, because it is in use and the search would slow it down. */
+/** Servers with more keys than this are not scanned. They are probably in use, and SCAN would slow them down. */
 const maxKeys = 100_000;
 const keysPerScan = 1000;
 
@@ -34,7 +34,7 @@ export class LockKeys implements StoredLocks {
     return new LockKeys(backend, strategy.topology.kind === 'quorum' ? clients : clients.slice(0, 1));
   }
 
-  /** A Redis Cluster counts as one server. */
+  /** Returns the keys whose names contain `text`, for each server. A Redis Cluster counts as one server. */
   find(text: string): Promise<readonly (readonly FoundKey[])[]> {
     const findOn = async (client: Redis): Promise<readonly FoundKey[]> => {
       const names = await Promise.all((client.nodes?.('master') ?? [client]).map((server) => namesOn(server, text)));
@@ -45,7 +45,7 @@ export class LockKeys implements StoredLocks {
         ms === -2 ? [] : { name, endMs: ms === -1 ? Infinity : atMs + ms },
       );
     };
-    // The user's own servers can forbid these commands.
+    // Ignore errors, because a user's own server may forbid commands such as SCAN.
     return Promise.all(this.clients.map((client) => findOn(client).catch(() => [])));
   }
 
@@ -57,7 +57,7 @@ export class LockKeys implements StoredLocks {
     return Promise.all(this.clients.map(read)).catch(() => []);
   }
 
-  /** Only a key without an expiry can have the end of its lease in its value. */
+  /** Moves timestamps in the lock's values back by years. Skips keys with a TTL, because they expire by themselves. */
   async age(name: string): Promise<null> {
     for (const [server, keys] of (await this.find(name)).entries())
       for (const key of keys) if (key.endMs === Infinity) await ageKey(this.clients[server]!, key.name).catch(() => {});

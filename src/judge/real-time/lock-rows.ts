@@ -1,4 +1,4 @@
-/** The rows of a PostgreSQL table in which a lock is stored. */
+/** Finds the PostgreSQL rows in which a lock is stored, and moves their timestamps back to make the lease expire. */
 import { postgresAdminCommands } from '../../backends/postgres/postgres-admin-commands.js';
 import type { Admin } from '../../servers/admin-commands.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -6,7 +6,9 @@ import type { Aging } from '../stories/history.js';
 import { aged, type StoredLocks } from './stored-locks.js';
 
 const limitMs = 1_500;
-/** A larger table is in use, and a search through all its rows would slow the server down. */
+/**
+ * Tables of this size or more are not scanned. They are probably in use, and a full scan would slow the server down.
+ */
 const mostBytes = 20_000_000;
 
 const tables = `SELECT relname::text, oid::regclass::text, pg_relation_size(oid) < ${mostBytes} FROM pg_class
@@ -16,7 +18,7 @@ export function lockRows(endpoint: NodeEndpoint): StoredLocks {
   return {
     async age(name, commands) {
       const admin = await postgresAdminCommands.openAdmin(endpoint, limitMs).catch(() => null);
-      // The user's own server can forbid these statements. The story then has no result.
+      // Ignore errors, because a user's own server may forbid these statements. The test then stays undecided.
       return (
         admin &&
         ageRows(admin, name, commands)
@@ -27,13 +29,13 @@ export function lockRows(endpoint: NodeEndpoint): StoredLocks {
   };
 }
 
-/** Returns null unless it is certain that all data of the lock has become older. */
+/** Moves the timestamps in the lock's rows back by years. Returns null if it cannot be sure to find all of the rows. */
 async function ageRows(admin: Admin, name: string, commands: string): Promise<Aging['row']> {
   const rowsOf = async <T>(sql: string, ...values: string[]): Promise<readonly T[]> =>
     (await admin.call(sql, ...values)) as unknown as readonly T[];
   const words = new Set(commands.toLowerCase().split(/[^\w$]+/));
   const used = (await rowsOf<[string, string, number]>(tables)).filter(([plain]) => words.has(plain.toLowerCase()));
-  // A second table can have times for this lock without its name, such as the heartbeats of processes.
+  // Give up unless the lock uses exactly one small table. A second table could hold timestamps such as heartbeats.
   if (used.length !== 1 || used[0]![2] !== 1) return null;
   const [, table] = used[0]!;
   const valuesOfLock = (): Promise<readonly [row: string, column: string, value: string][]> =>
@@ -52,7 +54,7 @@ async function ageRows(admin: Admin, name: string, commands: string): Promise<Ag
     await rowsOf(`UPDATE ${table} SET ${changes} WHERE ctid = $1::tid`, row, ...own.map(({ text }) => text));
   }
   const stored = await rowsOf(`SELECT 1 FROM ${table} AS stored WHERE strpos(to_jsonb(stored.*)::text, $1) > 0`, name);
-  // A trigger can write the current time again.
+  // Read the row again, because a trigger may have reset the timestamp to the current time.
   const isOld = (await valuesOfLock()).every(([, , value]) => aged(value).latestMs === -Infinity);
   if (values.length + stored.length === 0) return null;
   return { table, isOld, latestMs: Math.max(...times.map(({ latestMs }) => latestMs)) };

@@ -1,4 +1,7 @@
-/** The requests and answers of one connection to PostgreSQL. A command is a statement, followed by its parameters. */
+/**
+ * Splits the traffic of one PostgreSQL connection into requests and replies. Each command is an array of the SQL
+ * statement and its parameters.
+ */
 import {
   integerAt,
   messagesIn,
@@ -9,9 +12,9 @@ import {
 import type { Answer, Conversation, Sent } from './conversation.js';
 
 const failing = 'SELECT "an error that lockbench causes on purpose"';
-/** The numbers with which a client asks for encryption begin with these two bytes. */
+/** The upper two bytes of the code with which a PostgreSQL client requests encryption. */
 const encryptionCode = 1234;
-/** A server that refuses other statements still lets a client end its transaction. */
+/** Matches statements that end a transaction. The tests never inject errors into these statements. */
 const endsTransaction = /^\s*(COMMIT|ROLLBACK|END|ABORT)\b/i;
 
 const passed = (bytes: string, replies = 0): Sent => ({ bytes, commands: [], replies, refused: null });
@@ -22,7 +25,7 @@ export class PostgresConversation implements Conversation {
   #unanswered = '';
   /** The texts of the prepared statements, by their names. */
   readonly #statements = new Map<string, string>();
-  /** The messages of the server since its last answer was complete. */
+  /** The server messages received so far for the current reply. */
   #reply: WireMessage[] = [];
 
   sent(chunk: string): readonly Sent[] {
@@ -33,7 +36,7 @@ export class PostgresConversation implements Conversation {
     let batch: WireMessage[] = [];
     for (const message of messagesIn(this.#unread)) {
       batch.push(message);
-      // More must follow after Parse, Bind, Describe, Execute and Close.
+      // Parse, Bind, Describe, Execute and Close messages do not end a request, so keep collecting.
       if ('PBDEC'.includes(message.type)) continue;
       requests.push(this.#requestOf(batch));
       this.#unread = this.#unread.slice(requests.at(-1)!.bytes.length);
@@ -49,18 +52,18 @@ export class PostgresConversation implements Conversation {
     return messagesIn(this.#unanswered).flatMap((message) => {
       this.#unanswered = this.#unanswered.slice(message.bytes.length);
       this.#reply.push(message);
-      // Z (ready for the next query) ends each answer. Its body is I if no transaction is open.
+      // ReadyForQuery (Z) ends each reply. Its body is T inside an open transaction.
       return message.type === 'Z'
         ? { text: answerOf(this.#reply.splice(0)), isInTransaction: message.body === 'T' }
         : [];
     });
   }
 
-  /** The first messages of a client have no type. */
+  /** Handles the startup messages of a PostgreSQL client, which have no type byte. */
   #opening(): readonly Sent[] {
     const bytes = this.#unread;
     const length = integerAt(bytes, 0, 4);
-    // A client can also begin with TLS.
+    // A first byte other than zero means that the client starts directly with a TLS handshake.
     if (!bytes.startsWith('\0')) this.#state = 'encrypted';
     else if (bytes.length < Math.max(8, length)) return [];
     else this.#state = integerAt(bytes, 4, 2) === encryptionCode ? 'asks-for-encryption' : 'open';
@@ -93,7 +96,10 @@ export class PostgresConversation implements Conversation {
   }
 }
 
-/** Reads the parameters of a Bind message. `start`: the end of the names in its body. */
+/**
+ * Reads the parameters of a PostgreSQL Bind message.
+ * @param start Offset in `body` just after the portal name and the statement name.
+ */
 function parametersOf(body: string, start: number): readonly string[] {
   let at = start + 2 + 2 * integerAt(body, start, 2);
   const count = integerAt(body, at, 2);
@@ -105,13 +111,15 @@ function parametersOf(body: string, start: number): readonly string[] {
   });
 }
 
-/** Some clients send and get values in a binary form. */
+/** Formats a PostgreSQL value as text. Binary booleans become `t` or `f`, and other binary values become hex. */
 function valueText(value: string): string {
   if (value === '\0' || value === '\u0001') return value === '\0' ? 'f' : 't';
   return Array.from(value).some((one) => one < '\t') ? `0x${Buffer.from(value, 'latin1').toString('hex')}` : value;
 }
 
-/** Returns an error, the number of changed rows, or the first value. */
+/**
+ * Summarises a PostgreSQL reply in the Redis protocol: as its error, its count of changed rows, or a returned value.
+ */
 function answerOf(reply: readonly WireMessage[]): string {
   const bodyOf = (type: string): string | undefined => reply.findLast((message) => message.type === type)?.body;
   const [error, row, done = ''] = ['E', 'D', 'C'].map(bodyOf);

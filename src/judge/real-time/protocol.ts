@@ -1,4 +1,4 @@
-/** Messages between a search in real time and the processes in which it runs the clients of a user's lock. */
+/** Messages between the real-time test runner and the child processes that run a user's lock. */
 import type { LockError } from '../../base/user-code/user-code.js';
 import type { ErrorData, StrategyPlan } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../stories/call.js';
@@ -9,9 +9,9 @@ export interface OpenRequest {
   readonly kind: 'open';
   readonly strategy: LockSource;
   readonly urls: readonly string[];
-  /** A lock name that nobody else uses. The process takes this lock once, so that it is connected. */
+  /** A unique lock name. The process acquires this lock once at startup, to open its connections. */
   readonly warmUpName: string;
-  /** Number of clients that can use the lock at the same time. An `exec:` lock needs a program for each. */
+  /** Number of clients that can use the lock at the same time. An external lock program is started once for each. */
   readonly clients: number;
 }
 
@@ -20,7 +20,7 @@ export type ToClient =
   | { readonly kind: 'call'; readonly id: number; readonly order: CallOrder }
   | { readonly kind: 'pause'; readonly ms: number }
   | { readonly kind: 'set-clock'; readonly aheadMs: number }
-  /** Kills the process together with the programs of its lock. */
+  /** Kills the child process, and any external programs that its lock has started. */
   | { readonly kind: 'die' };
 
 export interface Opened {
@@ -33,11 +33,11 @@ export interface Opened {
   readonly hasUnseenCode: boolean;
 }
 
-/** Times are monotonic, and all processes of a machine share this clock. */
+/** Messages from the child process. Times come from the monotonic clock that all processes on the machine share. */
 export type FromClient =
   | Opened
   | { readonly kind: 'crashed'; readonly error: LockError }
-  /** The lock connects to a server that lockbench has not named. */
+  /** A notice for the user that the lock connects to a server other than the test servers. */
   | { readonly kind: 'announced'; readonly text: string }
   | { readonly kind: 'refused'; readonly error: ErrorData }
   | { readonly kind: 'event'; readonly id: number; readonly event: CallEvent }

@@ -1,4 +1,4 @@
-/** Plays stories in real time, for locks that cannot run in virtual time. Many stories run at the same time. */
+/** Runs test scenarios with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import type { OtherServer } from '../../backends/other-servers.js';
@@ -18,33 +18,33 @@ import { conversations } from './story-relay.js';
 import { backends } from '../../backends/registry.js';
 
 export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
-  /** Begins the names of all locks. */
+  /** Prefix of all lock names. */
   readonly keyPrefix: string;
   readonly signal: AbortSignal;
 }
 
 const startAttempts = 3;
 const storiesAtOnce = 14;
-/** A client without faults uses the lock only for a part of its story. */
+/** Number of clients that a shared process serves at once. Each scenario needs its client only part of the time. */
 const sharedClients = storiesAtOnce / 2;
-/** Faults last at most this time in ms. Some need longer to show that a client waits in vain. */
+/** Maximum duration of each fault in ms. Two faults need longer than usual to show that a client is stuck. */
 const longestFaultMs: Readonly<Record<string, number>> = {
   usual: 3_500,
   'silent-connection': 10_500,
   'minority-down': 8_000,
 };
-/** Faults that need no relay. */
+/** Pattern for the faults that may run without a proxy, because they act on the client process itself. */
 const ofProcess = /^(die|pause|.*-clock)$/;
 
 export class RealRunner implements Runner {
   readonly time = 'real';
   readonly groupSize = Infinity;
   learned!: Learned;
-  /** The first process, which shows where the lock connects. */
+  /** Startup report of the first client process, which shows where the lock connects. */
   first!: Opened;
   readonly #all = new Set<ClientProcess>();
   readonly #spare: ClientProcess[] = [];
-  /** The processes that all stories use for clients without faults, by their number. */
+  /** Processes for clients without faults, by process number. All test scenarios share them. */
   readonly #shared = new Map<number, ClientProcess>();
   readonly #running = new Set<Director>();
   readonly #histories = new WeakMap<StoryPlan, History>();
@@ -55,7 +55,7 @@ export class RealRunner implements Runner {
     for (const director of this.#running) director.end(true);
     for (const client of this.#all) void client.kill();
   };
-  // The relays stand still together with this process.
+  // When this process stalls, its proxies stall too, so report the stall for every client process.
   readonly #stopWatching = watchStalls((fromMs) => {
     for (const { parts } of this.#all)
       for (const { listener, process } of parts) listener.stalled(process, fromMs, nowMs());
@@ -67,7 +67,7 @@ export class RealRunner implements Runner {
     private readonly others: readonly OtherServer[],
   ) {
     const { strategy, endpoints, signal } = setup;
-    // Clients of sentinels and clusters learn the real addresses, and a relay cannot read TLS.
+    // Proxies cannot be used with Sentinel, Cluster or TLS. Those clients bypass the proxy or encrypt the traffic.
     this.#hasRelays =
       strategy.backend in conversations &&
       ['single', 'quorum'].includes(strategy.topology.kind) &&
@@ -108,7 +108,7 @@ export class RealRunner implements Runner {
     return this.learned.facts;
   }
 
-  /** Numbers of the servers that the lock uses. Null if unknown. */
+  /** Indexes of the servers that the lock has connected to. Null if unknown. */
   get usedServers(): readonly number[] | null {
     const { connected, hasUnseenCode } = this.first;
     const isUsed = (at: number): boolean =>
@@ -161,7 +161,7 @@ export class RealRunner implements Runner {
     await Promise.all([...this.#all].map((client) => client.kill()));
   }
 
-  /** Shortens long jobs and faults to a few seconds. */
+  /** Returns a copy of the scenario in which long jobs and faults are cut to a few seconds. */
   #fitted(story: StoryPlan): StoryPlan {
     const limitOf = (kind: string): number =>
       kind.endsWith('-clock') ? Infinity : (longestFaultMs[kind] ?? longestFaultMs['usual']!);
@@ -177,7 +177,7 @@ export class RealRunner implements Runner {
     const history = await this.#play(story, facts, 'own', (director, prefix) => {
       director.onFirstJob = (moment) => {
         const dueMs = nowMs() + listedAfterMs[moment];
-        // The lists must look as if they were made in time, and with the usual lock name.
+        // Normalise the keys: remove the test's name prefix, and measure each TTL from the planned listing time.
         lists[moment] = delay(listedAfterMs[moment]).then(async () =>
           ((await this.stored.find?.(prefix + lockNames[0])) ?? []).map((keys) =>
             keys.map(({ name, endMs }) => ({
@@ -191,7 +191,10 @@ export class RealRunner implements Runner {
     return { history, name: lockNames[0], held: (await lists['held']) ?? [], left: (await lists['left']) ?? [] };
   }
 
-  /** `kind`: whether the story shares processes with other ones, has its own ones, or has processes that nobody has used. */
+  /**
+   * Runs one test scenario and returns its record.
+   * @param kind `shared`: may share processes with other scenarios. `own`: does not share. `new`: uses fresh processes.
+   */
   async #play(
     story: StoryPlan,
     facts: LockFacts,
@@ -230,7 +233,10 @@ export class RealRunner implements Runner {
     return director.history;
   }
 
-  /** Replaces a process that cannot open the lock. On a busy machine, a short timeout of the lock can cause this. */
+  /**
+   * Returns a client process whose lock is ready. Retries with a new process if startup fails, because a short timeout
+   * in the lock can expire on a busy machine.
+   */
   async #ready(choose: () => ClientProcess): Promise<ClientProcess> {
     for (let attempt = 1; ; attempt += 1) {
       const client = choose();
@@ -244,7 +250,7 @@ export class RealRunner implements Runner {
     }
   }
 
-  /** Lets a refusal or an interruption come before all other errors and results. */
+  /** Awaits `work`. Throws instead if the lock has tried to reach a forbidden server, or if the run was aborted. */
   async #checked<T>(work: Promise<T>): Promise<T> {
     await work.catch(() => {});
     if (this.#refusal !== null) throw this.#refusal;
@@ -282,7 +288,9 @@ export class RealRunner implements Runner {
   }
 }
 
-/** Returns whether a process can play another story. Starting a new one takes more CPU time than a whole story. */
+/**
+ * Returns whether a process can be reused for another test. Starting a new one costs more CPU time than a whole test.
+ */
 function hasRecovered({ calls, faults, impairments, waiters, facts }: History, process: number): boolean {
   const own = calls.filter((call) => call.process === process);
   // After errors, a connection to PostgreSQL can be left in a failed transaction.

@@ -1,4 +1,6 @@
-/** Plays one story with real processes. Its lock names are its own, so other stories can use the same servers. */
+/**
+ * Runs one test scenario with real processes. Each scenario has unique lock names, so several can share the servers.
+ */
 import { after, delay, nowMs } from '../../base/clock.js';
 import type { Director } from '../stories/director.js';
 import type { Aging, LockFacts } from '../stories/history.js';
@@ -8,7 +10,7 @@ import type { ClientProcess, Part } from './client-process.js';
 import type { StoredLocks } from './stored-locks.js';
 
 const lookEveryMs = 50;
-/** A slower answer does not show exactly enough when a key expires. */
+/** Key readings that take longer than this many ms are discarded, because the expiry time would be too imprecise. */
 const slowestLookMs = 40;
 
 export class RealStage implements Stage {
@@ -18,13 +20,13 @@ export class RealStage implements Stage {
   readonly after = after;
   #director!: Director;
 
-  /** `prefix`: begins all lock names of this story. */
+  /** @param prefix Prefix of all lock names in this test scenario. */
   constructor(
     private readonly processes: ReadonlyMap<number, ClientProcess>,
     private readonly prefix: string,
   ) {}
 
-  /** Resolves at the end of the story. */
+  /** Runs the test scenario to its end, and polls the lock's key in the meantime. */
   async play(director: Director, facts: LockFacts, stored: StoredLocks): Promise<void> {
     this.#director = director;
     const parts = [...this.processes].map(([process, client]): [ClientProcess, Part] => [
@@ -88,7 +90,7 @@ export class RealStage implements Stage {
     for (const process of this.processes.keys()) this.#own(process)?.relays[server]?.forgetScripts();
   }
 
-  /** Returns a process, unless other stories use it, too. */
+  /** Returns the client process with this number, or undefined if it is shared with other test scenarios. */
   #own(process: number): ClientProcess | undefined {
     const client = this.processes.get(process);
     return client?.isShared === false ? client : undefined;

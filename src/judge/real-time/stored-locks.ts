@@ -1,4 +1,4 @@
-/** Looks at the data that a lock keeps on its servers. */
+/** Reads and modifies the data that a lock stores on its servers. */
 import { nowMs, wallClock } from '../../base/clock.js';
 import type { Aging } from '../stories/history.js';
 
@@ -9,26 +9,29 @@ export interface FoundKey {
 }
 
 export interface StoredLocks {
-  /** Returns the keys whose names contain `text`, for each server. Missing if the servers have no keys. */
+  /** Returns the keys whose names contain `text`, for each server. Only implemented for Redis. */
   find?(text: string): Promise<readonly (readonly FoundKey[])[]>;
-  /** Returns the value of a key on each server, and the time in ms until it expires. Empty if a server does not say it. */
+  /** Returns the value and the remaining TTL of a key on each server. Returns an empty array if a server fails. */
   contentsOf?(key: string): Promise<readonly { readonly value: string | null; readonly leftMs: number }[]>;
   /**
-   * Moves the times in the data of one lock back by years, so that a story need not wait for the end of a long lease.
-   * `commands`: the text of what the lock has sent.
+   * Moves the timestamps in a lock's data back by years, so that a test need not wait for a long lease to expire.
+   * @param commands The statements that the lock has sent. They show which table it uses.
    */
   age?(name: string, commands: string): Promise<Aging['row']>;
   close?(): Promise<void>;
 }
 
-/** A multiple of four, so that 29 February stays a valid date. */
+/** Number of years by which timestamps are moved back. A multiple of four keeps 29 February a valid date. */
 const years = 4;
 const daySeconds = 86_400;
-/** A date with a time, or the seconds since 1970, perhaps followed by their fraction. */
+/** Matches an ISO date with a time, or a Unix timestamp in seconds, milliseconds, microseconds or nanoseconds. */
 const timePattern =
   /(?<!\d)(?:(\d{4})(-\d\d-\d\d[T ]\d\d:[\d:.]+(?:Z|[+-]\d\d(?::\d\d)?)?)|(\d{10})((?:\d{3}){0,3})(?!\d))/g;
 
-/** Moves the current times in a text back by years. `latestMs`: the latest one, on the monotonic clock, or -Infinity. */
+/**
+ * Moves all recent and upcoming timestamps in a text back by four years. `latestMs` in the result is the latest
+ * original timestamp, on the monotonic clock, or -Infinity if there was none.
+ */
 export function aged(text: string): { readonly text: string; readonly latestMs: number } {
   const todayMs = wallClock().getTime();
   let latestMs = -Infinity;

@@ -1,4 +1,7 @@
-/** Stands between one real process and one server. It reports each request to a story, and holds, drops or refuses it. */
+/**
+ * A TCP proxy between one client process and one server. It reports each request to the running test, and delays, drops
+ * or fails the request to inject a fault.
+ */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { after, nowMs } from '../../base/clock.js';
@@ -9,24 +12,24 @@ import type { StageListener } from '../stories/stage.js';
 import { RedisConversation, type Conversation, type Sent } from './conversation.js';
 import { PostgresConversation } from './postgres-conversation.js';
 
-/** The story that a process belongs to, and its number there. */
+/** Identifies the test scenario that a client process serves, and the number of the process in that scenario. */
 export interface Role {
   readonly process: number;
   readonly listener: Pick<StageListener, 'connects' | 'arrives'>;
-  /** All lock names of the story begin with this text. */
+  /** Prefix of all lock names in the test scenario. */
   readonly name: string;
 }
 
-/** Returns the story of a request by its words, or of a new connection if `words` is null. */
+/** Finds the test scenario that a request belongs to, from the text of the request. Pass null for a new connection. */
 type RoleIn = (words: string | null) => Role | undefined;
 
-/** The backends whose requests a relay can read. */
+/** Protocol parsers for the server types that the proxy supports. */
 export const conversations: Partial<Readonly<Record<BackendName, (relay: StoryRelay) => Conversation>>> = {
   redis: (relay) => new RedisConversation(() => relay.scripts),
   postgres: () => new PostgresConversation(),
 };
 
-/** Sends data in its order, but not before a given time. */
+/** Forwards data in order, and holds it back until the time `untilMs`. */
 class Pipe {
   untilMs = 0;
   readonly #waiting: (() => void)[] = [];
@@ -48,7 +51,7 @@ class Link {
   readonly requests = new Pipe();
   readonly answers = new Pipe();
   readonly #number = (links += 1);
-  /** For each missing reply: its request. Null if that is no step of a story. */
+  /** The request for each outstanding reply, in order. Null for requests that the test does not record. */
   readonly #open: (Request | null)[] = [];
   #isSilent = false;
 
@@ -67,7 +70,7 @@ class Link {
       for (const sent of conversation.sent(bytes)) if (!client.destroyed) this.#request(sent);
     });
     upstream.on('data', (bytes: string) => this.#answer(bytes));
-    // A late command arrives also if its sender has gone.
+    // Close through the queue, so that a delayed command still arrives after its sender has disconnected.
     client.on('close', () => this.requests.pass(() => upstream.end()));
     upstream.on('close', () => this.answers.pass(() => client.end()));
   }
@@ -117,7 +120,7 @@ class Link {
 export class StoryRelay {
   readonly endpoint: NodeEndpoint;
   isUsed = false;
-  /** The scripts that this process can see. Null as long as the server has not forgotten any. */
+  /** The Lua scripts that this process has loaded since a simulated SCRIPT FLUSH. Null if there was no flush. */
   scripts: KnownScripts | null = null;
   readonly #links = new Set<Link>();
 
@@ -154,7 +157,7 @@ export class StoryRelay {
     this.scripts = new KnownScripts();
   }
 
-  /** Breaks all connections, and returns their number. */
+  /** Breaks all client connections, and returns how many there were. */
   disconnect(): number {
     const open = [...this.#links];
     for (const link of open) link.break();

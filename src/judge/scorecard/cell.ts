@@ -1,4 +1,4 @@
-/** Tests one lock with one fault, and decides what the lock did. */
+/** Tests one lock with one fault, and classifies the result. This produces one cell of the scorecard table. */
 import { shellQuoted } from '../../base/shell-text.js';
 import { commandLine } from '../../base/command-line.js';
 import {
@@ -20,23 +20,28 @@ export interface ScorecardCell {
   readonly fault: string;
   readonly outcome: FaultOutcome | 'not decided' | 'not tested';
   readonly prediction: Prediction | null;
-  /** The longest time during which no client could get the lock, in ms. The median of several trials. Null if unknown. */
+  /**
+   * The longest time during which no client could get the lock, in ms. The median of several trials. Null if unknown.
+   */
   readonly outageMs: number | null;
-  /** Number of reads and writes that the storage refused, because their fencing token was too old. Null if the test did not run. */
+  /**
+   * Number of reads and writes that the storage refused, because their fencing token was too old. Null if the test did
+   * not run.
+   */
   readonly refusedOperations: number | null;
-  /** Number of trials in which the fault had an effect, or of stories in virtual time. */
+  /** Number of benchmark runs in which the fault had an effect, or number of simulated test scenarios. */
   readonly trials: number;
-  /** Number of trials with each result. Missing for stories in virtual time, which end with the first error. */
+  /** Number of benchmark runs with each result. Missing for simulated tests, which stop at the first failure. */
   readonly outcomes?: Readonly<Partial<Record<FaultOutcome, number>>>;
   /** Explains why there is no clear result. Otherwise empty. */
   readonly why: string;
   readonly command: string;
   readonly folder: string | null;
-  /** True if the result comes from stories in virtual time. Missing if it comes from a run in real time. */
+  /** True if the result comes from a simulation. Missing if it comes from a benchmark in real time. */
   readonly simulated?: true;
-  /** What happened, in sentences. Missing if nothing is known, or if all stories ended well. */
+  /** The events of the test, one sentence each. Missing if the test did not run, or if a simulation found nothing. */
   readonly story?: readonly string[];
-  /** True if the lock also broke without the fault. `command` is then this run. Missing otherwise. */
+  /** True if the lock also failed without the fault. In that case, `command` repeats the run without the fault. */
   readonly breaksWithoutFault?: true;
 }
 
@@ -50,7 +55,7 @@ export interface CellOptions {
 export const brokenAnyway = 'this lock breaks without any fault';
 export const interrupted = 'the scorecard was interrupted';
 
-/** Returns the error message with the way out, such as how to install a missing server. Throws unexpected errors. */
+/** Returns the error message and its hint, such as how to install a missing server. Rethrows unexpected errors. */
 export function reasonOf(cause: unknown): string {
   const error = explainSystemError(cause);
   if (!(error instanceof LockbenchError)) throw error;
@@ -73,11 +78,11 @@ export function emptyCell(test: Test, why: string): ScorecardCell {
 }
 
 /**
- * Maximum number of times that a test is repeated if it did not show a predicted error. Many errors need a certain moment,
- * which one trial can miss.
+ * Maximum number of repeats if a test did not show the predicted failure. Many failures depend on exact timing, which a
+ * single run can miss.
  */
 const maxRepeats = 2;
-/** Maximum number of repetitions if the fault has missed the lock, because the test then says nothing. */
+/** Maximum number of repeats for runs without a clear result, for example because the fault had no effect. */
 const maxMisses = 5;
 
 export async function measureCell(test: Test, options: CellOptions): Promise<ScorecardCell> {
@@ -109,7 +114,7 @@ async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardC
   return { ...emptyCell(test, ''), ...cell, command, trials: stories, simulated: true };
 }
 
-/** Runs the test until the fault has hit the lock often enough. */
+/** Repeats the test until enough runs have a clear result, and merges their results. */
 async function repeatTest(test: Test, options: CellOptions): Promise<ScorecardCell> {
   const decided: ScorecardCell[] = [];
   let missed: ScorecardCell | null = null;
@@ -117,7 +122,7 @@ async function repeatTest(test: Test, options: CellOptions): Promise<ScorecardCe
     decided.length < options.trials ||
     (options.trials === 1 && decided.length <= maxRepeats && decided.every(mayHaveMissed));
   for (let misses = 0; isOpen() && misses <= maxMisses && !options.signal.aborted;) {
-    // Another seed changes the moment of the fault, and the servers that it hits.
+    // A different seed changes when the fault starts and which servers it affects.
     const plan = { ...test.plan, seed: test.plan.seed + decided.length + misses };
     const trial = await tryOnce({ ...test, plan }, options);
     if (trial.outcome === 'not tested') return trial;
@@ -130,16 +135,16 @@ async function repeatTest(test: Test, options: CellOptions): Promise<ScorecardCe
 }
 
 /**
- * Returns whether the test may have missed an error, or whether a busy machine may have kept all clients from the lock. An
- * error that was found is never tested again.
+ * Returns whether a result differs from the prediction and may be due to chance. The run may have missed a failure, or
+ * a busy machine may have blocked all clients. A failure that was observed is never retested.
  */
 function mayHaveMissed({ outcome, prediction }: ScorecardCell): boolean {
   return (outcome === 'held' || outcome === 'no lock') && prediction !== null && prediction.outcome !== outcome;
 }
 
 /**
- * Results that several trials can have. The first one that occurs is the result of all trials: an error counts even if it
- * is rare, and a lock that clients got during the fault is available, because a busy machine can only delay them.
+ * Precedence for merging the results of several runs: the first one in this list that occurred wins. A failure counts
+ * even if it is rare. `held` beats `no lock`, because a busy machine can make a working lock look unavailable.
  */
 const decisiveFirst = ['BROKEN', 'late write', 'refused', 'held', 'no lock'] as const;
 
@@ -184,7 +189,7 @@ export function outcomeOf(
 ): readonly [ScorecardCell['outcome'], why: string] {
   const wasGrantedLate = run.verdicts.some(({ check, verdict }) => check === 'granted-in-time' && verdict === 'fail');
   if (heldTwice(run) === 'BROKEN' || wasGrantedLate) return ['BROKEN', ''];
-  // If lockbench stood still, two holders are not counted, and their harm would look like a late write.
+  // If the benchmark itself stalled, overlapping holders are not counted, and would be misreported as a late write.
   const { evidence = [] } = run.verdicts.find(({ check }) => check === 'assumptions') ?? {};
   if (evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms'))
     return ['not decided', 'the machine was so busy that lockbench stood still'];
@@ -202,8 +207,8 @@ export function outcomeOf(
 /** A lock counts as stuck only if no client could get it for longer than this time, in ms. */
 const stuckMs = 1000;
 /**
- * A lock counts as stuck if no client could get it for this share of the fault. It is less than 1, because requests that
- * were already on their way can still succeed at the start of the fault.
+ * A lock counts as stuck if no client could get it for this share of the fault's duration. The share is less than 1,
+ * because requests in flight can still succeed when the fault starts.
  */
 const stuckShare = 0.8;
 
@@ -213,7 +218,7 @@ function isStuck(
   { isInstant, plan }: Pick<Test, 'isInstant' | 'plan'>,
 ): boolean {
   if (longestGap === null || longestGap.ms <= stuckMs) return false;
-  // On a busy machine, the servers can be back long before lockbench notices it.
+  // Limit the duration to the planned one, because a busy machine may notice the recovery of the servers late.
   const plannedMs = plan.faults.find((one) => one.name === name)?.durationMs ?? Infinity;
   const faultMs = Math.min(plannedMs, (healedMs ?? Infinity) - startedMs!);
   return longestGap.untilMs === null || (!isInstant && longestGap.ms >= stuckShare * faultMs);

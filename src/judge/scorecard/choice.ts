@@ -5,35 +5,35 @@ import type { ScorecardRow } from './row.js';
 import { situations, type Situation } from './tests.js';
 
 export interface Choice {
-  /** The lock against duplicate work. Missing if none can be recommended. */
+  /** The recommended lock for avoiding duplicate work. Missing if no lock can be recommended. */
   readonly simplest?: ScorecardRow;
-  /** All locks that are good enough against duplicate work. */
+  /** All locks that are suitable for avoiding duplicate work, and not clearly slower than the fastest one. */
   readonly fast: readonly ScorecardRow[];
-  /** Locks that clients get while a server is down. */
+  /** Locks that can still be acquired while one server is down. */
   readonly available: readonly ScorecardRow[];
-  /** Locks for data that two clients must never change. */
+  /** Locks whose fencing tokens kept shared data safe in all tests. */
   readonly fenced: readonly ScorecardRow[];
 }
 
-/** Results that let no two clients change the same data. */
+/** Test results in which two clients never changed the same data. */
 const safeOutcomes: ReadonlySet<ScorecardCell['outcome']> = new Set(['held', 'refused', 'no lock']);
 
 export function isOpen({ outcome }: ScorecardCell): boolean {
   return outcome === 'not decided' || outcome === 'not tested';
 }
 
-/** Returns undefined if lockbench has no test of this situation for the lock. */
+/** Returns the test result of a lock for one failure situation. Undefined if the lock has no test for it. */
 export function cellOf({ cells }: ScorecardRow, { faults }: Pick<Situation, 'faults'>): ScorecardCell | undefined {
   return faults.flatMap((name) => cells.find(({ fault }) => fault === name) ?? [])[0];
 }
 
-/** Returns whether the situation can happen to the lock, although lockbench cannot cause it there. */
+/** Returns whether a failure can affect this lock in production, but lockbench cannot inject it for this lock. */
 export function isOutOfReach(row: ScorecardRow, situation: Situation): boolean {
   const names = [row.backend, row.strategy.split('@')[0]];
   return cellOf(row, situation) === undefined && situation.alsoPossible?.some((name) => names.includes(name)) === true;
 }
 
-/** Returns the situations and faults that can happen to the lock, and have no result. */
+/** Returns the names of the failures that can affect this lock but have no test result. */
 export function untestedOf(row: ScorecardRow): readonly string[] {
   const titleOf = ({ fault }: ScorecardCell): string =>
     situations.find(({ faults }) => faults.includes(fault))?.title ?? fault;
@@ -43,7 +43,7 @@ export function untestedOf(row: ScorecardRow): readonly string[] {
   ];
 }
 
-/** Returns whether a replica breaks the lock only if commits do not wait for it. */
+/** Returns whether failover breaks the lock with asynchronous replication, but not with synchronous replication. */
 export function needsSynchronousReplicas(row: ScorecardRow): boolean {
   const [lagging, synchronous] = ['promote-lagging', 'promote-synchronous'].map((one) =>
     cellOf(row, { faults: [one] }),
@@ -56,8 +56,8 @@ export function needsSynchronousReplicas(row: ScorecardRow): boolean {
 }
 
 /**
- * The speed of each lock is measured for only two seconds, so it must not change the recommendation by chance. Smaller
- * differences than these also hardly matter to a job.
+ * A lock counts as clearly slower only if it exceeds the fastest one both by this factor and by `clearUs`. The margin
+ * is wide, because speed is measured for only two seconds and small differences hardly matter to a job.
  */
 const clearFactor = 10;
 const clearUs = 5_000;
@@ -68,7 +68,7 @@ function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
   return rows.filter(({ freeLockUs }) => freeLockUs! <= fastestUs * clearFactor || freeLockUs! <= fastestUs + clearUs);
 }
 
-/** Findings of a user's own lock that are no mistakes, but prevent a recommendation. */
+/** Warnings about a user's lock that are not bugs, but still prevent a recommendation. */
 const unwanted: ReadonlySet<LockFindingName> = new Set([
   'other-servers',
   'kept-after-failure',
@@ -80,7 +80,10 @@ const unwanted: ReadonlySet<LockFindingName> = new Set([
   'release-fails',
 ]);
 
-/** Returns whether a fault breaks the lock that `single` survives. Faults that cannot happen to `single` do not count. */
+/**
+ * Returns whether a fault breaks this lock but not `single`, the basic lock on one Redis server. A predicted failure
+ * after the promotion of a lagging replica does not count, because `single` has no replica.
+ */
 export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   const single = rows.find(({ strategy }) => strategy === 'single');
   const isExpected = ({ fault, prediction }: ScorecardCell): boolean =>
@@ -91,7 +94,7 @@ export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly Scorec
 
 function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   const { hasMistake, lockTest, freeLockUs, underLoad } = row;
-  // A result in real time depends on this machine, and must not change the advice.
+  // Only a simulated load test can rule out a lock, because real-time results depend on this machine.
   if (hasMistake || freeLockUs === null || (underLoad?.carries === false && underLoad.time === 'virtual')) return false;
   if (lockTest === undefined) return true;
   return (
@@ -109,11 +112,14 @@ function isFenced(row: ScorecardRow): boolean {
   return row.hasTokens && row.cells.some(({ outcome }) => outcome === 'refused') && row.cells.every(isSafe);
 }
 
-/** `rows`: the simplest locks first. */
+/**
+ * Selects the recommended locks from the test results.
+ * @param rows The results of each lock, with the simplest locks first.
+ */
 export function choose(rows: readonly ScorecardRow[]): Choice {
   const usable = rows.filter((row) => isUsable(row, rows));
   const fast = fastestOf(usable);
-  // The servers of the tests are simpler than those of many users, so a known design comes before a user's own lock.
+  // Prefer a built-in lock to the user's own, which was tested only on servers that may be simpler than the real ones.
   const simplest = fast.find(({ lockTest }) => lockTest === undefined) ?? fast[0];
   return {
     ...(simplest === undefined ? {} : { simplest }),

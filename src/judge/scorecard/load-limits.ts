@@ -1,15 +1,15 @@
-/** Calculates the limits of a load, and settings that fit it, without running a lock. */
+/** Calculates whether a workload is feasible, and which TTL and retry delays suit it, without running a lock. */
 import type { Load } from '../../contract/index.js';
 
 export interface Shortage {
   readonly of: 'keys' | 'clients';
-  /** The highest rate that even a perfect lock would stay below. */
+  /** Upper limit in jobs per second, which even a perfect lock cannot exceed. */
   readonly mostHz: number;
-  /** The smallest number of keys or clients with which the load is possible at all. */
+  /** The smallest number of keys or clients that can sustain the requested rate. */
   readonly needed: number;
 }
 
-/** A job occupies one key and one client. Returns those of which there are too few. */
+/** Checks whether there are enough lock keys and clients for the requested rate. Each running job needs one of each. */
 export function shortagesOf(load: Load): readonly Shortage[] {
   const jobsAtOnce = (load.rateHz * load.holdMs) / 1000;
   return (['keys', 'clients'] as const).flatMap((of) =>
@@ -17,27 +17,27 @@ export function shortagesOf(load: Load): readonly Shortage[] {
   );
 }
 
-/** Settings that people would type: 1, 2, 5, 10, 20 and so on, in ms. */
+/** Round values for settings, in ms: 1, 2, 5, 10, 20 and so on. */
 const roundValues = Array.from({ length: 24 }, (_, at) => [1, 2, 5][at % 3]! * 10 ** Math.floor(at / 3));
 
 export function roundUp(ms: number): number {
   return roundValues.find((value) => value >= ms) ?? ms;
 }
 
-/** Time for which a job keeps its key on the server. */
+/** Returns how long in ms one job holds its lock on the server, including network latency. */
 function occupiedMs({ holdMs, latencyMs }: Load): number {
   return holdMs + Math.max(0, ...latencyMs);
 }
 
-/** The pause of a process that a lease must outlast, for example for garbage collection. No test can know the real one. */
+/** Assumed longest process pause in ms, such as for garbage collection. A recommended TTL must outlast it. */
 export const assumedPauseMs = 1_000;
 
-/** Returns a TTL that outlasts a job of twice the usual length, and a pause. */
+/** Returns a TTL that covers twice the usual job duration plus one process pause. */
 export function ttlFor(load: Load): number {
   return roundUp(2 * occupiedMs(load) + assumedPauseMs);
 }
 
-/** Returns the retry delays that are worth a try, from the shortest one. */
+/** Returns five retry delays in ms that are worth testing for this workload, the shortest first. */
 export function retryDelaysFor(load: Load): readonly number[] {
   const first = roundValues.indexOf(roundUp(occupiedMs(load) / 12));
   return roundValues.slice(first, first + 5);

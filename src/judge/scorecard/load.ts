@@ -1,4 +1,4 @@
-/** Tries the locks of a scorecard under the load of a user's system, and chooses a TTL and a retry delay. */
+/** Tests locks under the workload that the user describes, and chooses a TTL and a retry delay. */
 import { availableParallelism } from 'node:os';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -21,28 +21,28 @@ import type { LockTests } from '../../measure/run/own-locks.js';
 import { reasonOf } from './cell.js';
 import type { Resolve } from './tests.js';
 
-/** The result of one lock under the load. */
+/** The result of testing one lock under the user's workload. */
 export interface LoadResult {
   readonly time: 'virtual' | 'real';
-  /** Null if the run does not show it, for example because this machine is too small. */
+  /** True if the lock sustains the requested rate. Null if unknown, for example because this machine is too slow. */
   readonly carries: boolean | null;
-  /** The rate that the clients reach without pauses. Null if it was not measured. */
+  /** Maximum throughput in jobs per second, when clients do not pause. Null if it was not measured. */
   readonly mostHz: number | null;
-  /** True if this machine has limited `mostHz`, and not the lock. */
+  /** True if `mostHz` was limited by this machine rather than by the lock. */
   readonly isLowerBound: boolean;
   readonly waitUs: Readonly<Record<'p50' | 'p99', number | null>>;
-  /** The reason why the lock does not carry the load, or why this is unknown. Otherwise empty. */
+  /** Explains why the test had no clear result. Otherwise empty. */
   readonly why: string;
-  /** Runs this load in real time. */
+  /** Command line that runs this workload as a benchmark in real time. */
   readonly command: string;
 }
 
-/** The settings for one lock, and the figures behind them. */
+/** The recommended TTL and retry delay for one lock, with the measurements that support them. */
 export interface Tuning extends LockSettings {
   readonly strategy: string;
-  /** Results in virtual time, from the shortest delay. */
+  /** Simulation results for each retry delay that was tried, the shortest delay first. */
   readonly delays: readonly (LoadFigures & Pick<LockSettings, 'retryMs'>)[];
-  /** The load in virtual time, after a holder has crashed. Null if this needs too many jobs. */
+  /** Simulation result when a lock holder crashes. Null if that simulation failed or would need too many jobs. */
   readonly afterCrash: LoadFigures | null;
   readonly inRealTime: LoadResult;
 }
@@ -55,15 +55,15 @@ export interface LoadOptions {
   readonly signal: AbortSignal;
 }
 
-/** The p99 then has 20 jobs above it. */
+/** Number of jobs to simulate. With 2,000 jobs, 20 samples lie above the 99th percentile. */
 const usualJobs = 2_000;
 const mostJobs = 10_000;
-/** A longer retry delay is chosen if the p99 of the waiting time is at most this many times that of the best delay. */
+/** The longest retry delay is chosen whose p99 waiting time is within this factor of the best one. */
 const equalFactor = 1.25;
-/** A run in real time needs some dozen jobs of each client. */
+/** Jobs longer than this many ms are not tested in real time, because each client must run a few dozen of them. */
 const longestRealJobMs = 500;
 
-/** All locks are compared with the same settings. */
+/** Returns the TTL and the retry delay with which all locks are compared. */
 export function usualSettings(load: Load): LockSettings {
   return { ttlMs: ttlFor(load), retryMs: retryDelaysFor(load)[1]! };
 }
@@ -101,7 +101,7 @@ function emptyResult(strategy: string, { load, resolve }: LoadOptions, settings:
   };
 }
 
-/** Calls `use` with a function that plays the load. Returns null if the lock cannot run in virtual time. */
+/** Calls `use` with a function that simulates the workload. Returns null if the lock cannot be simulated. */
 async function inVirtualTime<T>(
   strategy: string,
   { load, resolve, signal }: LoadOptions,
@@ -153,7 +153,7 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
       : (await runBenchmark(resolve({ ...usual, ...more }), { out, signal, lockTests, control: false })).runs[0];
   const isSmall = ({ resources }: RunResult): boolean => ['generator', 'machine'].includes(resources.limitedBy);
   try {
-    // A p99 needs 1,000 jobs.
+    // Aim for at least 1,000 jobs, which a 99th percentile needs, but run for only 3 to 10 seconds.
     const seconds = Math.ceil(Math.min(10, Math.max(3, 1_100 / load.rateHz, load.holdMs / 50)));
     const paced = await run({ rate: String(load.rateHz), duration: `${seconds}s` });
     const most = await run({ think: '0', duration: `${Math.ceil(Math.max(2, load.holdMs / 50))}s` });
@@ -170,7 +170,10 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
   }
 }
 
-/** Returns null if the lock cannot run in virtual time, or does not carry the load with any retry delay. */
+/**
+ * Finds the best TTL and retry delay for a lock by simulation. Returns null if the lock cannot be simulated, or fails
+ * with every retry delay.
+ */
 export async function tune(strategy: string, options: LoadOptions): Promise<Tuning | null> {
   const { load } = options;
   const [ttlMs, jobs] = [ttlFor(load), jobsFor(load)];

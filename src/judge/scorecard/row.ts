@@ -2,7 +2,7 @@ import type { BackendName, LockTest, TopologyKind } from '../../contract/index.j
 import type { ScorecardCell } from './cell.js';
 import type { LoadResult } from './load.js';
 
-/** Everything that a scorecard has found out about one lock. */
+/** All test results for one lock, shown as one row of the scorecard table. */
 export interface ScorecardRow {
   readonly strategy: string;
   readonly backend: BackendName;
@@ -11,18 +11,18 @@ export interface ScorecardRow {
   readonly servers: number;
   readonly topology: TopologyKind;
   readonly hasTokens: boolean;
-  /** True if the lock may stay locked forever, or if a release can delete the lock of another client. */
+  /** True if the lock has a known bug. For example, it may never expire, or may release another client's lock. */
   readonly hasMistake: boolean;
   readonly freeLockUs: number | null;
-  /** Findings of the test of a lock from the user's own file. Missing for other locks. */
+  /** Result of the bug search for a lock from the user's own file. Missing for other locks. */
   readonly lockTest?: LockTest;
   /** True if the lock ends with the connection of its holder, and has no TTL. Missing for other locks. */
   readonly endsWithSession?: true;
-  /** Command that breaks the lock without any fault. Missing if lockbench has not seen this. */
+  /** Command line of a run in which the lock failed without any injected fault. Missing if there was no such run. */
   readonly breaksWithoutFault?: string;
-  /** Missing if the user has not named a load. */
+  /** Result under the user's workload. Missing if no workload was tested. */
   readonly underLoad?: LoadResult;
-  /** Results of all faults that are possible with this lock. */
+  /** One test result for each selected fault that applies to this lock. */
   readonly cells: readonly ScorecardCell[];
 }
 

@@ -25,9 +25,9 @@ export interface Scorecard {
   /** True if each lock was tested with all faults, and not only with the most important ones. */
   readonly full: boolean;
   readonly rows: readonly ScorecardRow[];
-  /** Missing if the user has not named a load. */
+  /** The workload that the user described. Missing if the user gave none. */
   readonly load?: Load;
-  /** Settings for the recommended lock under this load. Missing if there are none. */
+  /** The best TTL and retry delay for the recommended lock under the user's workload. Missing if none were found. */
   readonly tuning?: Tuning;
 }
 
@@ -38,7 +38,7 @@ export interface ScorecardOptions {
   readonly trials: number;
   readonly load: Load | null;
   readonly out: string;
-  /** File that keeps the finished tests, so that the next scorecard continues after them. Null if none is kept. */
+  /** File that stores finished tests, so that an interrupted run can resume. Null if results are not stored. */
   readonly file: string | null;
   readonly startedAt: Date;
   readonly observer?: Observer;
@@ -46,8 +46,8 @@ export interface ScorecardOptions {
 }
 
 /**
- * Number of tests that run at the same time in real time. They mostly wait, and they do not measure speed. Beside them, one
- * simulation runs, which needs a processor core.
+ * Number of real-time tests that run concurrently. They mostly wait and do not measure speed. One simulation runs
+ * alongside them and needs a CPU core.
  */
 const atOnce = 3;
 
@@ -68,12 +68,12 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       measured.set(strategy, free);
       if (!signal.aborted) finished.keep(key, free);
     } catch (error) {
-      // The user's own file cannot be used, so there is nothing to compare.
+      // Abort if the user's own lock file cannot be used, because there is then nothing to compare.
       if (error instanceof LockbenchError && error.code === 'BAD_PLUGIN') throw error;
       missing.set(strategy, reasonOf(error));
     }
   }
-  // Only its test shows which faults fit a user's lock.
+  // For a user's lock, use the guarantees that its test has shown. They decide which faults apply.
   const resolveTested: Resolve = (given) => {
     const plan = resolve(given);
     const test = measured.get(String(given['strategy']))?.lockTest;
@@ -89,7 +89,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       why === undefined
         ? (cellWithoutRun(test, measured.get(test.strategy)?.lockTest) ?? finished.find<ScorecardCell>(keyOf(test)))
         : emptyCell(test, why);
-    // A newer version of lockbench can have another prediction than the version that ran the test.
+    // Use the current prediction, because a stored result may come from another version of lockbench.
     if (cell !== undefined) cells.set(test, { ...cell, prediction: test.prediction });
   }
   const lockTests = lockTestsOf([...measured.values()]);
@@ -111,7 +111,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
         : emptyCell(test, brokenAnyway),
     keep(cell) {
       cells.set(test, cell);
-      // The next scorecard tries a test again if it could not run.
+      // Do not store a test that could not run, so that a resumed run tries it again.
       if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
     },
   });
@@ -145,7 +145,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
     };
   });
   const { simplest } = choose(rows);
-  // A user's own lock has its settings in its code.
+  // Do not tune a user's own lock, because its settings are in its code.
   const isTuned = load !== null && simplest !== undefined && simplest.lockTest === undefined && !signal.aborted;
   if (isTuned) observer.phase(`choosing a TTL and a retry delay for ${simplest.strategy}`);
   const tuning = isTuned ? await tune(simplest.strategy, { ...options, load, lockTests }) : null;
@@ -185,13 +185,13 @@ class FinishedTests {
 }
 
 interface FreeLock {
-  /** Name of the lock in the plan, by which its test is found. */
+  /** Label of the lock, used to look up its test result. */
   readonly strategy: string;
   readonly freeLockUs: number | null;
   readonly lockTest?: LockTest;
 }
 
-/** Measures how fast a free lock is. If the lock comes from the user's own file, this also tests the file. */
+/** Measures the latency of acquiring an uncontended lock. For a user's own lock, also runs the bug search. */
 async function measureFreeLock(strategy: string, { resolve, out, signal }: ScorecardOptions): Promise<FreeLock> {
   const plan = resolve({ strategy, duration: '2s', warmup: '200ms' });
   const measurements = plan.measurements.filter(({ name }) => name === 'free');
@@ -204,7 +204,7 @@ async function measureFreeLock(strategy: string, { resolve, out, signal }: Score
   };
 }
 
-/** Returns the result of tests that would say nothing about a user's own lock. Null if the test must run. */
+/** Returns a placeholder result if a test would be meaningless for the user's lock. Null if the test must run. */
 function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCell | null {
   if (mistakesOf(lockTest).length > 0)
     return emptyCell(test, 'this lock has a mistake, which breaks it without any fault. Correct it first');
@@ -214,7 +214,7 @@ function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCe
     : null;
 }
 
-/** Returns the name under which a finished test is kept. It does not depend on how lockbench was started. */
+/** Returns the key under which a test result is stored. The key does not depend on how lockbench was started. */
 function keyOf({ command }: { readonly command: string }): string {
   return command.replace(commandLine(''), 'bench');
 }

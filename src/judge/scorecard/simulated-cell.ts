@@ -1,6 +1,6 @@
 /**
- * Results of the scorecard that come from stories in virtual time. They are the same on every machine, because no fault can
- * miss its moment.
+ * Tests one lock with one fault in simulated time. The result is the same on every machine, because the timing of each
+ * fault is exact.
  */
 import {
   isBreak,
@@ -16,16 +16,16 @@ const stories = 110;
 
 export interface SimulatedCell {
   readonly outcome: FaultOutcome | 'not decided';
-  /** The reason why the stories say nothing. Otherwise empty. */
+  /** Explains why the simulation had no clear result. Otherwise empty. */
   readonly why: string;
   readonly story?: readonly string[];
   readonly refusedOperations: number;
   readonly stories: number;
 }
 
-/** Returns whether a result of the scorecard comes from stories in virtual time. */
+/** Returns whether this lock can be tested with this fault in simulated time. */
 export function isSimulated(strategy: StrategyPlan, fault: string): boolean {
-  // A lock without a Redis client of Node.js is a program in another language.
+  // Only locks that use a Node.js Redis client can be simulated.
   if (!decidesSafety(fault) || strategy.client === null) return false;
   try {
     checkSimulation(strategy, troublesOf([fault]));
@@ -36,7 +36,7 @@ export function isSimulated(strategy: StrategyPlan, fault: string): boolean {
   }
 }
 
-/** Returns null if the lock or the fault needs real time. */
+/** Simulates the fault for one lock. Returns null if the test must run in real time instead. */
 export async function simulateCell(
   strategy: StrategyPlan,
   fault: string,
@@ -68,7 +68,7 @@ export async function simulateCell(
 
 function outcomeOf(mistake: StoryMistake | null, refusedWrites: number): FaultOutcome {
   if (mistake === 'late-write') return 'late write';
-  // Clients that end or wait for ever let no two clients work at the same time.
+  // Crashed or stuck clients do not count as `BROKEN`, because they do not violate mutual exclusion.
   if (isBreak({ mistake })) return 'BROKEN';
   return refusedWrites > 0 ? 'refused' : 'held';
 }

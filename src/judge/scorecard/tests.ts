@@ -1,4 +1,4 @@
-/** Chooses the tests of the scorecard: which fault each lock gets, with which options, and what should happen. */
+/** Plans the tests of the scorecard: the faults for each lock, the benchmark options, and the predicted results. */
 import { shellQuoted } from '../../base/shell-text.js';
 import { commandLine } from '../../base/command-line.js';
 import {
@@ -12,14 +12,14 @@ import {
 } from '../../contract/index.js';
 import { setupWords } from '../virtual-time/refusal.js';
 
-/** A column of the scorecard. */
+/** A kind of failure, such as "server dies". Each is one column of the scorecard table. */
 export interface Situation {
   readonly title: string;
-  /** What happens, in one or two sentences. */
+  /** Describes the failure in one or two sentences. */
   readonly text: string;
-  /** Backends and locks to which this can happen, although lockbench cannot cause it there. Default: none */
+  /** Backends and locks that this failure can affect, although lockbench cannot inject it for them. Default: none */
   readonly alsoPossible?: readonly (BackendName | 'postgres-lease')[];
-  /** Names of faults that cause this situation. Each lock is tested with the first one that is possible with it. */
+  /** Names of the faults that cause this failure. Each lock is tested with the first one that applies to it. */
   readonly faults: readonly string[];
 }
 
@@ -65,9 +65,8 @@ export const situations: readonly Situation[] = [
 type RunOptions = Readonly<Record<string, string | number | readonly string[]>>;
 
 /**
- * Returns the command-line options that test a lock with a fault. If a majority of several servers must grant the lock,
- * the holder first loses the connection to two of five servers. It then has just a majority, so the lock breaks if one
- * more server loses it.
+ * Returns the command-line options that test a lock with a fault. For a quorum lock, the holder may first be cut off
+ * from two of five servers. That leaves a bare majority, so losing the key on one more server breaks the lock.
  */
 function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }: StrategyPlan): RunOptions {
   const { lasts, options } = fault.scorecard;
@@ -77,18 +76,18 @@ function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }
   const text = `${fault.name}${hitsLeader ? ':leader' : ''}@${needsBareMajority ? '1300ms' : '500ms'}${lasts === undefined ? '' : `+${lasts}`}`;
   return {
     fault: needsBareMajority ? ['cut:2@20ms', text] : text,
-    // The first fault also delays releases, so an old lock can stay on a server until its lease ends. The second fault
-    // therefore starts later than that.
+    // Cutting off two servers also delays releases, so an old key can stay there for its TTL of 1 s. That is why the
+    // main fault starts only after 1300 ms in this case.
     duration: lasts === undefined ? '3s' : '5s',
     ...(needsBareMajority ? { ttl: '1s', contenders: 1, duration: '4s' } : {}),
-    // With several servers, many quick retries would prevent each other from getting a majority.
+    // Back off during long faults, because clients that retry quickly can keep each other from getting a majority.
     retry: lasts === undefined ? 'uniform:1ms-20ms' : 'full-jitter:5ms-100ms',
     ...(fault.needs.resource === true ? { workload: 'inventory' } : {}),
     ...(fault.needs.resource === true && claims.fences === true && !label.includes('fencing=')
       ? { fencing: 'reads+writes' }
       : {}),
     ...(backend === 'redis' ? {} : { persistence: 'always' }),
-    // Every PostgreSQL server can have a replica. The lease must outlast its promotion.
+    // Add a PostgreSQL replica for failover tests. The lease must last longer than the promotion of the replica.
     ...(backend === 'postgres' && fault.hits === 'replication'
       ? { topology: 'replicated', replicas: 1, ttl: '3s', duration: '6s' }
       : {}),
@@ -101,7 +100,7 @@ function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }
 /** A test of one lock with one fault. */
 export interface Test {
   readonly strategy: string;
-  /** The strategy with the settings that this test adds. */
+  /** Name of the lock with any options that this test adds, such as `@profile=default`. */
   readonly lock: string;
   readonly fault: string;
   readonly hitsServers: boolean;
@@ -110,13 +109,13 @@ export interface Test {
   readonly command: string;
   readonly plan: Plan;
   readonly prediction: Prediction | null;
-  /** True if the fault is over at once, so that only its consequences can stop clients from getting the lock. */
+  /** True if the fault has no duration. Only its after-effects can then keep clients from getting the lock. */
   readonly isInstant: boolean;
 }
 
 export type Resolve = (options: RunOptions) => Plan;
 
-/** Returns null if the fault is not possible with this lock. */
+/** Plans the test of one lock with one fault. Returns null if the fault does not apply to the lock. */
 function testOf(strategy: string, design: StrategyPlan, fault: Fault, resolve: Resolve, trials: number): Test | null {
   const traits = traitsOf(design);
   const options = optionsFor(fault, design);
@@ -146,7 +145,7 @@ function testOf(strategy: string, design: StrategyPlan, fault: Fault, resolve: R
 function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<LockTrait> {
   return new Set([
     topology.kind,
-    // Predictions about PostgreSQL are about its advisory locks, which depend on the session.
+    // Predictions for PostgreSQL assume session-based advisory locks, so skip them for locks that need no session.
     ...(claims.needsNoSession === true ? [] : [backend]),
     ...(claims.fences === true ? (['fences'] as const) : []),
     ...(claims.expires ? [] : (['never-expires'] as const)),
@@ -156,7 +155,7 @@ function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<Lock
   ]);
 }
 
-/** For each list of names, returns a test with the first fault that is possible with this lock. */
+/** Plans the tests of one lock. From each list of fault names in `choices`, it uses the first fault that applies. */
 export function testsOf(
   strategy: string,
   choices: readonly (readonly string[])[],

@@ -1,4 +1,4 @@
-/** Uses a lock once, in the process of its client, and reports what the client can see. */
+/** Acquires a lock, runs a test job, and releases the lock. Reports each step as the client sees it. */
 import { inspect } from 'node:util';
 import { delay, nowMs, wallClock } from '../../base/clock.js';
 import { errorOf, type LockError } from '../../base/user-code/user-code.js';
@@ -10,11 +10,11 @@ export interface CallOrder {
   readonly waitMs: number;
   readonly jobMs: number;
   readonly fails: boolean;
-  /** Time in ms after which the job calls `extend` again and again. Null: never */
+  /** Interval in ms at which the job calls `extend` to renew its lease. Null if the job never does. */
   readonly extendAfterMs: number | null;
 }
 
-/** `job`: 0 for the first job of a call. A lock can run the job again. */
+/** Progress report from one use of the lock. `job` numbers the runs of the job from 0, because a lock may rerun it. */
 export type CallEvent = { readonly atMs: number } & (
   | {
       readonly kind: 'entered';
@@ -29,7 +29,7 @@ export type CallEvent = { readonly atMs: number } & (
   | { readonly kind: 'returned'; readonly error: LockError | null }
 );
 
-/** Node does not support longer timers. */
+/** Longest delay in ms that `setTimeout` supports. */
 const longestTimerMs = 2 ** 31 - 1;
 
 class JobFailure extends Error {
@@ -48,7 +48,10 @@ export function fenceOf(held: unknown): bigint | null {
   return /^\d+$/.test(text) ? BigInt(text) : null;
 }
 
-/** Returns the result of `acquire` as text if it may be meant as "busy", such as `{ acquired: false }`. Otherwise null. */
+/**
+ * Detects a result of `acquire` that may mean "the lock is busy", such as `{ acquired: false }`. Returns that result as
+ * text, or null if it looks like a success.
+ */
 function doubtfulIn(held: unknown): string | null {
   const meansBusy = (value: unknown): boolean =>
     value === false ||
@@ -65,7 +68,7 @@ function reportedEndMs(held: unknown): number {
   return typeof expiresAt === 'number' ? nowMs() + expiresAt - wallClock().getTime() : Infinity;
 }
 
-/** Returns a promise that resolves when the lock tells its job that the lease is lost. */
+/** Returns a promise that resolves when the lock aborts its `AbortSignal`, which means that the lease is lost. */
 function lossOf(given: readonly unknown[]): Promise<'lost'> {
   const signal = given
     .flatMap((one) => [one, (one as Held | undefined)?.signal])
@@ -82,7 +85,10 @@ export async function runCall(
   report: (event: CallEvent) => void,
 ): Promise<void> {
   let jobs = 0;
-  /** `given`: the arguments of the job, or the result of `acquire`. */
+  /**
+   * Runs the job while the lock is held.
+   * @param given The arguments that `withLock` passes to the job, or the result of `acquire`.
+   */
   const work = async (given: readonly unknown[], extend?: HandleLock['extend']): Promise<void> => {
     const [held] = given;
     const job = jobs++;
@@ -102,7 +108,7 @@ export async function runCall(
       if (leftMs === 0 || extend === undefined) continue;
       report({ kind: 'extending', atMs: nowMs(), job });
       if (!(await extend.call(lock, held, ttlMs))) return;
-      // Most locks report only the end of their first lease.
+      // Most locks do not update `expiresAt` after an extension, so trust the value only if it has grown.
       const isNew = reportedEndMs(held) > reportedMs + 2;
       reportedMs = reportedEndMs(held);
       report({ kind: 'extended', atMs: nowMs(), job, reportedMs: isNew ? reportedMs : Infinity });

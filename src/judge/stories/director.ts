@@ -1,6 +1,7 @@
 /**
- * Plays one story on a stage, and writes its history. The planned clients ask until they get the lock, and rivals ask at
- * the worst moments. After the last fault, the processes use the lock once more, which shows what was left behind.
+ * Runs one test scenario against a lock and records what happens. The scheduled clients retry until they get the lock.
+ * Extra clients ("rivals") try to take it at risky moments, such as the start of a fault. After the last fault, a few
+ * clients use the lock once more to check that it still works.
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import type { LockError } from '../../base/user-code/user-code.js';
@@ -26,7 +27,7 @@ interface Client {
   readonly name: string;
   readonly role: 'planned' | 'rival' | 'last';
   plan: ClientPlan;
-  /** new: its time has not come. idle: a rival that nobody has woken */
+  /** `new`: the client's start time has not come yet. `idle`: a standby client that is not needed at the moment. */
   state: 'new' | 'idle' | 'calling' | 'sleeping' | 'done';
   call: Call | null;
   sinceMs: number;
@@ -35,39 +36,41 @@ interface Client {
   stopSleep: () => void;
 }
 
-/** Time in ms between the start of a process and the first call of its planned clients, for connecting. */
+/** Time in ms that a new process gets to connect before its clients request the lock. */
 const warmUpMs = 30;
 const rivalJobMs = 600;
 const mostRivalJobs = 2;
 const lastJobMs = 50;
-/** After this number of refusals, a client waits longer each time. */
+/** After this many failed attempts to get the lock, a client doubles its retry delay each time. */
 const quickRefusals = 12;
 
 export class Director implements StageListener {
   readonly history: History;
   isOver = false;
   onEnd: () => void = () => {};
-  /** Called at the start and at the end of the first job. */
+  /** Called when the first client has acquired the lock (`held`), and when it has finished its work (`left`). */
   onFirstJob: (moment: 'held' | 'left') => void = () => {};
   readonly #clients: Client[];
   readonly #faults: FaultRunner;
   readonly #keys: KeyRecorder;
   readonly #random: Random;
-  /** The functions that wait for the start of each process. Null if the process is running. */
+  /** Callbacks that wait for a process to start, by process number. The value is null once the process runs. */
   readonly #starting = new Map<number, (() => void)[] | null>();
   readonly #dead = new Set<number>();
   readonly #steps = new Map<number, number>();
   readonly #working = new Set<Job>();
-  /** For each lock name: cancels the timer for its expiry. */
+  /** Functions that cancel the expiry timer of each lock. */
   readonly #stopExpiry: (() => void)[] = [];
   #stopWatch: () => void = () => {};
   #hasLastClients: boolean;
   #hasCalled = false;
-  /** The last time at which a job, a fault or a planned client gave a reason to wait. */
+  /** Time of the last activity, such as a job event or the end of a fault. The idle timeout counts from here. */
   #busyMs: number;
   #extendedMs = -Infinity;
 
-  /** `isProbe`: set for a story that only learns how the lock works. It ends without last clients. */
+  /**
+   * @param isProbe True if the run only observes how the lock works. It skips the final check that the lock is free.
+   */
   constructor(
     private readonly story: StoryPlan,
     facts: LockFacts,
@@ -115,7 +118,7 @@ export class Director implements StageListener {
     });
   }
 
-  /** Time in ms since the last job or fault. */
+  /** Time in ms since the last activity. Zero while a client works or a fault blocks the lock. */
   get idleMs(): number {
     const isBusy =
       [...this.#working].some(({ leftMs }) => leftMs === Infinity) ||
@@ -124,7 +127,10 @@ export class Director implements StageListener {
     return isBusy ? 0 : this.stage.nowMs() - this.#busyMs;
   }
 
-  /** True if a client has waited in vain for much of its patience, since the data of the lock was last aged. */
+  /**
+   * True if a client has waited long for a lock that nobody uses. False if the stored timestamps of the lock were
+   * already moved back during this wait.
+   */
   get isStalled(): boolean {
     const { idleMs, history } = this;
     const isAged = (history.agings.at(-1)?.atMs ?? -Infinity) > this.#busyMs;
@@ -132,7 +138,7 @@ export class Director implements StageListener {
     return isWaiting && !isAged && idleMs > 0.35 * patienceOf(history);
   }
 
-  /** Lets the waiting clients ask again soon, and often. */
+  /** Wakes the waiting clients and resets their retry backoff. */
   askAgain(): void {
     for (const client of this.#clients.filter(({ call }) => call !== null)) {
       client.refusals = 0;
@@ -143,7 +149,7 @@ export class Director implements StageListener {
   begin(): void {
     this.#faults.beginAt('load');
     const rivals = this.#clients.filter(({ role }) => role === 'rival');
-    // The other rivals are rarely needed, and starting a process takes time.
+    // Start only the first standby client's process now. The others are rarely needed, and starting takes time.
     if (rivals.length > 0) this.#inProcess(rivals[0]!.plan.process, () => {});
     for (const client of this.#clients.filter(({ role }) => role === 'planned'))
       this.#after(client.plan.atMs, () => {
@@ -221,7 +227,7 @@ export class Director implements StageListener {
     if (state.change === 'extended') this.#extendedMs = nowMs;
     const leftMs = this.#keys.freeMs(lock) - nowMs;
     this.#stopExpiry[lock]?.();
-    // The server deletes a key only in the millisecond after its expiry.
+    // Wait 2 ms longer, because Redis deletes a key only in the millisecond after its expiry.
     if (leftMs < Infinity && (leftMs > 0 || wasTaken))
       this.#stopExpiry[lock] = this.#after(leftMs > 0 ? leftMs + 2 : 0, () => this.#freed(lock));
   }
@@ -278,7 +284,7 @@ export class Director implements StageListener {
     if (this.#isWorking(lock, 'rival') || (isAtRisk && !isReleasing)) this.#wakeRival(lock, false);
   }
 
-  /** True if all faults so far only bring about a situation. */
+  /** True if no fault other than a slow reply was injected. Slow replies only serve to set up a certain timing. */
   get #isQuiet(): boolean {
     return this.history.faults.every(({ kind }) => kind === 'slow-answer');
   }
@@ -287,7 +293,7 @@ export class Director implements StageListener {
     if (!isForced && !this.#isFree(lock)) return;
     const nowMs = this.stage.nowMs();
     const rivals = this.#clients.filter(({ role }) => role === 'rival');
-    // One rival is enough for each reason.
+    // Do not wake a second competing client if one has started asking in the last 5 ms.
     if (rivals.some(({ state, call, sinceMs }) => state !== 'idle' && call?.hasJob !== true && sinceMs > nowMs - 5))
       return;
     const rival = rivals.find(({ state }) => state === 'idle');
@@ -322,16 +328,16 @@ export class Director implements StageListener {
     if (client.call === null) client.sinceMs = call.calledMs;
     Object.assign(client, { state: 'calling', call });
     this.history.calls.push(call);
-    // Earlier commands belong to the start of the process.
+    // Start counting commands at the first lock call. Commands before it only set up the connection.
     if (!this.#steps.has(process)) this.#steps.set(process, 0);
     const jobs: Job[] = [];
     const order = {
       ttlMs: this.story.ttlMs,
       waitMs: role === 'planned' && plan.once !== true ? 2 * leaseMs : 0,
-      // The director kills the process.
+      // A job that ends in a crash gets extra time, so that it still runs when its process is killed.
       jobMs: end === 'dies' ? jobMs + leaseMs : jobMs,
       fails: end === 'fails',
-      // No call falls on the end of the first lease.
+      // These intervals keep `extend` from being called exactly when the first lease expires.
       extendAfterMs:
         plan.extends === undefined
           ? null
@@ -348,7 +354,7 @@ export class Director implements StageListener {
     const { atMs } = event;
     if (event.kind === 'returned') {
       Object.assign(call, { returnedMs: atMs, error: event.error });
-      // A job has ended if its call of `extend` has failed.
+      // A job that stopped because `extend` failed sends no `left` event, so remove it here.
       for (const job of jobs) if (job.leftMs < Infinity) this.#working.delete(job);
       if (client.call === call) this.#returned(client, call);
     } else if (event.kind === 'entered') {
@@ -386,7 +392,7 @@ export class Director implements StageListener {
     this.#working.add(job);
     if (client.plan.end === 'dies') this.#after(client.plan.jobMs, () => this.#die(call.process, null));
     this.#step(call.process, null);
-    // With several servers, some keys can still be on their way.
+    // Wait briefly, because with several servers some of the holder's writes may not have arrived yet.
     this.#after(3, () => {
       if (this.#working.has(job)) this.#wakeRival(call.lock, false);
     });
@@ -399,12 +405,12 @@ export class Director implements StageListener {
       Math.min(firstMs * 2 ** Math.max(0, refusals - quickRefusals), patienceOf(this.history) / 4);
     if (client.role !== 'rival') {
       if (hasJob || client.plan.once === true) client.state = 'done';
-      // Refused attempts may keep the lock alive, and this shows only if they go on.
+      // Keep retrying at a steady rate. This exposes locks whose failed attempts extend the lease by mistake.
       else if (this.#isExtended && this.#working.size === 0) this.#sleep(client, 0.6 * leaseMs);
       else this.#sleep(client, backOff((knowsWriters(this.history, lock) ? 0.3 : 0.1) * leaseMs));
     } else if (hasJob) client.state = client.jobs < mostRivalJobs ? 'idle' : 'done';
     else if (knowsWriters(this.history, lock))
-      // The first attempts can fail because the rival's connections are not open yet.
+      // Retry, because the first attempts can fail while the client is still connecting.
       if (this.#isFree(lock) && refusals < 7) this.#sleep(client, 5 * 2 ** refusals);
       else client.state = 'idle';
     else if (this.#isWorking(lock) || this.#faults.isBlocking)
@@ -431,7 +437,10 @@ export class Director implements StageListener {
     return this.#extendedMs > Math.max(this.#busyMs, this.stage.nowMs() - 2 * this.history.facts.leaseMs);
   }
 
-  /** Moves the story on after an event. `isProgress`: whether it is a reason to wait longer for the lock. */
+  /**
+   * Ends faults, starts the final clients and restarts the idle timer, as needed after an event.
+   * @param isProgress True if the event counts as activity, which resets the idle time.
+   */
   #review(isProgress = false): void {
     if (isProgress) this.#busyMs = this.stage.nowMs();
     const isDone = (process: number | null): boolean =>
@@ -443,7 +452,10 @@ export class Director implements StageListener {
     this.#watchFrom(this.stage.nowMs());
   }
 
-  /** Each process with a planned client or a fault uses the lock once more, and so does one other process. */
+  /**
+   * Adds the final clients, which check that the lock still works. They run in the first client's process and in each
+   * process that had a fault. Other live processes are added until there are two.
+   */
   #addLastClients(): void {
     this.#hasLastClients = true;
     const { story, history } = this;
@@ -463,7 +475,7 @@ export class Director implements StageListener {
       this.#clients.push(client);
       const askWhenFree = (): void => {
         const leftMs = this.#keys.freeMs(0) - this.stage.nowMs();
-        // A client that waits by itself would send thousands of commands until the lock expires.
+        // Delay the call until the lock is free. A lock that polls would otherwise send thousands of commands.
         const waits = !this.#isFree(0) && leftMs < Infinity && !(at === 0 && this.#isWorking(0));
         if (waits) this.#after(Math.min(leftMs + 2, Math.max(rivalJobMs, leftMs / 8)), askWhenFree);
         else this.#inProcess(process, () => this.#ask(client));
@@ -472,11 +484,11 @@ export class Director implements StageListener {
     }
   }
 
-  /** Ends the story when nothing can happen any more, or when its clients have waited long enough. */
+  /** Starts the idle timer that ends the test when all clients are done or have waited too long. */
   #watchFrom(eventMs: number): void {
     const { history, stage } = this;
     const { leaseMs } = history.facts;
-    // Timers that a lock has left behind act in this time.
+    // Time to wait after the last client, so that any timers the lock has left running can still fire.
     const tailMs = stage.isVirtual ? 1.5 * leaseMs : 400;
     const check = (): void => {
       const { idleMs } = this;
@@ -488,7 +500,7 @@ export class Director implements StageListener {
         history.impairments.some(
           ({ process, untilMs, kind }) => process === plan.process && untilMs > nowMs && kind !== 'minority',
         );
-      // A client that waits by itself may sleep longer the longer it has waited.
+      // Allow more time after a long wait, because a lock with retry backoff sleeps longer and longer.
       const waitedMs = this.#busyMs - Math.min(this.#busyMs, ...open.map(({ sinceMs }) => sinceMs));
       const isHopeless =
         isAsking || open.every(isImpaired) || !stage.isVirtual || idleMs >= 6 * patienceMs + 3 * waitedMs;
@@ -497,7 +509,7 @@ export class Director implements StageListener {
       this.#stopWatch = this.#after(stage.isVirtual ? Math.max(tailMs, (nowMs - eventMs) / 8) : 100, check);
     };
     this.#stopWatch();
-    // Clients that are refused again and again must not postpone the end.
+    // Check at once if the idle timeout has passed, so that failing retries cannot postpone the end of the test.
     this.#stopWatch = this.#after(this.idleMs >= patienceOf(history) ? 0 : tailMs, check);
   }
 }
@@ -507,7 +519,10 @@ function clientOf(name: string, role: Client['role'], plan: ClientPlan): Client 
   return { name, role, plan, state, call: null, sinceMs: Infinity, refusals: 0, jobs: 0, stopSleep() {} };
 }
 
-/** Returns the processes of a story. One of them has no planned client, because all others can die. */
+/**
+ * Returns the process numbers of a test scenario. The list always includes a process without a scheduled client,
+ * because all other processes may crash.
+ */
 export function processesOf({ clients, rivals }: StoryPlan): readonly number[] {
   const named = [...new Set([...clients.map(({ process }) => process), ...rivals])];
   const hasSpare = rivals.some((process) => clients.every((client) => client.process !== process));

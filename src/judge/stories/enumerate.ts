@@ -1,4 +1,4 @@
-/** Lists the stories of a search: each fault at each step, and pairs of faults. */
+/** Generates test scenarios by injecting each kind of fault at each command or job start of a base scenario. */
 import type { Trouble } from '../../contract/index.js';
 import { faultKinds, severeFaults, usualFaults } from './faults.js';
 import type { LockFacts } from './history.js';
@@ -7,10 +7,12 @@ import type { Plot } from './plots.js';
 import type { FaultPlan, StoryPlan } from './story.js';
 
 export interface Candidate {
-  /** Name of the plot. Null for a random story. */
+  /** Name of the base scenario that this one is derived from. Null for a random scenario. */
   readonly plot: string | null;
   readonly story: StoryPlan;
-  /** True if no earlier story has its fault at this kind of step. */
+  /**
+   * True if this is the first scenario that injects its fault at this kind of command. A quick search runs only these.
+   */
   readonly isFirstOfKind?: boolean;
 }
 
@@ -18,14 +20,17 @@ export interface PlayedPlot extends Plot {
   readonly steps: readonly OpenStep[];
 }
 
-/** Returns the names of the faults that fit a lock. `troubles`: null for all faults that a lock should survive. */
+/**
+ * Returns the names of the faults that apply to a lock.
+ * @param troubles The fault categories to include. Null selects all faults that every lock should survive.
+ */
 export function faultsFor(facts: LockFacts, troubles: readonly Trouble[] | null): readonly string[] {
   return Object.entries(troubles === null ? usualFaults : { ...usualFaults, ...severeFaults })
     .filter(([, kind]) => (troubles?.includes(kind.trouble) ?? true) && (kind.fits?.(facts) ?? true))
     .map(([name]) => name);
 }
 
-/** Returns the faults that can happen at a step. */
+/** Returns the faults that can be injected at `step`, which is a command or the start of a job. */
 export function faultsAt(step: OpenStep, kinds: readonly string[], facts: LockFacts): readonly FaultPlan[] {
   return kinds
     .filter((kind) => faultKinds[kind]!.at.includes(step.isJob ? 'job' : 'command'))
@@ -41,7 +46,11 @@ export function withFault({ plot, story }: Candidate, fault: FaultPlan): Candida
   return { plot, story: { ...story, faults: [...story.faults, fault] } };
 }
 
-/** Returns each plot with each fault at each of its steps. A kind of step that no earlier story has hit comes first. `isBrief`: set if only a few stories will be played, so that each fault is among them. */
+/**
+ * Returns all test scenarios that add one fault to a base scenario. Scenarios that cover a new kind of command come
+ * first.
+ * @param isBrief True if only the first few scenarios will run. The order then makes them cover every kind of fault.
+ */
 export function singlesOf(
   plots: readonly PlayedPlot[],
   kinds: readonly string[],
@@ -75,7 +84,10 @@ export function singlesOf(
   return ranked.toSorted((a, b) => a.order - b.order).map(({ candidate }) => candidate);
 }
 
-/** Returns the stories that have one client, one rival or one fault less, or simpler jobs. */
+/**
+ * Returns simpler variants of a test scenario, for shrinking a failure. Each variant drops one fault or one client, or
+ * lets a failing job succeed.
+ */
 export function shorterStories(story: StoryPlan): readonly StoryPlan[] {
   const { clients, rivals, faults } = story;
   const without = <T>(items: readonly T[]): (readonly T[])[] =>

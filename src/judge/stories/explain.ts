@@ -1,4 +1,7 @@
-/** Finds out from a history why two clients had the lock at the same time. It changes the name of a mistake, never the verdict. */
+/**
+ * Finds the cause when two clients held a lock at the same time. The cause only changes how the bug is named in the
+ * report, not whether the lock fails.
+ */
 import type { Finding, Leases } from './finding.js';
 import { explainBySessions } from './sessions.js';
 import { lockNames } from './story.js';
@@ -17,10 +20,13 @@ import {
 
 type Explanation = Pick<Finding, 'name' | 'ms' | 'request'>;
 
-/** A lock that is released this soon in ms after the start of its job has not waited for the job at all. */
+/** If a lock is released within this many ms after its job starts, the code has probably not awaited the job. */
 const atOnceMs = 20;
 
-/** `atMs`: the first moment in which both jobs had a valid lease. */
+/**
+ * Returns the most likely reason why two jobs held the lock at the same time.
+ * @param atMs The first moment at which both jobs had a valid lease.
+ */
 export function explainOverlap(history: History, leases: Leases, first: Job, second: Job, atMs: number): Explanation {
   if (history.faults.some(({ kind }) => kind === 'clock-drift')) return { name: 'server-lost-lock' };
   const bySessions = history.isVirtual ? null : explainBySessions(history, first, second);
@@ -50,8 +56,9 @@ export function explainOverlap(history: History, leases: Leases, first: Job, sec
 }
 
 /**
- * Returns the last attempt before a job if it has failed. Keys cannot show this if another client of its process had the lock.
- * `others`: the keys of an earlier holder, whose attempts can come from the same process at the same time.
+ * Returns the last acquire request before a job if the server answered it with an error. The key alone cannot show this
+ * failure when another client in the same process held the lock.
+ * @param others The writes of the earlier holder. They are ignored, because they can come from the same process.
  */
 function failedAttempt(
   history: History,
@@ -65,7 +72,7 @@ function failedAttempt(
   return history.facts.servers === 1 && attempts.every(({ fate }) => fate === 'refuse') ? attempts.at(-1) : undefined;
 }
 
-/** Returns the changes by which somebody has taken a key away from a job. */
+/** Returns the writes that deleted, overwrote or shortened the lock key of `job`, at most one per server. */
 function lossesOf(
   history: History,
   leases: Leases,
@@ -94,7 +101,7 @@ function withoutKey(history: History, leases: Leases, { call, enteredMs }: Job, 
   const request = requests.at(-1);
   const kinds = impairmentsOf(history, call.process, call.calledMs, enteredMs).map(({ kind }) => kind);
   const isCutOff = kinds.includes('connection') || kinds.includes('silence');
-  // A client can give up while an earlier command of its process is on its way.
+  // The client may have timed out while a delayed command from its process was still in flight.
   const isHeldUp = impairmentsOf(history, call.process, enteredMs - 5, enteredMs).some(
     ({ kind, fromMs }) => kind === 'slow' && enteredMs - Math.max(fromMs, call.calledMs) > 50,
   );
@@ -115,7 +122,7 @@ function withoutKey(history: History, leases: Leases, { call, enteredMs }: Job, 
   return { name: 'not-refused', request, ms: enteredMs - call.calledMs };
 }
 
-/** Returns the arguments of a command that can be tokens. Options, times and keys with the name of the lock are none. */
+/** Returns the arguments of a Redis command that could be owner tokens. Skips short options, numbers and key names. */
 function tokensIn(words: readonly string[]): readonly string[] {
   return words
     .slice(2)
@@ -169,7 +176,7 @@ function shortLease({ keys, ttlMs }: History, { call, enteredMs, extensions }: J
   return ms < 0.95 * ttlMs ? { name: 'short-lease', ms, request: state!.request ?? undefined } : { name: 'overlap' };
 }
 
-/** Explains an overlap if the history does not show who has changed the key. */
+/** Guesses why two jobs held the lock at the same time, for runs that do not show which process wrote the lock key. */
 function fromOutside(history: History, first: Job, second: Job): Explanation {
   const atMs = second.enteredMs;
   for (const job of history.isVirtual && history.facts.servers === 1 ? [first, second] : []) {
@@ -196,7 +203,7 @@ function fromOutside(history: History, first: Job, second: Job): Explanation {
   }
   const short = shortLease(history, first, atMs);
   if (short.name !== 'overlap' && (short.ms ?? 0) < 0.7 * history.ttlMs) return short;
-  // The release of a third client has had an effect, although the first one had the lock.
+  // Look for a successful release by a third client while the first client held the lock.
   const between = history.requests.filter(
     ({ executedMs, answers }) => executedMs > first.enteredMs && executedMs < atMs && answers.at(-1) === ':1\r\n',
   );
@@ -207,7 +214,7 @@ function fromOutside(history: History, first: Job, second: Job): Explanation {
     ),
   );
   if (request !== undefined) return { name: 'late-release', request };
-  // The commands for an unknown server are invisible, so only the moment of the release can show the cause.
+  // If no commands were recorded, only timing can show the cause: a job outlived its lease and released late.
   const isReleasedLate = ({ call, enteredMs, leftMs }: Job): boolean =>
     call.lock === first.call.lock &&
     leftMs - enteredMs > history.facts.leaseMs &&

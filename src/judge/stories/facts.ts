@@ -1,4 +1,7 @@
-/** Learns how a lock behaves when nothing goes wrong, so that the times of all stories can follow its own lease. */
+/**
+ * Observes a lock in a few short trial runs, to learn its lease time, its Redis key and whether it renews itself. The
+ * timing of all later test scenarios is based on these facts.
+ */
 import { LockbenchError, type LockFinding, type LockTest } from '../../contract/index.js';
 import { longMs } from './faults.js';
 import { latest, majorityOf, requestsOf, type History, type Job, type LockFacts, type Request } from './history.js';
@@ -8,12 +11,12 @@ import { codeOf } from './recorder.js';
 import type { StoredKey } from './stage.js';
 import type { ClientPlan, StoryPlan } from './story.js';
 
-/** The result of a story that only learns how the lock works. */
+/** Result of a trial run that only observes how the lock works. */
 export interface Probe {
   readonly history: History;
-  /** The name that the first client has given to its lock. */
+  /** The lock name that the first client used. */
   readonly name: string;
-  /** The keys on each server shortly after the start of the first job, and shortly after its end. */
+  /** The keys on each server while the first client holds the lock. `left` has the keys after its release. */
   readonly held: readonly (readonly StoredKey[])[];
   readonly left: readonly (readonly StoredKey[])[];
 }
@@ -28,13 +31,15 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
   readonly notes: readonly LockFinding[];
 }
 
-/** Times in ms from the start and from the end of the first job until a probe lists the keys. */
+/** Delay in ms before the keys are listed: `held` after the first job starts, and `left` after it ends. */
 export const listedAfterMs = { held: 0, left: 150 } as const;
 const probeJobMs = 100;
 const usualTtlMs = 1_000;
-/** A fixed interval of renewals below this is right for usual TTLs. */
+/**
+ * A lock that renews at a fixed interval below this limit (in ms) is tested with a TTL long enough for the interval.
+ */
 const rareMs = 60_000;
-/** In real time, no story waits for a longer lease. */
+/** Real-time tests skip the scenarios that wait for a lease to expire if the lease is longer than this, in ms. */
 export const longestRealLeaseMs = 3_000;
 
 export type LockShape = Pick<
@@ -60,7 +65,7 @@ export function probeStory(ttlMs: number, ...clients: readonly Partial<ClientPla
   return { ttlMs, seed: 0, clients: plans, rivals: [], faults: [] };
 }
 
-/** Throws if the lock cannot be used at all. */
+/** Measures the lease, the keys and the renewal of a lock in trial runs. Throws if the lock does not work at all. */
 export async function learn(prober: Prober, shape: LockShape): Promise<Learned> {
   const guess = firstGuess(shape);
   const first = await prober.probe(probeStory(usualTtlMs, {}), guess);
@@ -72,14 +77,14 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   const firstMs = lease.ms;
   if (firstMs > 1.1 * usualTtlMs) {
     const other = await leaseOf(prober, guess, Math.round(firstMs / 1000) * 1000);
-    // The judge reports a TTL that is used as seconds.
+    // A lease 1000 times too long means that the lock treats ms as seconds. `judge.ts` reports that bug later.
     if (other.ms / other.ttlMs > 990) lease = { ...lease, ms: usualTtlMs };
     else if (other.ms / other.ttlMs < 0.8 * (firstMs / usualTtlMs)) lease = other;
   }
   const followsTtl = prober.isVirtual
     ? !(await isFreeAt(prober, guess, longTtlMs, 0.9 * longTtlMs))
     : lease.ttlMs === usualTtlMs;
-  // Some locks notice at once that their holder has died.
+  // Some locks become free as soon as their holder crashes, without waiting for the TTL.
   const endsAtOnce =
     !followsTtl && prober.isVirtual && (await isFreeAt(prober, guess, longTtlMs, probeJobMs, probeJobMs));
   const play = async (story: StoryPlan, facts: LockFacts): Promise<History> =>
@@ -146,7 +151,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs };
 }
 
-/** Returns whether a program answers the request `extend` by using its servers. Many programs ignore the request. */
+/** Returns whether a lock in an external program really extends its lease when asked. Many programs ignore `extend`. */
 export async function knowsExtend(prober: Prober, { facts }: Learned): Promise<boolean> {
   const story = probeStory(facts.ttlMs, { jobMs: Math.round(0.6 * facts.ttlMs), extends: 'early' });
   const { history } = await prober.probe(story, { ...facts, canExtend: true });
@@ -192,16 +197,16 @@ function refuseUnusable({ calls, jobs, deaths, facts }: History): void {
 interface Lease {
   readonly ttlMs: number;
   readonly ms: number;
-  /** The key in which the lock is stored. Null if there is none. */
+  /** The Redis key in which the lock is stored. Null if no key was found. */
   readonly key: string | null;
-  /** False if the lock can be free although this key exists, or taken although it does not. */
+  /** True if the lock is held exactly as long as its Redis key exists. */
   readonly showsLease: boolean;
 }
 
-/** Returns the time until the lock of a dead client is free. */
+/** Measures how long a lock stays held after its holder crashes, and finds the Redis key that stores it. */
 async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: Probe): Promise<Lease> {
   const { held, left, history } = known ?? (await prober.probe(probeStory(ttlMs, {}), guess));
-  // A key with a token in its name is another one for the next client.
+  // Repeat with a second client, to rule out keys whose names contain a per-client token.
   const other = prober.isVirtual
     ? (await prober.probe({ ...probeStory(ttlMs, { process: 2 }), seed: 1 }, guess)).held
     : held;
@@ -210,7 +215,7 @@ async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: 
     held.filter((keys) => keys.some((one) => one.name === name)).length >= majorityOf(held.length);
   const stays = ({ name }: StoredKey): number => Number(left.flat().some((one) => one.name === name));
   const distanceMs = (key: StoredKey): number => Math.min(Math.abs(lifeOf(key) - ttlMs), Number.MAX_SAFE_INTEGER);
-  // Other keys, such as counters, usually stay after the job, and their expiry is further from the TTL.
+  // Prefer a key that is deleted on release and expires near the TTL. Other keys are usually counters or the like.
   const candidates = [...new Map(held.flat().map((key) => [key.name, key])).values()]
     .filter((key) => isOnMost(key) && other.flat().some(({ name }) => name === key.name))
     .toSorted((a, b) => stays(a) - stays(b) || distanceMs(a) - distanceMs(b) || (a.name < b.name ? -1 : 1));
@@ -235,7 +240,7 @@ async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: 
     )
       return found(key, lifeOf(key), true);
   let [takenMs, freeMs] = [0, 2 * longTtlMs + 2 * ttlMs];
-  // The judge reports a lock that is never free, or always.
+  // If the lock never expires or never blocks anyone, assume the requested TTL. `judge.ts` reports both bugs later.
   if (!(await isFree(freeMs)) || (await isFreeAt(prober, guess, ttlMs, probeJobMs, probeJobMs)))
     return found(best, ttlMs, true);
   while (freeMs - takenMs > 0.02 * freeMs) {
@@ -247,7 +252,10 @@ async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: 
   return found(best, freeMs, false);
 }
 
-/** Returns whether a client that asks for the first time at `atMs` gets the lock of a dead client within `slackMs`. */
+/**
+ * Crashes a lock holder, and lets a second client try once at `atMs`. Returns whether that client gets the lock within
+ * `slackMs`.
+ */
 async function isFreeAt(
   prober: Prober,
   guess: LockFacts,
@@ -261,13 +269,13 @@ async function isFreeAt(
   return job !== undefined && job.enteredMs - job.call.calledMs < slackMs;
 }
 
-/** Returns whether a lock that stays after its job is extended or deleted later. */
+/** For a lock whose key stays after the job, returns whether the key is extended or deleted later. */
 async function renewsKeptLock(prober: Prober, facts: LockFacts): Promise<boolean> {
   const { history } = await prober.probe(probeStory(facts.ttlMs, {}), facts);
   return history.keys.some(({ change }) => change !== 'taken');
 }
 
-/** Lets one job run for a long time. Commands that only watch the key are no renewal. */
+/** Runs one long job to find out whether and how often the lock renews its lease. Returns null if it does not. */
 async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['renewal']> {
   const { leaseMs } = facts;
   const key = facts.showsLease ? facts.keys[0] : null;
@@ -279,7 +287,7 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
   );
   const [job, second] = history.jobs;
   if (job === undefined) return null;
-  // The last commands of an attempt can arrive after the start of its job.
+  // Skip the start of the job, because the last commands of the acquire can still arrive then.
   const fromMs = job.enteredMs + probeJobMs / 2;
   const extensions = history.keys.filter(
     ({ change, atMs }) =>
@@ -300,7 +308,7 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
     extensions.length > 0
       ? extensions.flatMap(({ request }) => request ?? [])
       : requestsOf(history, 1, fromMs, job.leftMs).filter(isAttempt);
-  // A release that comes too early is no renewal, also if its script could extend the lock.
+  // An early release is not a renewal, even if it uses a script that could also extend the lock.
   if (
     attempts.length === 0 ||
     history.keys.some(({ request, change }) => request === attempts[0] && change !== 'extended')

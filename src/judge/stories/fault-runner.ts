@@ -1,4 +1,4 @@
-/** Lets the faults of one story begin and end, and records who is impaired when. */
+/** Starts and ends the injected faults of one test scenario, and records when each process was affected. */
 import { faultKinds, type FaultKind, type Hit } from './faults.js';
 import { majorityOf, type Fate, type History, type Impairment } from './history.js';
 import type { Stage } from './stage.js';
@@ -9,22 +9,28 @@ interface RunningFault {
   readonly kind: FaultKind;
   readonly fromMs: number;
   readonly ends: (() => void)[];
-  /** True if only servers that the lock does not need are away. */
+  /** True if the fault takes down only a minority of the servers, so the lock should keep working. */
   isMinor: boolean;
 }
 
-/** An impairment that lasts until a process has connected again. */
+/** Tracks a disconnected process, which counts as affected by the fault until it has reopened its connections. */
 interface Reconnection {
   readonly server: number;
   readonly impairment: Impairment;
   missing: number;
 }
 
-/** Time in ms for the greetings on a new connection. */
+/** Time in ms allowed for the handshake on a new connection. */
 const greetingMs = 30;
-/** If a process works again with fewer connections than before, the others count as closed on purpose after this time. */
+/**
+ * A process may reopen fewer connections than it lost. It counts as recovered at the latest this many ms after it sends
+ * a command again.
+ */
 const restMs = 10_000;
-/** A process has given up after this number of calls. Some locks change their behaviour only after several failures. */
+/**
+ * A permanent fault ends after the affected process has made more than this many lock calls. Several calls are needed,
+ * because some locks change their behaviour only after repeated failures.
+ */
 const mostCalls = 8;
 
 export interface FaultListener {
@@ -51,18 +57,21 @@ export class FaultRunner {
     return this.#running.size > 0;
   }
 
-  /** True if a fault is running that can keep a correct lock from working. */
+  /** True while a fault is active that could stop even a correct lock from working. */
   get isBlocking(): boolean {
     return [...this.#running].some(({ isMinor }) => !isMinor);
   }
 
-  /** Begins the faults that belong to no step. */
+  /** Starts the faults that are scheduled before the lock is loaded (`load`) or before its first call (`start`). */
   beginAt(moment: 'load' | 'start'): void {
     for (const plan of this.plans)
       if (plan.step === 0 && faultKinds[plan.kind]!.at.includes(moment)) this.#begin(plan, null);
   }
 
-  /** Begins the fault of a step. `server`: null for the start of a job. */
+  /**
+   * Starts any fault that is scheduled for this command or job start, and returns what must happen to the command.
+   * @param server The server that receives the command. Null for the start of a job.
+   */
   step(process: number, step: number, server: number | null): { readonly fate: Fate | null; readonly forMs: number } {
     const plan = this.plans.find((one) => one.process === process && one.step === step);
     const isPossible = plan !== undefined && faultKinds[plan.kind]!.at.includes(server === null ? 'job' : 'command');
@@ -74,7 +83,7 @@ export class FaultRunner {
     return { fate: [...this.#refused].some((one) => one.process === process) ? 'refuse' : null, forMs: 0 };
   }
 
-  /** Returns whether a process can open a connection. */
+  /** Handles a connection attempt. Returns false if a fault blocks the network between the process and the server. */
   connects(process: number, server: number): boolean {
     if (this.#isCut(process, server)) return false;
     const waiting = this.#reconnections.get(process);
@@ -86,7 +95,10 @@ export class FaultRunner {
     return true;
   }
 
-  /** Ends the faults that last until their process gives up. `isDone`: whether a process wants nothing any more. */
+  /**
+   * Ends long faults early when the affected clients have finished or given up.
+   * @param isDone Returns whether the clients of a process have finished. Null asks about all processes.
+   */
   review(isDone: (process: number | null) => boolean): void {
     for (const fault of this.#running) {
       const { process } = fault.plan;
@@ -108,13 +120,13 @@ export class FaultRunner {
     const { history, stage, listener } = this;
     const { facts } = history;
     const kind = faultKinds[plan.kind]!;
-    // A bare majority shares this server with the other side.
+    // By default, target the last server of the first majority. In a `bare-majority` partition, both sides reach it.
     const server = at ?? majorityOf(facts.servers) - 1;
     const fault: RunningFault = { plan, kind, fromMs: stage.nowMs(), ends: [], isMinor: false };
     history.faults.push({ atMs: fault.fromMs, kind: plan.kind, process: plan.process, server, forMs: plan.forMs });
     this.#running.add(fault);
     const fate = kind.begin(this.#hitOf(fault, server)) ?? null;
-    // The length of a wrong clock is its error.
+    // Clock faults need no timer, because their `forMs` is a clock offset and not a duration.
     if (kind.at.includes('load')) this.#end(fault);
     else stage.after(plan.forMs, () => this.#end(fault));
     if (plan.step > 0) listener.began(kind);
@@ -123,7 +135,7 @@ export class FaultRunner {
 
   #end(fault: RunningFault): void {
     if (!this.#running.delete(fault)) return;
-    // A function can add further ones.
+    // A cleanup function may append more functions to the array, and this loop runs those too.
     for (const run of fault.ends) run();
     this.listener.ended();
   }

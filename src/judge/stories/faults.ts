@@ -1,9 +1,12 @@
-/** The faults of stories. A fault that also exists for real servers, in `src/faults/`, has the same name in both places. */
+/**
+ * Defines the faults that test scenarios can inject, such as crashes, pauses and lost replies. Where `src/faults/` has
+ * the same fault for benchmarks, both use the same name.
+ */
 import type { Trouble } from '../../contract/index.js';
 import { majorityOf, type Fate, type Impairment, type LockFacts } from './history.js';
 import type { Stage } from './stage.js';
 
-/** The place and the length of a fault. */
+/** The process and the server that a fault affects, and the duration of the fault. */
 export interface Target {
   readonly process: number;
   readonly server: number;
@@ -11,64 +14,77 @@ export interface Target {
   readonly facts: LockFacts;
 }
 
-/** The means of a fault. They record who is impaired, and end with the fault. */
+/**
+ * Actions with which a fault disturbs processes and servers. They record the affected processes in the test history.
+ */
 export interface Hit extends Target {
   readonly stage: Stage;
   readonly everyProcess: readonly number[];
   readonly everyServer: readonly number[];
-  /** Records that processes are impaired until the end of the fault. */
+  /** Records that the processes cannot work normally until the fault ends. Default: the targeted process */
   impair(kind: Impairment['kind'], processes?: readonly number[]): void;
-  /** Records that the connection of the request breaks at the end of the fault. */
+  /** Records that the targeted process loses a connection. It counts as affected until it reconnects. */
   breaks(kind?: 'silence'): void;
   /** Breaks all connections from the processes to the servers, and refuses new ones. */
   cut(processes: readonly number[], servers: readonly number[], kind?: 'minority'): void;
-  /** Lets all servers answer the process with errors. */
+  /** Makes all servers answer the targeted process with errors until the fault ends. */
   refuseAll(): void;
   die(): void;
   atEnd(run: () => void): void;
 }
 
-/** The time until the key of the lock expires, before and after a step. One lease if there is no key. */
+/** Remaining TTL of the lock key in ms, just before and just after a command. One full lease if there is no key. */
 export interface KeyLife {
   readonly beforeMs: number;
   readonly afterMs: number;
 }
 
 export interface FaultKind {
-  /** The category of the fault in JSON documents. */
+  /** Category of the fault in JSON reports, such as `lost-answer`. */
   readonly trouble: Trouble;
-  /** Set if the fault begins after the server has executed the command of its step. */
+  /** True if the fault takes effect after the server has executed the command that triggers it. */
   readonly followsCommand?: true;
-  /** The steps at which the fault can happen. load: before the lock is loaded. start: before the first call */
+  /**
+   * When the fault can be injected: at a command, at the start of a job, before the lock is loaded (`load`), or before
+   * the first lock call (`start`).
+   */
   readonly at: readonly ('command' | 'job' | 'load' | 'start')[];
-  /** Default: all locks */
+  /** Returns whether the fault applies to a lock. Default: it applies to all locks */
   fits?(facts: LockFacts): boolean;
-  /** Length in ms. Default: 0 */
+  /** Returns the duration of the fault in ms, or the offset for a wrong clock. Default: 0 */
   lasts?(key: KeyLife, facts: LockFacts): number;
-  /** Set if the fault ends early when its process has given up. */
+  /** True for a permanent fault. It ends early once the affected process has stopped trying to get the lock. */
   readonly isForGood?: true;
-  /** Set if the fault tests what happens when a lease ends. It says nothing about a lock without one. */
+  /** True if the fault tests lease expiry, and is therefore meaningless for a lock that never expires. */
   readonly needsLease?: true;
-  /** When a rival asks at the start of the fault. Default: if the lock is free */
+  /** Whether a competing client requests the lock when the fault starts. Default: only if the lock is free */
   readonly rival?: 'always' | 'never';
-  /** Set if the fault needs other processes than its own one, or the servers themselves. */
+  /** Set if the fault affects more than one client process: all processes, the servers, or the replicas. */
   readonly needs?: 'all-processes' | 'servers' | 'replicas';
-  /** Returns what happens to the request, if the step is one. */
+  /** Injects the fault. May return what must happen to the command that triggered it, such as `lose-answer`. */
   begin(hit: Hit): Fate | void;
-  /** `who`: the clients of the process. */
+  /**
+   * Describes the fault for the report.
+   * @param who Names of the clients in the affected process, such as "A and B".
+   */
   text(who: string, server: string, time: string, target: Target): string;
 }
 
-/** Time for which a late step comes after the end of the lease. A rival has the lock then. */
+/** Time in ms by which a delayed command or job overruns the lease. Another client takes the lock in that time. */
 export const lateMs = 250;
-/** A step this long before the end of the lease can be late without running into a timeout. */
+/**
+ * Time in ms before the lease expires at which "last moment" scenarios act. A short delay then makes a command late
+ * without causing a timeout.
+ */
 export const lastMomentMs = 100;
 const brieflyMs = 150;
 const restartMs = 300;
-/** Longer than all usual timeouts. */
+/** Time in ms for which a connection stays unresponsive. It is longer than the usual client timeouts. */
 const silenceMs = 65_000;
 
-/** Returns the length of jobs, idle times and outages that no constant of a lock outlasts. */
+/**
+ * Returns a duration in ms for very long jobs and outages. It is meant to exceed every timeout that a lock may have.
+ */
 export function longMs({ leaseMs }: LockFacts): number {
   return Math.max(10 * leaseMs, 300_000);
 }
@@ -97,7 +113,10 @@ function promote(hit: Hit, lostMs: number): void {
   hit.cut(hit.everyProcess, [0]);
 }
 
-/** The process of the fault reaches only the first `own` servers, and all other processes only the last `others`. */
+/**
+ * Partitions the network. The targeted process reaches only the first `own` servers. All other processes reach only the
+ * last `others` servers.
+ */
 function split(hit: Hit, own: number, others: number): void {
   const { process, everyProcess, everyServer } = hit;
   hit.cut([process], everyServer.slice(own));
@@ -107,7 +126,7 @@ function split(hit: Hit, own: number, others: number): void {
   );
 }
 
-/** Returns words such as "servers 4 and 5". `numbers` start at 1. */
+/** Formats server numbers, which start at 1, as text such as "servers 4 and 5". */
 export function serversText(numbers: readonly number[]): string {
   const [last, ...others] = numbers.toReversed();
   return others.length === 0 ? `server ${last}` : `servers ${others.toReversed().join(', ')} and ${last}`;
@@ -119,7 +138,7 @@ function range(first: number, last: number): string {
 
 const minorityOf = ({ servers }: LockFacts): number => servers - majorityOf(servers);
 
-/** Faults that every lock should survive, the most promising ones first. */
+/** Faults that every lock should survive. The ones most likely to reveal a bug come first. */
 export const usualFaults: Readonly<Record<string, FaultKind>> = {
   'crash-holder': {
     trouble: 'dead-process',
@@ -263,7 +282,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
 };
 
-/** Faults that only plots and random stories use, to bring about a certain situation. */
+/** Faults that only set up a situation for a test scenario. The search does not inject them at every command. */
 const plotFaults: Readonly<Record<string, FaultKind>> = {
   'slow-answer': { ...usualFaults['late-answer']!, rival: 'never' },
   'bare-majority': {
@@ -278,7 +297,7 @@ const plotFaults: Readonly<Record<string, FaultKind>> = {
 
 const ofServers = { at: both, needs: 'servers' } as const;
 
-/** Faults that break most locks. Stories have them only if the user asks for them. */
+/** Faults that break most locks, such as data loss on a server. They are injected only if the user asks for them. */
 export const severeFaults: Readonly<Record<string, FaultKind>> = {
   'pause-acquire': { ...usualFaults['pause-holder']!, trouble: 'pause-acquire', needsLease: true, at: ['command'] },
   'pause-before-write': {

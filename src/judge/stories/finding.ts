@@ -3,15 +3,15 @@ import type { LockFindingName } from '../../contract/index.js';
 import type { Job, Request } from './history.js';
 import type { Lease } from './lease.js';
 
-/** Something that the judge has found in one history. */
+/** A bug or a weakness of the lock that was found in one test run. */
 export interface Finding {
   readonly name: LockFindingName;
-  /** The moment at which the finding is certain. */
+  /** The time at which the problem became certain. */
   readonly atMs: number;
-  /** The clients that it is about, the newer one first. */
+  /** Names of the clients involved. With two lock holders, the later one comes first. */
   readonly clients: readonly string[];
   readonly ms?: number;
-  /** The request that has caused it. */
+  /** The request that caused the problem. */
   readonly request?: Request | undefined;
   readonly error?: LockError | null;
 }

@@ -1,41 +1,41 @@
 /**
- * Everything that happened in one story. Virtual time and real time write the same history. All times are in ms on one
- * clock. A time that has not come yet is Infinity.
+ * Types for the record of everything that happened in one test run, in simulated or in real time. All times are in ms
+ * on one clock. Infinity means that an event has not happened yet.
  */
 import type { LockError, Place } from '../../base/user-code/user-code.js';
 
-/** The behaviour of a lock when nothing goes wrong. */
+/** Properties of the lock under test, mostly measured in trial runs before faults are injected. */
 export interface LockFacts {
-  /** The TTL that stories ask for. It is longer than a second if the lock has a lease of its own. */
+  /** The TTL that test clients request. One second, unless the lock enforces a longer lease. */
   readonly ttlMs: number;
-  /** Time until the lock of a dead client is free. Never shorter than `ttlMs`. */
+  /** Time until the lock becomes free after its holder crashes. Never shorter than `ttlMs`. */
   readonly leaseMs: number;
-  /** True if the lock also keeps a TTL of several minutes. */
+  /** True if the lock honours the requested TTL, even one of several minutes. */
   readonly followsTtl: boolean;
-  /** The key of each lock name. Null if it has none, or another one for each call. */
+  /** The Redis key for each of the test's lock names. Null if the lock has no key, or a different key for each call. */
   readonly keys: readonly (string | null)[];
-  /** False if the lock can be free although its key exists, for example because its value has the expiry. */
+  /** True if the lock is held exactly as long as its key exists. False if, for example, the value stores the expiry. */
   readonly showsLease: boolean;
-  /** Null if the lock does not extend its lease by itself. `requests`: the signatures of its renewals. */
+  /** Describes automatic lease renewal: its interval and the commands it sends. Null if the lock does not renew. */
   readonly renewal: { readonly everyMs: number; readonly requests: readonly string[] } | null;
   readonly canExtend: boolean;
-  /** True if the lock runs the job itself (`withLock`). */
+  /** True if the lock has a `withLock` method that runs a callback, instead of `acquire` and `release`. */
   readonly runsJobs: boolean;
   readonly usesScripts: boolean;
-  /** Time for which the lock stays after a job that ends well. */
+  /** Time in ms for which the lock stays held after a successful job. Zero if it is released at once. */
   readonly keptMs: number;
-  /** Time after which all keys that have an expiry are gone. */
+  /** Longest remaining TTL in ms among the keys that stay on the servers after a job. */
   readonly longestKeyMs: number;
-  /** Number of servers that decide about the lock, and how many of them may be down. */
+  /** Number of independent servers that store the lock. `mayBeDown` of them may fail without blocking it. */
   readonly servers: number;
   readonly mayBeDown: number;
-  /** Name of the servers in sentences, such as "PostgreSQL". Default: Redis */
+  /** Name of the server product in reports, such as "PostgreSQL". Default: Redis */
   readonly serverName?: string;
   /** True if the lock is free as soon as the connection of its holder has ended. Default: false */
   readonly endsWithConnection?: boolean;
-  /** True if several connections can share one session of the server. Default: false */
+  /** True if a connection pooler can map several connections to one database session. Default: false */
   readonly isBehindPooler?: boolean;
-  /** True if each client is a program of its own. Default: false */
+  /** True if each client runs as a separate external program. Default: false */
   readonly isProgram?: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface Call {
   readonly client: string;
   readonly process: number;
   readonly lock: number;
-  /** True for a call after the last fault, which only shows what was left behind. */
+  /** True for a final call after all faults, which checks that the lock can still be acquired. */
   readonly isLast: boolean;
   readonly calledMs: number;
   returnedMs: number;
@@ -55,11 +55,11 @@ export interface Call {
 export interface Job {
   readonly call: Call;
   readonly enteredMs: number;
-  /** A job does not work while it waits for `extend`. If that call fails, the job has ended before it. */
+  /** Time at which the job stopped working. A job pauses while it calls `extend`, and stays stopped if that fails. */
   leftMs: number;
   hasFailed: boolean;
   readonly fence: bigint | null;
-  /** The result of `acquire`, if it may be meant as "busy". */
+  /** The result of `acquire` as text if it may mean "busy", such as `{ acquired: false }`. Otherwise null. */
   readonly doubtful: string | null;
   /** End of the lease as the lock has reported it. Infinity if it reports none. */
   readonly reportedMs: number;
@@ -67,35 +67,35 @@ export interface Job {
   readonly extensions: { readonly calledMs: number; readonly returnedMs: number; readonly reportedMs: number }[];
 }
 
-/** The effect of a fault on a request. */
+/** The effect of an injected fault on one request. For example, `hold-answer` delays the reply. */
 export type Fate = 'refuse' | 'lose-command' | 'lose-answer' | 'go-silent' | 'die' | 'hold-command' | 'hold-answer';
 
 export interface Sender {
   readonly client: string | null;
   readonly place: Place | null;
-  /** Number of the connection. Only in real time. */
+  /** Identifies the TCP connection that carried the request. Only set in real-time tests. */
   readonly connection?: number;
 }
 
-/** Commands that a process has sent together. */
+/** One or more commands that a client process sent to a server together. */
 export interface Request {
-  /** Time at which the request has reached the server, or would have reached it without a fault. */
+  /** Time at which the request reached the server, or would have reached it without a fault. */
   readonly atMs: number;
   readonly process: number;
   readonly server: number;
   readonly commands: readonly (readonly string[])[];
-  /** The names of the commands and scripts, without their arguments. */
+  /** Identifies the kind of request: its command names and script hashes, without arguments. */
   readonly signature: string;
   readonly sender: Sender;
   fate: Fate | null;
-  /** In the Redis protocol. Empty if the server has not executed the request. */
+  /** The server's replies, encoded in the Redis protocol. Empty if the server has not executed the request. */
   answers: readonly string[];
   executedMs: number;
   /** Whether a transaction is open after the answer. Only for PostgreSQL. */
   isInTransaction?: boolean;
 }
 
-/** The state of the key of a lock on one server, from a change until the next one. */
+/** The state of a lock's Redis key on one server. Each change of the key creates a new state. */
 export interface KeyState {
   readonly atMs: number;
   readonly lock: number;
@@ -103,47 +103,47 @@ export interface KeyState {
   /** Time at which the key expires. Equal to `atMs` if it was deleted. */
   readonly endMs: number;
   readonly change: 'taken' | 'overwritten' | 'extended' | 'shortened' | 'deleted';
-  /** Null if the server has changed the key, or if the sender is unknown. */
+  /** The request that changed the key. Null if the server changed the key itself, or if the request is unknown. */
   readonly request: Request | null;
-  /** The process that has written the value. Null if unknown. */
+  /** Number of the process that wrote the value. Null if unknown. */
   readonly owner: number | null;
 }
 
-/** A time in which a process could not do what it wanted. */
+/** A period in which a client process could not work normally, for example because it was paused or disconnected. */
 export interface Impairment {
   readonly process: number;
   readonly fromMs: number;
   untilMs: number;
-  /** minority: only servers that the lock does not need are away. */
+  /** The cause. `minority` means that some servers are unreachable, but enough remain for the lock to work. */
   readonly kind: 'pause' | 'connection' | 'silence' | 'slow' | 'server' | 'minority';
 }
 
-/** A client that has asked for the lock, and has not got it by the end of the story. */
+/** A client that was still waiting for the lock when the test ended. */
 export interface Waiter {
   readonly call: Call;
   readonly sinceMs: number;
 }
 
-/** A place in a story at which a fault can happen. */
+/** A point at which a fault can be injected: a command that reaches a server, or the start of a job. */
 export interface Step {
   readonly process: number;
   readonly number: number;
   readonly atMs: number;
-  /** Null for the start of a job. */
+  /** The command that was sent. Null if this step is the start of a job. */
   readonly request: Request | null;
-  /** Says what the clients of the process are doing, and who has the key. */
+  /** Says who owns the lock key and what the process is doing. Example: "own releases" */
   readonly situation: string;
 }
 
-/** A moment in real time at which lockbench has moved the times in the stored data of the lock back by years. */
+/** Records that a real-time test moved the lock's stored timestamps back by years, to force a long lease to expire. */
 export interface Aging {
   readonly atMs: number;
-  /** Null if the lock is not known to be a row of a table. */
+  /** The database row that stores the lock. Null if no such row was found. */
   row: {
     readonly table: string;
-    /** The latest time that the row had. -Infinity if it had none. */
+    /** The latest timestamp in the row before the change. -Infinity if the row had none. */
     readonly latestMs: number;
-    /** True if the row has no current time any more. */
+    /** True if the row contains no recent timestamp after the change. */
     readonly isOld: boolean;
   } | null;
 }
@@ -154,23 +154,23 @@ export interface History {
   readonly isVirtual: boolean;
   readonly startMs: number;
   endMs: number;
-  /** True if the story was ended early, because it took too much work. */
+  /** True if the test was stopped early, because it exceeded its work limit or was interrupted. */
   isCutShort: boolean;
   readonly calls: Call[];
   readonly jobs: Job[];
   readonly requests: Request[];
-  /** Empty if the keys do not show the lease. */
+  /** All changes of the lock keys. Empty if the existence of a key does not show whether the lock is held. */
   readonly keys: KeyState[];
-  /** All states of the keys, for the explanation. */
+  /** All changes of the lock keys, even if `keys` is empty. Used only to explain a failure. */
   readonly writes: KeyState[];
-  /** The time at which each process has begun to start. */
+  /** The time at which each process was launched, by process number. */
   readonly starts: Map<number, number>;
   readonly impairments: Impairment[];
   readonly deaths: { readonly process: number; readonly atMs: number; readonly error: LockError | null }[];
   readonly waiters: Waiter[];
   readonly steps: Step[];
   readonly agings: Aging[];
-  /** Only for the explanation. The judge does not read it. */
+  /** The injected faults. They are used to explain a failure, but never to decide whether the lock failed. */
   readonly faults: {
     readonly atMs: number;
     readonly kind: string;
@@ -185,12 +185,15 @@ export function majorityOf(servers: number): number {
   return Math.floor(servers / 2) + 1;
 }
 
-/** Returns when a majority of the servers has forgotten a lock. `ends`: the end of its key on each server. */
+/**
+ * Returns the time at which the lock key has expired on a majority of the servers.
+ * @param ends The expiry time of the key on each server.
+ */
 export function freeMsOf(ends: readonly number[]): number {
   return ends.length === 1 ? ends[0]! : ends.toSorted((a, b) => a - b)[majorityOf(ends.length) - 1]!;
 }
 
-/** Returns whether the history shows which process has changed the key of a lock. */
+/** Returns whether the test run recorded which process made each change to the lock's key. */
 export function knowsWriters({ facts, isVirtual }: History, lock: number): boolean {
   return isVirtual && facts.showsLease && facts.keys[lock] != null;
 }
@@ -199,11 +202,11 @@ export function statesOn({ keys, facts }: History, lock: number): readonly (read
   return Array.from({ length: facts.servers }, (_, at) => keys.filter((one) => one.lock === lock && one.server === at));
 }
 
-/** A time in which the keys of a lock let nobody else get it. */
+/** A period in which the lock's keys block other clients from acquiring it. */
 export interface TakenSpan {
   readonly fromMs: number;
   untilMs: number;
-  /** The change that has ended the span. Null if the lock has expired, or is still taken. */
+  /** The key change that freed the lock. Null if the lock expired or is still held. */
   endedBy: KeyState | null;
 }
 
@@ -222,7 +225,10 @@ export function takenSpans({ keys, facts }: History, lock: number): readonly Tak
   return spans;
 }
 
-/** Returns the impairments that overlap a time. `process`: null for those of all processes. */
+/**
+ * Returns the pauses, disconnections and other disturbances of a process between `fromMs` and `untilMs`.
+ * @param process The process number, or null for all processes.
+ */
 export function impairmentsOf(
   history: History,
   process: number | null,
@@ -247,7 +253,7 @@ export function hasError({ answers }: Request): boolean {
   return answers.some((answer) => answer.startsWith('-'));
 }
 
-/** Returns whether the client has got an error in place of the answer, or no answer. */
+/** Returns whether the client got an error or no reply for this request. */
 export function hasFailed(request: Request): boolean {
   return hasError(request) || /^(refuse|lose-|go-silent)/.test(request.fate ?? '');
 }

@@ -1,6 +1,7 @@
 /**
- * The rules for a lock. The judge is a pure function of a history. It never asks which fault was planned, but only who was
- * impaired when. The rules about progress are in `progress.ts`.
+ * Checks the record of one test run for lock bugs, such as two holders at the same time. The checks are pure functions.
+ * The verdict depends on when each process was disturbed, not on which fault was planned. The liveness checks are in
+ * `progress.ts`.
  */
 import type { LockFindingName } from '../../contract/index.js';
 import { explainOverlap } from './explain.js';
@@ -10,25 +11,27 @@ import { isValidAt, leaseOf, overlapOf } from './lease.js';
 import { blockedForEver, notesOf } from './progress.js';
 import { lostRenewal } from './renewal.js';
 
-/** Rules that apply only if the user asks for them, because most locks or all locks break them. */
+/** Optional checks that most or all locks fail. They run only if the user asks for them. */
 export interface StrictRules {
   /** No client may get a lock whose lease has already ended. */
   readonly lateGrants?: boolean;
-  /** No job may end after the next holder has begun, unless a fencing token lets the storage refuse its write. */
+  /** No client may still work after the next holder has started, unless it has a fencing token to guard its write. */
   readonly lateWrites?: boolean;
 }
 
 export interface Verdict {
-  /** The first mistake, because later ones can be its consequences. If there is none, all notes. */
+  /** The earliest bug only, because later ones may be its consequences. Without a bug, all minor warnings. */
   readonly findings: readonly Finding[];
-  /** The jobs whose late writes a storage refuses, each with the newer job. */
+  /**
+   * Jobs that outlived their lease and whose write a fencing token would block. Each is paired with the next holder.
+   */
   readonly refusals: readonly (readonly [late: Job, newer: Job])[];
 }
 
 export function judge(history: History, strict: StrictRules = {}): Verdict {
   const leases: Leases = new Map(history.jobs.map((job) => [job, leaseOf(history, job)]));
   const late = strict.lateWrites === true ? lateJobs(history) : [];
-  // After lockbench has changed the data of the lock, two holders can be its own fault.
+  // Ignore jobs that start after the test changed the lock's stored timestamps. That change can cause two holders.
   const agedMs = history.agings[0]?.atMs ?? Infinity;
   const untouched =
     agedMs === Infinity ? history : { ...history, jobs: history.jobs.filter((job) => job.enteredMs < agedMs) };
@@ -57,7 +60,7 @@ function earlierJobs({ jobs }: History, job: Job): readonly Job[] {
   return jobs.slice(0, jobs.indexOf(job)).filter(({ call }) => call.lock === job.call.lock);
 }
 
-/** One holder during a lease. A lease that is shorter than promised breaks this rule, too. */
+/** Finds violations of mutual exclusion: two jobs with valid leases at once. A lease that ends too early counts too. */
 function overlaps(history: History, leases: Leases): readonly Finding[] {
   return history.jobs.flatMap((job) =>
     earlierJobs(history, job).flatMap((earlier) => {
@@ -69,7 +72,7 @@ function overlaps(history: History, leases: Leases): readonly Finding[] {
   );
 }
 
-/** Each holder has a larger fencing token than all holders before it. */
+/** Finds holders whose fencing token is not larger than the tokens of all earlier holders. */
 function fallingTokens(history: History, leases: Leases): readonly Finding[] {
   const isHolder = (job: Job): boolean => job.fence !== null && isValidAt(leases.get(job)!, job.enteredMs);
   return history.jobs.filter(isHolder).flatMap((job) => {
@@ -83,7 +86,7 @@ function fallingTokens(history: History, leases: Leases): readonly Finding[] {
   });
 }
 
-/** A lease may be longer than the TTL, but it must have a bound and the right unit. */
+/** Finds leases that keep growing with each extension, and leases whose TTL in ms was treated as seconds. */
 function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Finding[] {
   const found = (name: LockFindingName, { atMs, endMs, request }: History['keys'][number]): Finding => {
     const client = calls.findLast(
@@ -104,13 +107,13 @@ function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Findi
     ({ change, server, lock, endMs }) => change === 'extended' && server === 0 && lock === 0 && endMs < Infinity,
   );
   const [half, last] = [extensions[extensions.length >> 1], extensions.at(-1)];
-  // A lease that grows up to a limit is the same at half time.
+  // Compare with the extension halfway through the run. A lease with an upper limit has stopped growing by then.
   const grows =
     last !== undefined && lifeOf(last) > 10 * Math.max(ttlMs, facts.leaseMs) && lifeOf(last) > 1.5 * lifeOf(half!);
   return grows && last.atMs - extensions[0]!.atMs > 250_000 ? [found('lease-grows', last)] : [];
 }
 
-/** Finds a row that has ended only with its stored time, which is the TTL as seconds. */
+/** Finds a lock in a database row whose stored expiry is 1000 times the TTL, because ms were treated as seconds. */
 function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Finding[] {
   return agings.flatMap(({ atMs, row }) => {
     const holder = jobs.findLast(({ enteredMs }) => enteredMs < atMs);
@@ -129,8 +132,8 @@ function lateGrants(history: History, leases: Leases): readonly Finding[] {
 }
 
 /**
- * Returns whether a job may have got its key from a command of another process, as locks with a queue do. The key is then valid,
- * and each job that has used it has ended before its last change.
+ * Returns whether another process may have handed the lock to this job, as queue-based locks do. For that, the key must
+ * still be valid, and all earlier jobs that used the key must have ended before its last change.
  */
 function isHandedOver(history: History, job: Job): boolean {
   const { call, enteredMs } = job;

@@ -1,4 +1,7 @@
-/** Says for how long a client may rely on its lock. In doubt, the lease is shorter, so that no correct lock is blamed. */
+/**
+ * Calculates how long a client may rely on holding its lock. When in doubt, it assumes the shorter lease, so that a
+ * correct lock is never reported as broken.
+ */
 import {
   impairmentsOf,
   knowsWriters,
@@ -17,17 +20,17 @@ export interface Span {
 }
 
 export interface Lease {
-  /** The times in which the job works and may rely on the lock. The first one is the lease of the grant. */
+  /** The periods in which the job may rely on the lock: first the initial lease, then one for each `extend` call. */
   readonly spans: readonly Span[];
-  /** For each server: the write with which the process of the job has got the key. Null if there is none. */
+  /** The write that acquired the lock key, for each server. Null for a server without such a write. */
   readonly takes: readonly (KeyState | null)[];
-  /** For each server: the last state in which the process has kept this key without a break. */
+  /** The last state of the lock key while the holder still owned it, for each server. */
   readonly lasts: readonly (KeyState | null)[];
 }
 
-/** A lock may keep a little less than the TTL, to allow for clocks and delays. */
+/** Share of the TTL that a lock must guarantee. The rest allows for clock drift and network delay. */
 const promisedShare = 0.95;
-/** If the writes are unknown, a lock that waits may have begun its lease this share of the TTL before its job. */
+/** If the time of the acquiring write is unknown, assume that the lease began up to this share of the TTL earlier. */
 const unknownShare = 0.25;
 
 export function leaseOf(history: History, job: Job): Lease {
@@ -36,7 +39,7 @@ export function leaseOf(history: History, job: Job): Lease {
   const states = knowsWriters(history, call.lock) ? statesOn(history, call.lock) : [];
   const writes = states.map((one) => ownWrites(one, job));
   const lastWrites = writes.map((one) => one.at(-1) ?? null);
-  // A process removes the keys of its failed attempts.
+  // Ignore keys that the process deleted again, because they belong to failed acquire attempts.
   const kept = lastWrites.map((write, server) =>
     write === null || isRemoved(states[server]!, write, job) ? null : write,
   );
@@ -69,7 +72,7 @@ export function leaseOf(history: History, job: Job): Lease {
   };
 }
 
-/** Returns the time from which the lease of a job counts. */
+/** Returns the earliest time at which the lease of a job may have started. */
 function startOf(
   history: History,
   { call, enteredMs, leftMs }: Job,
@@ -80,10 +83,10 @@ function startOf(
   const impairments = impairmentsOf(history, call.process, call.calledMs, enteredMs);
   const impairedMs = Math.max(call.calledMs, Math.min(enteredMs, ...impairments.map(({ fromMs }) => fromMs)));
   if (!knowsWriters(history, call.lock)) {
-    // A lock that renews can give an older lease to a new job.
+    // After a fault, a self-renewing lock may reuse a partly expired lease for a new job.
     const mayBeOld =
       facts.renewal !== null && impairmentsOf(history, call.process, call.calledMs - ttlMs, leftMs).length > 0;
-    // On a busy machine, a program can stand still after its request, and nobody notices it.
+    // Count from the last request, because a busy machine can pause an external program unnoticed after it.
     const sentMs = history.isVirtual
       ? undefined
       : requestsOf(history, call.process, call.calledMs, enteredMs).at(-1)?.atMs;
@@ -92,10 +95,10 @@ function startOf(
       (mayBeOld ? 2 * unknownShare * ttlMs : 0)
     );
   }
-  // After a fault, a later write can belong to another client of the same process.
+  // After a fault, use the earliest write, because later ones may come from another client in the same process.
   const times = (impairments.length > 0 ? writes.flat() : takes).flatMap((write) => write?.request!.atMs ?? []);
   if (times.length > 0) return Math.min(impairedMs, ...times);
-  // The job has begun without a key. The lock may have checked its lease just before a pause.
+  // The job started without a key. That is excused if the process had the key and was paused before the job began.
   return impairments.some(({ kind }) => kind === 'pause') && hadKey(history, call, impairedMs) ? -Infinity : enteredMs;
 }
 
@@ -103,7 +106,10 @@ function hadKey({ keys }: History, { lock, process, calledMs }: Job['call'], unt
   return keys.some((one) => one.lock === lock && one.owner === process && one.atMs <= untilMs && one.endMs > calledMs);
 }
 
-/** Returns the writes by which a process has the key at the start of a job, or has had it during its call. */
+/**
+ * Returns the writes to the lock key that the job's process made while acquiring. If there are none and the process
+ * already owned the key, returns its last earlier write.
+ */
 function ownWrites(states: readonly KeyState[], { call, enteredMs }: Job): readonly KeyState[] {
   const writes: KeyState[] = [];
   let current: KeyState | undefined;
@@ -124,7 +130,7 @@ function isRemoved(states: readonly KeyState[], write: KeyState, { call, entered
   return next?.change === 'deleted' && next.atMs <= enteredMs && next.request?.process === call.process;
 }
 
-/** Returns `take`, and the states during the job in which the key still belongs to the same process. */
+/** Returns the write `take` and all later states of the key, until the job ends or its process loses the key. */
 function keptStates(states: readonly KeyState[], take: KeyState, { leftMs }: Job): readonly KeyState[] {
   const later = states.slice(states.indexOf(take) + 1);
   const end = later.findIndex(

@@ -1,4 +1,4 @@
-/** Makes the result that all commands report from a search, in virtual or in real time. */
+/** Converts the raw result of a bug search into the `LockTest` object that reports show. */
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import {
   troubles,
@@ -16,19 +16,21 @@ export interface Searched {
   readonly result: SearchResult;
   readonly learned: Learned;
   readonly usedServers: readonly number[] | null;
-  /** The arguments that name the lock for the command `simulate`. */
+  /** The command-line arguments that select this lock in `lockbench simulate`. */
   readonly lockWords: readonly string[];
-  /** The troubles that the user has chosen. Null for all usual ones. */
+  /** The fault categories that the user selected. Null for the default set. */
   readonly asked: readonly Trouble[] | null;
 }
 
-/** Troubles that have no story number of their own, each with the trouble whose number they share. */
+/**
+ * Reports number each test scenario by its fault category. Each key here shares the number of the category it maps to.
+ */
 const numberedAs: Partial<Readonly<Record<Trouble, Trouble>>> = {
   'server-errors': 'long-jobs',
   partition: 'lost-command',
 };
 
-/** Returns the troubles that the number of a story stands for. */
+/** Returns the fault categories that a scenario number stands for. */
 export function troublesOfNumber(number: number, asked: readonly Trouble[] | null): readonly Trouble[] {
   const all = asked ?? troubles;
   const trouble = all[number % all.length]!;
@@ -41,14 +43,16 @@ function numberOf(trouble: Trouble, asked: readonly Trouble[] | null): number {
   return Math.max(0, all.indexOf(asked === null ? (numberedAs[trouble] ?? trouble) : trouble)) || all.length;
 }
 
-/** The plots of which each part needs one. */
+/** Maps each area of the test to its scenarios. An area is reported as untested if none of them ran. */
 const plotsOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = {
   'long-jobs': ['late-job', 'long-job'],
   'dead-client': ['dead-holder'],
   waiting: ['waiter'],
 };
 
-/** Returns whether the lock file may hand the lock over in a wrong way. That can cause all other mistakes. */
+/**
+ * Returns whether a finding suggests that the user's file wraps its lock incorrectly, which could cause any other bug.
+ */
 function mayBeMisunderstood({ hints = [], answer }: Pick<LockFinding, 'hints' | 'answer'>): boolean {
   return answer !== undefined || hints.includes('one-process');
 }
@@ -77,7 +81,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     (finding): LockFinding =>
       strategy.accepted?.includes(finding.name) === true ? { ...finding, isMistake: false, isAccepted: true } : finding,
   );
-  // A mistake without a known cause is probably the same as one whose cause is known.
+  // Drop a generic finding such as `overlap` if another finding names a specific cause for the same violation.
   const isExplained = ({ name, ...rest }: LockFinding): boolean =>
     !mayBeMisunderstood(rest) &&
     findings.some(

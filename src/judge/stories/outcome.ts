@@ -1,4 +1,4 @@
-/** Turns a history into the small result that a search needs. */
+/** Summarises the record of a test run, either briefly for the search or in detail for the report. */
 import { relative } from 'node:path';
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
@@ -9,28 +9,28 @@ import { judge, type StrictRules, type Verdict } from './judge.js';
 import { storyText, type StoryPlan } from './story.js';
 import { drawingOf, eventsOf, placeText, requestText } from './tell.js';
 
-/** A step at which the search can try faults. */
+/** A command or job start at which the search can inject another fault. */
 export interface OpenStep extends KeyLife {
   readonly process: number;
   readonly number: number;
   readonly isJob: boolean;
-  /** Steps with the same kind do the same thing in the same situation. */
+  /** Key for finding duplicates. It is equal for steps that send the same command in the same situation. */
   readonly kind: string;
 }
 
 export interface Outcome {
   readonly names: readonly LockFindingName[];
-  /** The different steps after the start of the last fault. */
+  /** The points after the last injected fault at which another fault can be injected, without duplicates. */
   readonly steps: readonly OpenStep[];
   readonly refusedWrites: number;
-  /** False if the story did not come to the step of a fault. */
+  /** False if the run ended before all planned faults were injected. */
   readonly hasAllFaults: boolean;
   readonly isUndecided: boolean;
-  /** The effort of the story, in about as many commands. It is the same on every machine. */
+  /** Cost of the run, roughly in Redis commands. Unlike elapsed time, it is the same on every machine. */
   readonly work: number;
 }
 
-/** Returns whether a story shows a mistake only after a long wait. Later stories do not wait for it again. */
+/** Returns whether a bug shows only after a long wait. Once such a bug is found, later test runs skip the wait. */
 export function needsLongWait(name: LockFindingName): boolean {
   return isMistakeName(name) && /^(locked-out|never-expires|lost-script|renewal-goes-on)$/.test(mistakeRules[name]);
 }
@@ -59,7 +59,7 @@ function stepsOf(history: History): readonly OpenStep[] {
   };
   const counts = new Map<string, number>();
   const lastCallMs = history.calls.find(({ isLast }) => isLast)?.calledMs ?? Infinity;
-  // The same command is another step if its process goes on in another way.
+  // A command counts as a different case if a different command follows it, so keep all of them for lookup.
   const signatures = new Map(
     history.steps.map(({ process, number, request }) => [`${process}.${number}`, request?.signature ?? 'job']),
   );
@@ -69,7 +69,7 @@ function stepsOf(history: History): readonly OpenStep[] {
     const kind = `${request?.signature ?? 'job'} ${answer} ${situation} ${facts.servers === 1 && situation.includes('asks') ? signatures.get(`${process}.${number + 1}`) : ''}`;
     const count = (counts.get(`${process} ${kind}`) ?? 0) + 1;
     counts.set(`${process} ${kind}`, count);
-    // Servers are interchangeable. Only the first command and the one that decides the majority differ.
+    // Servers are interchangeable, so keep only the first command and the one that completes the majority.
     if (count !== 1 && (request === null || count !== majorityOf(facts.servers))) return [];
     const afterMs = leftMs(atMs + (history.isVirtual ? 0 : 60));
     return {
@@ -83,11 +83,11 @@ function stepsOf(history: History): readonly OpenStep[] {
   });
 }
 
-/** A story with everything that happened in it. */
+/** The detailed account of one test run, for the report. */
 export interface Telling {
-  /** Each has the story that shows it, without its number. */
+  /** The problems found, each with the events that lead to it. The scenario numbers are filled in later. */
   readonly findings: readonly LockFinding[];
-  /** The story as it was played, until the first refused write or its end. */
+  /** The events of the run, up to the first write that a fencing token blocked, or else to the end. */
   readonly story: Story;
 }
 
@@ -139,14 +139,14 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
   };
 }
 
-/** Returns what may explain two holders, if the lock has let the second one in as if nobody had it. */
+/** Returns hints for the user when a second client got the lock as if it were free. */
 function circumstancesOf({ name, clients, atMs }: Finding, history: History): Pick<LockFinding, 'answer' | 'hints'> {
   if (!['overlap', 'not-refused', 'no-command', 'shared-token'].includes(name)) return {};
   const [second, first] = clients.map((client) =>
     history.jobs.findLast(({ call, enteredMs }) => call.client === client && enteredMs <= atMs),
   );
   if (second === undefined || first === undefined) return {};
-  // A field that the holder has, too, does not mean "busy".
+  // A suspicious result of `acquire` cannot mean "busy" if the real holder got the same result.
   if (second.doubtful !== null && second.doubtful !== first.doubtful) return { answer: second.doubtful };
   if (history.faults.length > 0 || atMs > first.enteredMs + history.ttlMs) return {};
   if (first.call.process === second.call.process) return { hints: ['one-process'] };

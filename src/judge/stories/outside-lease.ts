@@ -1,4 +1,7 @@
-/** Learns the lease of a lock in real time if no key shows it: a holder dies, and another client asks until it gets the lock. */
+/**
+ * Measures the lease of a lock in real time when no Redis key shows it. The holder is killed, and a second client
+ * retries until it gets the lock.
+ */
 import type { LockFinding } from '../../contract/index.js';
 import type { History, LockFacts } from './history.js';
 import { holdsInSession } from './sessions.js';
@@ -7,17 +10,20 @@ import type { StoryPlan } from './story.js';
 export interface OutsideLease {
   readonly ms: number;
   readonly endsWithConnection: boolean;
-  /** False if the lock of a dead client was not free in time. */
+  /** False if the lock did not become free in time after its holder was killed. */
   readonly hasEnd: boolean;
   readonly notes: readonly LockFinding[];
 }
 
-/** The server has noticed the death of a client after this time in ms. */
+/** Time in ms that the server gets to notice that a client has died. */
 const noticedMs = 400;
 const attempts = 3;
 const longestLeaseMs = 30_000;
 
-/** `first`: the history of one usual job. */
+/**
+ * Measures how long the lock stays held after its holder is killed.
+ * @param first The record of a trial run with one job and no faults.
+ */
 export async function leaseFromOutside(
   play: (story: StoryPlan, facts: LockFacts) => Promise<History>,
   first: History,
@@ -30,13 +36,13 @@ export async function leaseFromOutside(
     { process: 2, atMs: noticedMs, jobMs: 1 },
   ] as const;
   for (let left = attempts; left > 0; left -= 1) {
-    // With a longer lease, the second client has more patience.
+    // Assume twice the lease, so that the second client waits longer before it gives up.
     const history = await play({ ttlMs, seed: 0, clients, rivals: [], faults: [] }, { ...facts, leaseMs: 2 * ttlMs });
     const [holder, next] = history.jobs;
     const hasStalled = history.impairments.some(({ fromMs, untilMs }) => untilMs - fromMs > noticedMs / 2);
     if (holder?.call.process !== 1 || (hasStalled && next !== undefined && left > 1)) continue;
     const aging = history.agings.find(({ row, atMs }) => row !== null && atMs < (next?.enteredMs ?? Infinity));
-    // The judge reports a row that never expires.
+    // The lock's database row never expires. `progress.ts` reports that bug later.
     if (next === undefined && aging?.row?.isOld === true) return { ...usual, hasEnd: false };
     const seenMs = (aging?.atMs ?? next?.enteredMs ?? history.endMs) - holder.enteredMs;
     const storedMs = next === undefined ? -Infinity : (aging?.row?.latestMs ?? -Infinity) - holder.enteredMs;

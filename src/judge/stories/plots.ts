@@ -1,4 +1,7 @@
-/** The stories without faults. The search plays each of them, and then again with each fault at each of its steps. */
+/**
+ * Defines the base test scenarios ("plots"), such as one holder and one waiting client. The search runs each of them as
+ * it is, and then again with faults injected.
+ */
 import type { Random } from '../../base/random.js';
 import { faultKinds, lastMomentMs, lateMs, longMs } from './faults.js';
 import type { LockFacts } from './history.js';
@@ -7,15 +10,15 @@ import type { ClientPlan, FaultPlan, StoryPlan } from './story.js';
 export interface Plot {
   readonly name: string;
   readonly story: StoryPlan;
-  /** The processes whose steps get faults. Empty if the plot is played only as it is. */
+  /** The processes into which faults are injected. Empty if the scenario runs only as it is. */
   readonly targets: readonly number[];
 }
 
-/** A TTL that lasts longer than all timeouts of a client. */
+/** A TTL in ms that is longer than any client timeout. */
 export const longTtlMs = 600_000;
 const jobMs = 400;
 
-/** Returns the plots for a lock, the simplest ones first. */
+/** Returns the base test scenarios that apply to a lock, the simplest ones first. */
 export function plotsFor(facts: LockFacts): readonly Plot[] {
   const { leaseMs, canExtend, servers } = facts;
   const keepsLease = facts.renewal !== null || canExtend;
@@ -49,7 +52,7 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
   const onlyIf = (condition: boolean, ...some: readonly Plot[]): readonly Plot[] => (condition ? some : []);
   const plots = [
     plot('one-job', [1], [client(1, 0)], [2, 3]),
-    // A pool needs a second connection while the first one waits for its answer.
+    // The slow reply keeps one pooled connection busy, which forces the pool to use a second one.
     ...onlyIf(
       facts.endsWithConnection === true,
       plot(
@@ -105,7 +108,7 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
       ],
       [2, 3],
     ),
-    // The holder releases the lock between the first and the second command of the waiter.
+    // The holder releases the lock between the first and the second command of the waiting client.
     plot('just-released', [1], [client(2, 0, 200), waiter], [3, 4], fault('slow-answer', 1, 200)),
     ...onlyIf(
       keepsLease,
@@ -160,11 +163,14 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
   return plots.filter(({ name }) => facts.isProgram !== true || !/in-one-process|two-names/.test(name));
 }
 
-/** Returns a story with other orders and timings than those of the plots. `kinds`: the faults to choose from. */
+/**
+ * Returns a test scenario with random clients, timings and faults.
+ * @param kinds Names of the faults to choose from.
+ */
 export function randomStory(facts: LockFacts, kinds: readonly string[], random: Random): StoryPlan {
   const { leaseMs, servers } = facts;
   const below = (count: number): number => Math.floor(random() * count);
-  /** Short times are as frequent as long ones. */
+  /** Returns a random time from 10 to `ms`, on a logarithmic scale so that short times are common too. */
   const upTo = (ms: number): number => Math.round(10 * (ms / 10) ** random());
   const clients = Array.from({ length: 2 + below(3) }, (): ClientPlan => {
     const end = ([facts.runsJobs ? 'fails' : undefined, 'dies'] as const)[below(10)];
@@ -181,7 +187,7 @@ export function randomStory(facts: LockFacts, kinds: readonly string[], random: 
     const kind = kinds[below(kinds.length)]!;
     const { at, isForGood } = faultKinds[kind]!;
     const usualMs = faultKinds[kind]!.lasts?.({ beforeMs: leaseMs, afterMs: leaseMs }, facts) ?? 0;
-    // The length of a fault of the servers belongs to its meaning.
+    // Server faults keep their standard duration, because a different one would change what they test.
     const isFixed =
       usualMs === 0 || isForGood === true || ['servers', 'replicas'].includes(faultKinds[kind]!.needs ?? '');
     const forMs = Math.round(

@@ -1,4 +1,4 @@
-/** The rules of the judge about progress: everybody gets the lock again, and nobody waits longer than necessary. */
+/** Liveness checks for a test run: every client gets the lock eventually, and no client waits longer than necessary. */
 import type { LockFindingName } from '../../contract/index.js';
 import type { Finding, Leases } from './finding.js';
 import {
@@ -17,15 +17,18 @@ import {
 import { isValidAt } from './lease.js';
 import { connectionEndOf, misplacedUnlock } from './sessions.js';
 
-/** Returns how long clients wait for a lock that nobody uses. In virtual time, this is longer than usual timeouts of a lock. */
+/**
+ * Returns how long in ms test clients wait for an unused lock before the test ends. In simulated time, this is longer
+ * than the usual timeouts of a lock.
+ */
 export function patienceOf({ facts, isVirtual }: Pick<History, 'facts' | 'isVirtual'>): number {
   return isVirtual ? Math.max(10 * facts.leaseMs, 130_000) : Math.min(5 * facts.leaseMs, 10_000);
 }
 
-/** Returns the last moment before `atMs` at which a job or a fault could keep others from getting the lock. */
+/** Returns the last time before `atMs` at which a running job or a fault could have blocked the lock. */
 function busyUntilMs({ jobs, impairments, startMs, isVirtual }: History, atMs: number): number {
   const lefts = jobs.filter(({ enteredMs }) => enteredMs < atMs).map(({ leftMs }) => Math.min(leftMs, atMs));
-  // In real time, the machine lets processes stand still for a moment again and again.
+  // In real time, ignore disturbances of up to 500 ms, because the machine often pauses processes briefly.
   const faults = impairments.filter(
     ({ untilMs, fromMs, kind }) => untilMs <= atMs && kind !== 'minority' && (isVirtual || untilMs - fromMs > 500),
   );
@@ -40,12 +43,17 @@ function hasLostConnection({ impairments }: History, process: number): boolean {
   return impairments.some((one) => one.process === process && ['connection', 'silence', 'minority'].includes(one.kind));
 }
 
-/** Returns whether a time is long enough to say "never". Clients that ask without a pause reach the limit of work earlier. */
+/**
+ * Returns whether a wait of `ms` is long enough to count as "forever". The threshold is lower for a run that was
+ * stopped early, which happens when clients retry without a delay.
+ */
 function isLong(history: History, ms: number): boolean {
   return ms >= patienceOf(history) * (history.isCutShort ? 0.5 : 0.9);
 }
 
-/** After the last job and the last fault, nobody extends the lock any more, and everybody gets it again. */
+/**
+ * Finds locks that stay blocked after all jobs and faults have ended, through endless renewal or for another reason.
+ */
 export function blockedForEver(history: History): readonly Finding[] {
   const idleMs = history.endMs - busyUntilMs(history, history.endMs);
   if (!isLong(history, idleMs)) return [];
@@ -84,26 +92,26 @@ function endlessRenewal(history: History, idleMs: number): Finding | null {
   };
 }
 
-/** A lock can need a few requests to remove an old row and to write its own one. */
+/** Number of requests before a client counts as locked out. Replacing an expired row can take a few requests. */
 const leastRefusals = 6;
 
-/** Many locks take a duplicate key as the sign that somebody else has the lock. */
+/** Returns whether a request got an error other than "duplicate key", which for many locks just means "busy". */
 function isOtherError(request: Request): boolean {
   return hasError(request) && !/duplicate key/.test(request.answers.join());
 }
 
-/** Returns the last request that has succeeded before a time. In real time, a key does not show who has written it. */
+/** Returns the last successful write before `atMs`. Real-time tests use it to guess which request wrote a key. */
 function lastWrite({ requests }: History, atMs: number): Request | undefined {
   return requests.findLast(
     ({ executedMs, answers }) => executedMs <= atMs && /^(:1|\+OK)\r/.test(answers.at(-1) ?? ''),
   );
 }
 
-/** Returns why a client has not got the lock. Null if the history does not prove anything. */
+/** Returns why a client never got the lock. Null if the recorded events prove nothing. */
 function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number): Finding | null {
   const { endMs, calls, deaths, facts } = history;
   const ms = Math.min(idleMs, endMs - sinceMs);
-  // A process whose start has failed may never work.
+  // Do not blame the lock if a fault hit the process during startup, because such a process may never recover.
   const startMs = history.starts.get(call.process)!;
   if (!isLong(history, ms) || (history.isVirtual && impairmentsOf(history, call.process, startMs, startMs).length > 0))
     return null;
@@ -132,33 +140,33 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
       ...found('never-expires'),
       request: history.keys.findLast(({ lock }) => lock === call.lock)?.request ?? lastWrite(history, span.fromMs),
     };
-  // The lock has a long lease.
+  // The key will expire, only later than the test waits. A long lease is not a bug.
   if (span !== undefined && span.untilMs > endMs - ms / 2 && span.fromMs < endMs - ms) return null;
   const isWithoutSome = impairmentsOf(history, call.process, endMs, endMs).length > 0;
   if (isRefused) {
     const missesScript = requests.slice(-2 * facts.servers).every(({ answers }) => answers[0]?.startsWith('-NOSCRIPT'));
     if (missesScript || isWithoutSome) return found(missesScript ? 'lost-script' : 'needs-all-servers');
-    // In real time, a story cannot wait until all other keys have expired.
+    // Real-time tests cannot wait for all of the lock's other keys to expire, so they prove nothing here.
     return history.isVirtual ? found('locked-out') : null;
   }
   if (!history.isVirtual || ms < 5 * patienceOf(history)) return null;
   const isPending = calls.some(({ process, returnedMs }) => process === call.process && returnedMs === Infinity);
   if (isPending && hasLostConnection(history, call.process)) return found('stuck');
   if (isPending && requestsOf(history, call.process, sinceMs, endMs).length > 0) return found('never-granted');
-  // The processes of a story share their packages, so a dead one can leave something there. Real processes cannot.
+  // Simulated processes share npm packages, so a crashed one can leave state behind that a real process would not.
   if (deaths.length > 0) return null;
   return found(isWithoutSome ? 'needs-all-servers' : isPending ? 'never-granted' : 'locked-out');
 }
 
-/** A lock that stays for this time in ms without a reason delays others. */
+/** Time in ms that a lock may stay held without a reason before this is reported as a delay. */
 const delayMs = 300;
 
-/** Returns what only delays others or ends a process. */
+/** Returns minor problems that do not break mutual exclusion, such as needless delays and crashes. */
 export function notesOf(history: History, leases: Leases): readonly Finding[] {
   const { deaths, calls, endMs } = history;
   const idleMs = endMs - busyUntilMs(history, endMs);
   return [
-    // A process that cannot start is no mistake of its lock.
+    // Report crashes only for processes that have called the lock. A failed startup is not the lock's fault.
     ...deaths.flatMap(({ process, atMs, error }): Finding[] => {
       const call = calls.find((one) => one.process === process);
       return error === null || call === undefined ? [] : [{ name: 'crashes', atMs, clients: [call.client], error }];
@@ -172,7 +180,7 @@ export function notesOf(history: History, leases: Leases): readonly Finding[] {
   ];
 }
 
-/** Finds a job that goes on beside the next holder, after its lock has ended with its connection. */
+/** Detects a job that lost its lock through a disconnect, and kept running after the next holder started. */
 function afterDisconnect(history: History, job: Job): Finding | null {
   if (history.facts.endsWithConnection !== true) return null;
   const lostMs = Math.max(job.enteredMs, connectionEndOf(history, job));
@@ -185,7 +193,7 @@ function afterDisconnect(history: History, job: Job): Finding | null {
     : { name: 'works-after-disconnect', atMs: next.enteredMs, clients: [next.call.client, job.call.client] };
 }
 
-/** Finds a call that has waited during a whole silence, without sending anything. */
+/** Detects a missing timeout: a call that waited more than 10 s on an unresponsive connection without retrying. */
 function withoutTimeout(history: History, call: Call): Finding | null {
   const { process, calledMs, returnedMs, client } = call;
   const silence = history.impairments.find((one) => one.kind === 'silence' && one.process === process);
@@ -205,7 +213,7 @@ function withoutTimeout(history: History, call: Call): Finding | null {
     : null;
 }
 
-/** Finds a lock that stays after its job, although the lock usually releases it, and nothing has kept it from that. */
+/** Detects a lock that stayed held after its job, although it is normally released and no fault prevented that. */
 function keptAfter(history: History, { call, leftMs, hasFailed, enteredMs }: Job): Finding | null {
   const atMs = leftMs + delayMs;
   const span = takenSpans(history, call.lock).find(({ fromMs, untilMs }) => fromMs <= leftMs && untilMs > atMs);
@@ -224,7 +232,7 @@ function keptAfter(history: History, { call, leftMs, hasFailed, enteredMs }: Job
   return { name, atMs, clients: [call.client], ms: span.untilMs - leftMs, request };
 }
 
-/** Finds keys of refused attempts that block the lock. */
+/** Finds keys that failed acquire attempts left behind, and that block the lock although nobody holds it. */
 function blockedWithoutHolder(history: History): readonly Finding[] {
   const { jobs, keys, facts } = history;
   if (history.impairments.length + history.deaths.length > 0 || facts.keptMs > 0 || !knowsWriters(history, 0))
@@ -240,7 +248,7 @@ function blockedWithoutHolder(history: History): readonly Finding[] {
   });
 }
 
-/** Finds a client that has got the lock long after it was free. */
+/** Detects a waiting client that got the lock only long after it became free. */
 function lateStart(history: History, { call, enteredMs }: Job): Finding | null {
   if (!knowsWriters(history, call.lock) || impairmentsOf(history, null, enteredMs, enteredMs).length > 0) return null;
   const before = takenSpans(history, call.lock).findLast(({ untilMs }) => untilMs <= enteredMs);

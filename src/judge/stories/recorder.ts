@@ -1,8 +1,8 @@
-/** Writes requests and the states of keys into a history. */
+/** Identifies the requests of a lock, and records the changes of its Redis keys during a test run. */
 import { createHash } from 'node:crypto';
 import { freeMsOf, type History, type KeyState, type Request } from './history.js';
 
-/** The hashes of scripts by their text, because a story sends the same few scripts hundreds of times. */
+/** Cache of SHA-1 hashes by Lua script text, because a lock sends the same few scripts hundreds of times. */
 const hashes = new Map<string, string>();
 const mostHashes = 1000;
 const scripts = new Map<string, string>();
@@ -20,7 +20,7 @@ export function hashOf(script: string): string {
 /** Returns the name of a command, or the hash of its script. */
 function nameOf([name = '', first = '', second = '']: readonly string[]): string {
   const upper = name.toUpperCase();
-  // An SQL statement can contain its values.
+  // Replace the literal values in an SQL statement with `?`, so that equal statements get the same name.
   if (upper.includes(' ')) return upper.replaceAll(/'[^']*'|(?<![\w$])-?\d+/g, '?');
   if (upper === 'SCRIPT' && second !== '') hashOf(second);
   if (!upper.startsWith('EVAL')) return upper;
@@ -31,7 +31,7 @@ export function signatureOf(commands: Request['commands']): string {
   return commands.length === 1 ? nameOf(commands[0]!) : commands.map(nameOf).join(' ');
 }
 
-/** Returns the names of the commands of a request, and the texts of its scripts as far as they are known. */
+/** Returns the command names of a request, with each script hash replaced by the script's text if that is known. */
 export function codeOf({ signature }: Request): string {
   return signature.replace(/[\da-f]{40}/g, (hash) => scripts.get(hash) ?? '');
 }
@@ -45,18 +45,21 @@ export class KeyRecorder {
     this.#last = keys.map(() => Array.from({ length: servers }, () => ({ state: null, value: null })));
   }
 
-  /** Returns when the servers let the next client get the lock. */
+  /** Returns the time at which the lock's key has expired on a majority of the servers. */
   freeMs(lock: number): number {
     return freeMsOf(this.#last[lock]?.map(({ state }) => state?.endMs ?? -Infinity) ?? [-Infinity]);
   }
 
-  /** Returns the process whose key is on a server. Null if there is no key, or if its process is unknown. */
+  /** Returns the process that owns the lock's key on a server. Null if there is no key, or if the owner is unknown. */
   owner(lock: number, server: number, atMs: number): number | null {
     const state = this.#last[lock]?.[server]?.state;
     return state != null && state.endMs > atMs ? state.owner : null;
   }
 
-  /** Returns the new state. Null if the key has not changed, or does not show the lease. */
+  /**
+   * Records an observed value of the lock's key, and returns the new state. Returns null if nothing changed, or if the
+   * key does not show whether the lock is held.
+   */
   saw(
     atMs: number,
     lock: number,
@@ -67,7 +70,7 @@ export class KeyRecorder {
   ): KeyState | null {
     const last = this.#last[lock]![server]!;
     const { state: before, value: oldValue } = last;
-    // The server counts in whole milliseconds. In real time, its answer takes some time, too.
+    // Ignore small differences in expiry. Redis counts in whole ms, and in real time its reply is also delayed.
     const toleranceMs = this.history.isVirtual ? 1.5 : 80;
     const leftMs = (before?.endMs ?? -Infinity) - atMs;
     const isSame =

@@ -1,4 +1,4 @@
-/** The rule of the judge for a lock that extends its own lease: while the server answers, the job keeps the lock. */
+/** Checks locks that renew their own lease. As long as the server answers, a running job must keep its lock. */
 import { explainOverlap } from './explain.js';
 import type { Finding, Leases } from './finding.js';
 import {
@@ -13,12 +13,12 @@ import {
 } from './history.js';
 import { isValidAt, type Lease } from './lease.js';
 
-/** A renewal can wait for a timeout, or pause after an error. After this time in ms, it has stopped. */
+/** Renewal counts as stopped after this many ms without an attempt. Shorter gaps can be timeouts or retry delays. */
 const stoppedMs = 15_000;
-/** Time in ms in which a command can be on its way. */
+/** Time in ms that a command may take to reach the server. */
 const marginMs = 10;
 
-/** Returns when the keys of a job have expired. Infinity if somebody has removed them before, or if that is unknown. */
+/** Returns when the lock of a job expired. Infinity if its key was removed before that, or if the time is unknown. */
 function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }: Lease): number {
   const ends = lasts.map((last) => {
     const next = keys.find((one) => one.lock === call.lock && one.server === last?.server && one.atMs > last.atMs);
@@ -32,7 +32,7 @@ function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }:
   return endMs > enteredMs ? endMs + 2 : Infinity;
 }
 
-/** Finds a renewal that stops trying, comes too late, or has no effect. */
+/** Detects a job that lost its lock because lease renewal stopped, came too late, or had no effect. */
 export function lostRenewal(history: History, job: Job, leases: Leases): Finding | null {
   const { facts, isVirtual } = history;
   const { call, enteredMs } = job;
@@ -49,7 +49,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
   );
   const expiredMs = expiryOf(history, job, lease);
   const lostMs = Math.min(expiredMs, next?.enteredMs ?? Infinity);
-  // A lock may give up if it tells its caller.
+  // Losing the lease is not a bug if the job had finished, or if the lock had already thrown an error to its caller.
   if (lostMs >= leftMs || (call.returnedMs <= lostMs && call.error !== null)) return null;
   if (facts.endsWithConnection === true && next !== undefined) {
     const isDisturbed = impairmentsOf(history, call.process, call.calledMs, lostMs).length > 0;
@@ -61,7 +61,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
   const sinceMs = isRenewed ? renewedMs - marginMs : Math.min(renewedMs, call.calledMs);
   const impairments = impairmentsOf(history, call.process, sinceMs - (isVirtual ? 0 : facts.leaseMs), lostMs);
   const requests = requestsOf(history, call.process, (isRenewed ? renewedMs : enteredMs) + 1, leftMs);
-  // The first error after a fault can be its last effect, such as a missing script.
+  // Count the first error reply as part of the fault. For example, a script can be missing after a restart.
   const healthyMs =
     impairments.length === 0
       ? -Infinity
@@ -78,7 +78,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
       : undefined;
   if (impairments.length > 0) {
     const hadChance = lostMs === expiredMs && lostMs - healthyMs > 1.1 * everyMs + 2 * marginMs;
-    // A command without an answer can keep a renewal waiting.
+    // Do not blame the lock if a request was lost, because the renewal may still be waiting for the reply.
     const hasStopped =
       attempts.length === 0 &&
       leftMs > lostMs + stoppedMs &&

@@ -1,6 +1,6 @@
 /**
- * Searches for the mistakes of a lock. It plays each plot, then each fault at each step, then pairs of faults and random
- * stories. A mistake counts only if a new process shows it again.
+ * Searches for bugs in a lock by fault injection. It runs the base scenarios, then each single fault at each command,
+ * then pairs of faults and random scenarios. A bug is reported only if it can be reproduced in fresh processes.
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
@@ -19,35 +19,43 @@ import { needsLongWait, type Outcome, type Telling } from './outcome.js';
 import { plotsFor, randomStory } from './plots.js';
 import type { FaultPlan, StoryPlan } from './story.js';
 
-/** Plays stories in virtual or in real time. */
+/** Runs test scenarios against a lock, in simulated or in real time. */
 export interface Runner {
   readonly time: Coverage['time'];
   readonly facts: LockFacts;
-  /** Number of stories that it wants to get at once. */
+  /** Maximum number of scenarios to pass to one call of `play`. */
   readonly groupSize: number;
   canPlay(story: StoryPlan): boolean;
-  /** `isImpatient`: set to end stories soon in which clients ask in vain. */
+  /**
+   * Runs the scenarios and returns a short result for each.
+   * @param isImpatient True to end a scenario early if its clients keep failing to get the lock.
+   */
   play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<readonly Outcome[]>;
-  /** `isProof`: set to use new processes, in which no earlier story can have left anything. */
+  /**
+   * Runs one scenario and returns a detailed account for the report.
+   * @param isProof True to use fresh processes, so that no state from earlier scenarios can affect the result.
+   */
   tell(story: StoryPlan, isProof: boolean): Promise<Telling>;
 }
 
 export interface SearchOptions {
-  /** The troubles to play. Default: all that a lock should survive */
+  /** The fault categories to inject. Default: all that every lock should survive */
   readonly troubles?: readonly Trouble[];
-  /** Set to report only what the chosen troubles cause. Default: false */
+  /** True to report only problems that the selected faults cause. Default: false */
   readonly isOnlyFaults?: boolean;
-  /** Exact number of stories. Default: all single faults and a sample of the rest, within `work` */
+  /** Number of test scenarios to run. Default: all single faults and a sample of the rest, up to the `work` limit */
   readonly stories?: number;
   readonly pairs?: number | 'all';
-  /** Set to play each fault only at the first step of each kind. Default: false */
+  /** True for a quick search, which injects each fault only once per kind of command. Default: false */
   readonly isBrief?: boolean;
-  /** Limit for the effort of the search, in about as many commands. Default: no limit */
+  /** Limit for the total cost of the search, roughly in Redis commands. Default: no limit */
   readonly work?: number;
   readonly seed?: number;
-  /** Set to end the search at its first mistake, and to leave its story as it is. Default: false */
+  /**
+   * True if only the verdict is needed. The search stops at the first bug and mostly skips shrinking. Default: false
+   */
   readonly isUnread?: boolean;
-  /** Returns true to end the search. */
+  /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
   onProgress(played: number): void;
 }
@@ -56,9 +64,9 @@ export interface SearchResult {
   readonly findings: readonly LockFinding[];
   readonly stories: number;
   readonly coverage: Coverage;
-  /** True if the processes of the lock crash so often that the stories prove nothing. */
+  /** True if the lock crashes its process so often that the tests prove nothing. */
   readonly crashesEarly: boolean;
-  /** False if the search has seen mistakes that a new process could not repeat, again and again. */
+  /** False if too many suspected bugs could not be reproduced in fresh processes. */
   readonly isConclusive: boolean;
   readonly refusedWrites: number;
   readonly refusal: Story | null;
@@ -88,12 +96,15 @@ type Phase = 'plots' | 'singles' | 'pairs' | 'random';
 
 const usualSample = 100;
 const shorteningWork = 20_000;
-/** A search ends after this number of mistakes that a new process could not repeat. */
+/** The search gives up after this many suspected bugs that could not be reproduced. */
 const mostUnproven = 8;
 
 export class Search {
   readonly #findings = new Map<LockFindingName, LockFinding>();
-  /** How often each name was followed up. Shortening can turn it into a name that is already known. */
+  /**
+   * Counts the attempts to confirm each kind of finding. Attempts are limited, because shrinking a scenario can keep
+   * leading to a finding that is already known.
+   */
   readonly #suspicions = new Map<LockFindingName, number>();
   readonly #played: Record<string, number> = {};
   readonly #counts = {
@@ -109,12 +120,12 @@ export class Search {
   };
   readonly #kinds: readonly string[];
   readonly #plots: PlayedPlot[] = [];
-  /** Each story with one fault, with the faults that can follow it. */
+  /** Single-fault scenarios that the lock passed, each with the points at which a second fault can be injected. */
   readonly #firsts: { readonly candidate: Candidate; readonly steps: Outcome['steps'] }[] = [];
   readonly #random: Random;
   #allSingles = 0;
   #crashesEarly = false;
-  /** The share of the work that may be done by now. The rest is kept for pairs and random stories. */
+  /** Share of the work limit that the current phase may use. The rest is reserved for the later phases. */
   #workShare = 0.85;
   #refusal: Story | null = null;
 
@@ -157,7 +168,7 @@ export class Search {
     const plots = plotsFor(facts).filter(
       ({ story, targets }) => runner.canPlay(story) && (targets.length > 0 || options.isOnlyFaults !== true),
     );
-    // A few stories must be enough for the first faults, and the last plots take the most time.
+    // Run only some base scenarios now. The rest are slow, and a short search must still get to inject faults.
     const early =
       runner.time === 'real'
         ? Math.min(plots.length, Math.ceil((options.stories ?? Infinity) / 2))
@@ -191,7 +202,7 @@ export class Search {
     }
   }
 
-  /** Plays one story as it is. */
+  /** Runs a single given scenario, without searching or shrinking. */
   async playOne(plan: StoryPlan): Promise<void> {
     const { findings, story } = await this.runner.tell(plan, true);
     for (const finding of findings) this.#findings.set(finding.name, finding);
@@ -235,11 +246,11 @@ export class Search {
     const candidates = plots.map((plot) => ({ ...plot, plot: plot.name }));
     return this.#play('plots', candidates, (plot, { names, steps }) => {
       const isCalm = plot.story.faults.length === 0 && plot.story.clients.every(({ end }) => end === undefined);
-      // A lock may end its process to stop a job whose lease is over.
+      // A crash is acceptable if the job outlives its lease, because a lock may exit the process to stop such a job.
       const isWithinLease =
         this.runner.facts.renewal !== null || plot.story.clients.every(({ jobMs }) => jobMs < plot.story.ttlMs);
       if (names.includes('crashes') && isCalm && isWithinLease && plot.targets.length > 0) this.#crashesEarly = true;
-      // All stories of a plot with a mistake would show this mistake again.
+      // Inject no faults into a scenario that already fails, because every variant would show the same bug.
       if (!names.some(isMistakeName)) this.#plots.push({ ...plot, steps });
     });
   }
@@ -295,7 +306,8 @@ export class Search {
         const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
         for (const name of [candidate.plot ?? [], kinds].flat()) this.#played[name] = (this.#played[name] ?? 0) + 1;
         onOutcome(candidate, outcome);
-        // A mistake without a fault says nothing about the chosen faults, unless not even the simplest plot works.
+        // If the user asked only about certain faults, ignore findings in the base scenarios. The first two scenarios
+        // still count, because they show whether the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const name of outcome.names) await this.#followUp(name, candidate.story, phase);
         if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, false)).story;
@@ -304,12 +316,12 @@ export class Search {
     }
   }
 
-  /** Shortens the story of a new finding, and plays it again to prove it. */
+  /** Shrinks the scenario that showed a new problem, and runs it again to confirm the problem. */
   async #followUp(name: LockFindingName, story: StoryPlan, phase: Phase): Promise<void> {
     const { runner, options } = this;
     const isRandom = phase === 'random';
     const suspicions = this.#suspicions.get(name) ?? 0;
-    // A mistake can appear by chance in many plots before the one plot that always shows it.
+    // Never give up during the base scenarios. A bug may be flaky in many of them and reliable in a later one.
     const hasGivenUp = phase !== 'plots' && this.#counts.unproven >= mostUnproven;
     if (this.#findings.has(name) || suspicions >= 3 || hasGivenUp) return;
     this.#suspicions.set(name, suspicions + 1);
@@ -335,7 +347,7 @@ export class Search {
     this.#suspicions.set(name, suspicions);
   }
 
-  /** Leaves out parts of a story as long as it shows the same finding. */
+  /** Shrinks a failing scenario by removing clients and faults for as long as the same problem still occurs. */
   async #shorten(
     story: StoryPlan,
     name: LockFindingName,
@@ -343,7 +355,7 @@ export class Search {
   ): Promise<{ story: StoryPlan; name: LockFindingName }> {
     let shortest = { story, name };
     let work = 0;
-    // In real time, each try takes seconds. Only a needless fault could lead to a wrong explanation.
+    // Real-time runs take seconds each, so only try removing faults. An unneeded fault could mislead the reader.
     const shorterThan = (one: StoryPlan): StoryPlan[] =>
       shorterStories(one).filter(({ faults }) => this.runner.time === 'virtual' || faults.length < one.faults.length);
     for (let rest = shorterThan(story); rest.length > 0 && work < shorteningWork;) {

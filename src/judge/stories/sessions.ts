@@ -1,4 +1,4 @@
-/** Reads from a history how a lock uses the sessions and transactions of PostgreSQL. */
+/** Analyses the recorded SQL of a lock to find out how it uses PostgreSQL sessions and transactions. */
 import type { LockFindingName } from '../../contract/index.js';
 import { hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
 
@@ -11,7 +11,7 @@ const isFalse = ({ answers }: Request): boolean => /^\+(f|false|0|no row)\r/.tes
 const succeeds = (what: RegExp, request: Request): boolean =>
   does(what, request) && request.executedMs < Infinity && !hasFailed(request) && !isFalse(request);
 
-/** Returns the requests that the server has answered on the connection of `request` after it, until `untilMs`. */
+/** Returns the later requests on the same connection as `request` that the server has answered by `untilMs`. */
 function laterOnConnection({ requests }: History, request: Request, untilMs: number): readonly Request[] {
   return requests
     .slice(requests.indexOf(request) + 1)
@@ -31,20 +31,20 @@ function isStillHeld(history: History, take: Request, atMs: number): boolean {
     : [take, ...later].every(({ isInTransaction }) => isInTransaction === true);
 }
 
-/** Returns whether a job begins while its client has an advisory lock, or a lock in an open transaction. */
+/** Returns whether the client held an advisory lock, or a lock in an open transaction, when its job started. */
 export function holdsInSession(history: History, job: Job): boolean {
   const takes = [forSession, forTransaction].flatMap((what) => takesOf(history, job, what));
   return takes.some((take) => isStillHeld(history, take, job.enteredMs));
 }
 
-/** Returns the moment from which a job cannot rely on a lock that ends with its connection. Infinity if there is none. */
+/** For a lock that is tied to a connection, returns when a fault may have broken that connection. Infinity if never. */
 export function connectionEndOf(history: History, { call, enteredMs, leftMs }: Job): number {
   const last = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1);
   const isAlone = !history.calls.some(
     (one) =>
       one !== call && one.process === call.process && one.calledMs <= enteredMs && one.returnedMs >= call.calledMs,
   );
-  // A client knows that it has no lock if its last request has failed.
+  // A failed acquire request is no excuse, because the client then knows that it does not hold the lock.
   if (isAlone && last !== undefined && hasFailed(last)) return Infinity;
   const troubles = impairmentsOf(history, call.process, call.calledMs, leftMs).filter(
     ({ kind, fromMs }) => kind !== 'pause' && fromMs >= call.calledMs,
@@ -52,7 +52,10 @@ export function connectionEndOf(history: History, { call, enteredMs, leftMs }: J
   return Math.min(...troubles.map(({ fromMs }) => fromMs));
 }
 
-/** Explains two holders by their sessions. Null if these are not the cause. */
+/**
+ * Checks whether two clients held a PostgreSQL lock at once because they shared a session, or because the transaction
+ * had already ended. Returns null if neither is the cause.
+ */
 export function explainBySessions(
   history: History,
   first: Job,
@@ -73,7 +76,7 @@ export function explainBySessions(
   return hasEnded && history.facts.endsWithConnection === true ? { name: 'no-transaction', request } : null;
 }
 
-/** Returns an unlock that had no effect, because another connection of its process has the lock. */
+/** Finds a `pg_advisory_unlock` call that failed because it was sent on a different connection than the lock call. */
 export function misplacedUnlock(history: History): Request | undefined {
   const { requests, endMs, facts, deaths } = history;
   return requests.find(

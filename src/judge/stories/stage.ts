@@ -1,4 +1,4 @@
-/** The interface between a story and the place in which it is played: virtual time, or real processes. */
+/** Interfaces between a test scenario and the environment that runs it: a simulation, or real processes. */
 import type { LockError } from '../../base/user-code/user-code.js';
 import type { CallEvent, CallOrder } from './call.js';
 import type { Fate, Request, Sender } from './history.js';
@@ -9,13 +9,13 @@ export interface StoredKey {
   readonly expiresInMs: number | null;
 }
 
-/** Processes are numbered from 1, and servers from 0. */
+/** Controls the clock, the client processes and the servers of a test. Processes count from 1, and servers from 0. */
 export interface Stage {
   readonly isVirtual: boolean;
   nowMs(): number;
-  /** Returns a function that cancels the timer. */
+  /** Calls `run` after `ms` milliseconds. Returns a function that cancels the timer. */
   after(ms: number, run: () => void): () => void;
-  /** Starts a process and opens its lock. */
+  /** Starts a client process and initialises the lock under test in it. */
   start(process: number): void;
   call(
     process: number,
@@ -27,34 +27,37 @@ export interface Stage {
   pause(process: number, ms: number): void;
   kill(process: number): void;
   setClock(process: number, aheadMs: number): void;
-  /** Breaks the connections of a process to a server, and returns their number. */
+  /** Breaks all connections from a process to a server, and returns how many there were. */
   disconnect(process: number, server: number): number;
   forgetScripts(server: number): void;
-  /** Lets a server report that it has started after `ms`. */
+  /** Resets the uptime that a server reports, as if it started `ms` milliseconds from now. */
   restarts?(server: number, ms: number): void;
-  /** Null in real time, where the servers are shared with other stories. */
+  /** Injects faults into the servers themselves. Null in real time, because concurrent tests share the servers. */
   readonly servers: ServerFaults | null;
 }
 
 export interface ServerFaults {
-  /** Deletes the changes of the last `ms`. Infinity deletes all data. */
+  /** Discards the server's writes of the last `ms` milliseconds. Infinity discards all data. */
   loseData(server: number, ms: number): void;
   setClock(server: number, aheadMs: number, rate: number): void;
   freeze(server: number, ms: number): void;
-  /** Lets a replica lose its connection to the primary. */
+  /** Disconnects a replica from the primary. */
   dropReplica(): void;
-  /** Lets a replica take over that has all changes except those of the last `ms`. */
+  /** Promotes a replica to primary. The replica lacks the writes of the last `ms` milliseconds. */
   promote(ms: number): void;
 }
 
-/** A stage reports what it sees to this listener. */
+/** Receives events from the test environment, such as requests, crashes and key changes. */
 export interface StageListener {
   opened(process: number): void;
-  /** An error that nobody has handled has ended the process. */
+  /** Called when an unhandled error has ended a client process. */
   crashed(process: number, error: LockError): void;
-  /** Returns false if the process cannot reach the server. */
+  /** Called when a process opens a connection. Returns false if the connection must be refused. */
   connects(process: number, server: number): boolean;
-  /** The fate of the returned request says what the stage must do with it. `forMs`: how long it must hold it. */
+  /**
+   * Called when a request reaches a server. In the result, `request.fate` says whether to drop, delay or refuse the
+   * request, and `forMs` is the length of the delay.
+   */
   arrives(
     process: number,
     server: number,
@@ -62,8 +65,12 @@ export interface StageListener {
     sender: Sender,
     fate?: Fate,
   ): { readonly request: Request; readonly forMs: number };
-  /** `value`: null if there is no key. `request`: the request that the server has just executed, if that is known. */
+  /**
+   * Reports the current value and expiry time of a lock's key.
+   * @param value Null if the key does not exist.
+   * @param request The request that the server has just executed. Null if unknown.
+   */
   sawKey(lock: number, server: number, value: string | null, endMs: number, request: Request | null): void;
-  /** The machine has kept a process from running. */
+  /** Called when a process could not run for a while because the machine was busy. */
   stalled(process: number, fromMs: number, untilMs: number): void;
 }

@@ -1,48 +1,54 @@
-/** A story is data: who asks for which lock when, how each job ends, and which faults happen at which step. */
+/**
+ * Describes a test scenario ("story") as plain data: when each client requests a lock, how its job ends, and which
+ * faults are injected.
+ */
 import { LockbenchError } from '../../contract/index.js';
 
 export interface ClientPlan {
   /** Number of the client's process, starting at 1. */
   readonly process: number;
-  /** Time in ms at which the client asks for the lock, until it gets it. */
+  /** Time in ms at which the client first requests the lock. By default, it retries until it succeeds. */
   readonly atMs: number;
   readonly jobMs: number;
-  /** Index of the lock name. Default: 0 */
+  /** Selects the lock, as an index into `lockNames`. Default: 0 */
   readonly lock?: number;
-  /** The job throws an error at its end, or its process dies then. Default: the job ends well */
+  /** How the job ends. `fails`: it throws an error. `dies`: its process is killed. Default: it succeeds */
   readonly end?: 'fails' | 'dies';
-  /** When the job calls the method `extend`: early in each lease, or just before its end. Default: never */
+  /** When the job calls `extend`: early in each lease, or just before the lease expires. Default: never */
   readonly extends?: 'early' | 'late';
   /** True if the client gives up after one call. Default: false */
   readonly once?: boolean;
 }
 
 export interface FaultPlan {
-  /** Name in `faultKinds`. */
+  /** Name of the fault, such as `pause-holder`. It is a key of `faultKinds`. */
   readonly kind: string;
   readonly process: number;
-  /** The steps of a process are its commands and the starts of its jobs. The first one is 1. 0: from the start */
+  /** When to inject the fault: at the nth command or job start of the process, from 1. Zero means at startup. */
   readonly step: number;
   readonly forMs: number;
 }
 
 export interface StoryPlan {
   readonly ttlMs: number;
-  /** Seed for the delays of the network, and for the random numbers of the lock. */
+  /** Seed for the simulated network delays, and for the random numbers that the lock uses. */
   readonly seed: number;
   readonly clients: readonly ClientPlan[];
   /**
-   * The process of each rival. A rival is a client that asks at the worst moment: when the lock looks free although
-   * somebody works, or when a fault begins.
+   * The process number of each rival. A rival is an extra client that requests the lock at risky moments: when a fault
+   * starts, or when the lock looks free although another client is still working.
    */
   readonly rivals: readonly number[];
   readonly faults: readonly FaultPlan[];
 }
 
-/** The first two are usual names. The third one has all kinds of characters. */
+/** Lock names for the tests: two ordinary names, and a very long one with special characters. */
 export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵🔒${'x'.repeat(300)}`] as const;
 
-/** Returns a story as one word, such as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. docs/simulate.md has the format. */
+/**
+ * Serialises a test scenario, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
+ * described in docs/simulate.md.
+ */
 export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): string {
   const clientText = ({ process, atMs, jobMs, lock = 0, end, extends: isExtended, once }: ClientPlan): string =>
     [
@@ -65,7 +71,7 @@ export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): 
 
 const mostClients = 20;
 
-/** Stories that users have saved can contain these names of faults. */
+/** Aliases for fault names. They are accepted because scenarios that users have saved may contain them. */
 const otherNames = new Map<string | undefined, string>([
   ['die', 'crash-holder'],
   ['pause', 'pause-holder'],
@@ -73,7 +79,10 @@ const otherNames = new Map<string | undefined, string>([
   ['lost-scripts', 'script-flush'],
 ]);
 
-/** Reads the result of `storyText`. `kinds`: the names of all faults. */
+/**
+ * Parses a test scenario in the format that `storyText` writes.
+ * @param kinds The names of all valid faults.
+ */
 export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
   const refuse = (why: string): never => {
     throw new LockbenchError(

@@ -1,4 +1,4 @@
-/** Puts the steps of a history that matter into sentences and a drawing. */
+/** Turns the record of a test run into a list of sentences and a timeline drawing for the report. */
 import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
@@ -17,9 +17,9 @@ const maxStatementLength = 110;
 
 interface Told extends Omit<StoryEvent, 'line' | 'file'> {
   readonly place?: Place | null;
-  /** True if the event stays in a story that is too long. */
+  /** True if the event must be kept when a long list of events is shortened. */
   readonly isKey?: boolean;
-  /** Events with the same value are told only once in a row. */
+  /** Key for merging repeats. Consecutive events with the same key are shown once, with a count. */
   readonly sameAs?: string;
 }
 
@@ -27,7 +27,7 @@ export function placeText(place: Place): string {
   return `${basename(place.file)}:${place.line}`;
 }
 
-/** Returns a request with its answer, such as "del the-lock → 1". */
+/** Formats a request and its reply, for example as "del the-lock → 1". */
 export function requestText({ commands, answers, fate }: Request): string {
   const text = shortTokens(commands.map(commandText).join('; ')).replaceAll(/\s+/g, ' ').trimEnd();
   const answer =
@@ -43,12 +43,12 @@ function shortened(text: string, length: number): string {
 
 function commandText(words: readonly string[]): string {
   const [name = '', second = '', ...rest] = words.map((word) => Buffer.from(word, 'latin1').toString());
-  // The first word of SQL is a whole statement, and the others are its parameters.
+  // For SQL, the first element is the whole statement, and the other elements are its parameters.
   if (/\s/.test(name.trim()))
     return words.length === 1
       ? name
       : `${shortened(name.trim().replaceAll(/\s+/g, ' '), 60)} with ${[second, ...rest].join(', ')}`;
-  // The text of a script is long, and its arguments say more.
+  // Omit the script text of EVAL, because it is long and the arguments are more informative.
   return (/^EVAL/i.test(name) ? [name, '…', ...rest] : [name, second, ...rest]).join(' ').trimEnd();
 }
 
@@ -60,12 +60,15 @@ function answerText(answer: string): string {
   return (first.startsWith('$') ? shortTokens(second) : first.slice(1)).slice(0, maxCommandLength);
 }
 
-/** A few characters are enough to recognise a token. Some tokens differ only at the end, in a counter. */
+/** Abbreviates long hex tokens to their first and last four characters. The end is kept because it may be a counter. */
 function shortTokens(text: string): string {
   return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{4})[\da-f-]{16,}([\da-f-]{4})/g, '$1…$2');
 }
 
-/** `lockFile`: the file whose lines need no name. */
+/**
+ * Returns the main events of a test run as sentences, in time order.
+ * @param lockFile The user's lock file. Source locations in this file are shown without the file name.
+ */
 export function eventsOf(
   history: History,
   finding: Finding | null,
@@ -100,7 +103,7 @@ export function eventsOf(
   );
 }
 
-/** Tells a row of equal commands by the first one and their number. */
+/** Merges each run of repeated events into one event with a count, such as "(3 times)". */
 function withoutRepeats(events: readonly Told[]): readonly Told[] {
   const kept: Told[] = [];
   let row = new Map<string, { readonly at: number; count: number }>();
@@ -190,7 +193,7 @@ function requestEvents(
   const { process, sender, executedMs, atMs, server } = request;
   const change = changes.get(request);
   const isCause = request === finding?.request;
-  // With several servers, the same command is sent to all of them.
+  // With several servers, each command repeats on all of them, so show only the request that caused the problem.
   const isSeveral = history.facts.servers > 1;
   if (isSeveral && !isCause) return [];
   const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
@@ -314,7 +317,7 @@ function conclusionOf({ name, clients: [first = 'Nobody', second], ms = 0 }: Fin
   }
 }
 
-/** The drawing shows this time in ms after the last event. */
+/** Time in ms that the timeline drawing continues after the last event. */
 const shownAfterMs = 25;
 
 export function drawingOf(history: History, untilMs: number): Omit<Scene, 'steps'> {

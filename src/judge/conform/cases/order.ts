@@ -8,7 +8,7 @@ import { ensure } from '../verify.js';
 const promptMs = 1_500;
 const longMs = 20_000;
 const longTimeoutMs = 10_000;
-/** A client whose request times out has to ask again, and is then later in the queue. A busy machine must not cause this. */
+/** A long request timeout. If a request timed out on a busy machine, the client would lose its place in the queue. */
 const patient = { answerWaitMs: 3_000 };
 
 async function useOnce(client: Client | OtherProcess, key: string, ttlMs: number = limits.leaseMs) {

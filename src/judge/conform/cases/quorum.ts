@@ -46,7 +46,7 @@ async function testEveryPattern(world: CaseContext, nodes: number): Promise<void
   }
 }
 
-/** Returns text such as "another client holds the lock on 2 of 5 servers (master 1, master 3)". */
+/** Returns text such as "another client held the lock on 2 of 5 servers (master 1, master 3)". */
 function patternText(occupied: readonly ControlledServer[], nodes: number): string {
   if (occupied.length === 0) return 'the lock was free on all servers';
   const names = occupied.map(({ name }) => name).join(', ');

@@ -5,7 +5,7 @@ import type { CaseGroup, Client, CaseContext } from '../types.js';
 import { ensure, NotApplicable, shown } from '../verify.js';
 
 const waitMs = 1_500;
-/** A lease that does not end during a test. */
+/** A TTL in ms that is long enough never to expire during a test. */
 const longTtlMs = 60_000;
 
 /** Waits until the servers have executed all commands of the client `by`. Then fails if the lock is free. */
@@ -181,7 +181,7 @@ export default {
         await one.quiesce();
         for (const server of world.masters.slice(0, toleratesDown)) await server.crash();
         if (recoversMs === 0) return release(one, grant);
-        // While the other servers elect a leader, the answer can be missing. The lock must be free soon after that.
+        // The release may get no answer while the servers elect a new leader. The lock must be free soon after.
         const { kind } = await one.release(grant);
         ensure(kind !== 'lost', 'the holder released its lock, but release() returned "lost"');
         await other.hold(key, { waitMs: recoversMs + waitMs });

@@ -95,7 +95,7 @@ export default {
         const [one, other] = [await world.open(), await world.open()];
         for (const server of world.masters.slice(0, world.claims.toleratesDown)) await server.crash();
         await delay(30);
-        // If the leader of a cluster has crashed, the others refuse all requests until they have elected a new one.
+        // If the leader has crashed, the cluster refuses all requests until it has elected a new one.
         if (world.topology.kind === 'cluster')
           await eventually(async () => {
             const outcome = await one.acquire(world.freshKey(), {});
