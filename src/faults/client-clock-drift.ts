@@ -1,6 +1,6 @@
 /**
- * Makes the clocks and timers of the clients run too slow or too fast. A client with a slow clock uses its lock after the
- * server has ended the lease. Source: Gray and Cheriton, "Leases" (1989).
+ * Makes the clocks and timers of the clients run too slow or too fast. A client with a slow clock uses its lock after
+ * the server has ended the lease. Source: Gray and Cheriton, "Leases" (1989).
  */
 import type { Fault } from '../contract/index.js';
 import { keepHoldersInside } from './shared/held-lock.js';
@@ -9,10 +9,7 @@ interface DriftOptions {
   readonly rate: number;
 }
 
-/**
- * Minimum difference between the client clocks and the real time, as a share of the expected difference. If the
- * difference is smaller, the fault counts as ineffective.
- */
+/** The fault counts as effective only if the client clocks drift by more than this share of the planned drift. */
 const minShare = 0.5;
 
 export default {

@@ -29,8 +29,8 @@ const refusals: Partial<Readonly<Record<Topology['kind'], string>>> = {
 type Cut = Partial<LinkState>;
 
 /**
- * Interrupts only the direction from the replicas to the primary, and waits until a client gets a lock. The replicas
- * store this lock too, because they still receive all data from the primary.
+ * Blocks traffic from the replicas to the primary, and waits until a client gets a lock. The replicas store that lock
+ * too, because traffic from the primary still arrives.
  */
 async function cutConfirmations(lab: FaultLab, cut: Cut): Promise<Pick<CutOff, 'atMs' | 'holder'>> {
   const atMs = lab.nowMs();

@@ -46,7 +46,7 @@ export default {
     return {
       what: `lockbench ended the ZooKeeper session ${node.session} while its ${describeHolder(holder)}`,
       atMs,
-      // If the session has ended, the servers deleted a lock that they had granted. This counts as a loss of data.
+      // An ended session counts as data loss, because the servers deleted a lock that they had granted.
       lost: ended ? servers : [],
       probe: () =>
         Promise.resolve(ended ? null : `the lock still existed after ${attempts} attempts to end the session`),

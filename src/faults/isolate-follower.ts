@@ -1,7 +1,7 @@
 /**
- * Separates one follower of a ZooKeeper cluster, together with its clients, from all other servers. The follower still
- * answers its clients for a while (the setting `syncLimit`), but the other servers end their sessions and grant their
- * locks to others.
+ * Cuts off one ZooKeeper follower and its clients from the rest of the cluster. The follower keeps answering its
+ * clients for a while (the setting `syncLimit`). Meanwhile, the rest of the cluster expires their sessions and grants
+ * their locks to other clients.
  */
 import type { AffectedContender, Fault, FaultLab, FaultLink, FaultServer } from '../contract/index.js';
 import { describeHolder, eventTimeout } from './shared/held-lock.js';
@@ -9,8 +9,8 @@ import { clientsOf, passing } from './shared/links.js';
 import { findHeldNode, hasSession, type LockNode } from '../backends/zookeeper/zookeeper-locks.js';
 
 /**
- * The holder stays inside for this multiple of its lease, or until its lease ends. The follower can still extend the
- * lease after the partition has begun.
+ * Maximum time for which the holder keeps the lock, as a multiple of its lease. It is greater than 1, because the
+ * isolated follower can still extend the lease.
  */
 const leasesInside = 4;
 const retryMs = 20;
@@ -39,7 +39,7 @@ async function findHolder(lab: FaultLab, leader: FaultServer): Promise<Holder> {
       const node = await findHeldNode(leader, lab.keyPrefix + contender.key);
       for (const follower of lab.servers)
         if (follower !== leader && (await hasSession(follower, node.session))) return { contender, node, follower };
-      // The client is connected to the leader. After a lost connection, it continues its session on another server.
+      // The client is connected to the leader. Dropping that connection makes it resume its session on a follower.
       if (!isMoved) await separate(lab, toLeader);
       isMoved = true;
       await Promise.all(toLeader.map((link) => link.reset()));

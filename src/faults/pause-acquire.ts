@@ -10,7 +10,7 @@ import { pauseMs, describePause } from './shared/pause.js';
 const grantShare = 0.75;
 const stayShare = 0.3;
 const pollMs = 5;
-/** Text for the report: how the client reacted after its pause, by the result of its attempt to get the lock. */
+/** Report text for each possible result of the paused client's acquire call. */
 const resultTexts: Readonly<Record<string, string>> = {
   granted: 'the client then used the lock',
   'too-late': 'the client did not use the lock, because its lease had already ended',
@@ -26,8 +26,9 @@ const maxTries = 8;
 const longerThanRunMs = 86_400_000;
 
 /**
- * Returns whether enough servers grant the lock to the paused client within a time limit. If its token is unknown, a stored
- * lock can belong to another client. Such a lock counts only if it stays for longer than a job.
+ * Returns whether enough servers grant the lock to the paused client within a time limit. If the client's token is
+ * unknown, a stored lock may belong to another client. In that case, the lock must stay stored for a part of the lease
+ * (`stayShare`).
  */
 async function isGranted(lab: FaultLab, caught: AffectedContender): Promise<boolean> {
   const needed = Math.max(1, copiesOf(lab) - lab.claims.toleratesDown);

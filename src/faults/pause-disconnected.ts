@@ -1,6 +1,6 @@
 /**
- * Pauses a client that has an advisory lock of PostgreSQL, and ends its connection. The server then releases the lock, but
- * the client cannot notice it. Locks with a lease do not need the second part, because their lease ends during the pause.
+ * Pauses a client that holds a PostgreSQL advisory lock, and closes its connection. The server releases the lock, but
+ * the paused client cannot notice this. Locks with a lease are lost by the pause alone, because the lease expires.
  */
 import type { AffectedContender, Fault } from '../contract/index.js';
 import { pauseHolder } from './shared/pause.js';

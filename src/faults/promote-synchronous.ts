@@ -1,6 +1,6 @@
 /**
- * A failover of PostgreSQL with synchronous replication. A commit waits until the replicas have stored it, so no client gets
- * a lease that the new primary does not know. Source: PostgreSQL documentation, "Synchronous Replication".
+ * A PostgreSQL failover with synchronous replication. Each commit waits until the replicas have stored it, so the new
+ * primary knows every granted lease. Source: PostgreSQL documentation, "Synchronous Replication".
  */
 import { waitAtCommitsFor } from '../backends/postgres/postgres-replicas.js';
 import type { Fault } from '../contract/index.js';

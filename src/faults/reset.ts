@@ -31,8 +31,7 @@ export default {
     const links = lab.links(lab.targets);
     await countTouchedChunks(links);
     const atMs = lab.nowMs();
-    // Some connections may not have had a reply that could be interrupted. Resets them when the fault ends, so that no
-    // later reply is interrupted.
+    // Idle connections are still set to break at their next reply. Resetting them when the fault ends prevents that.
     lab.onHeal(() => Promise.all(links.map((link) => link.reset())));
     await Promise.all(links.map((link) => link.reset(true)));
     let touched = 0;

@@ -85,7 +85,7 @@ async function isLost(lab: FaultLab, { holder }: Failure, how: string, promoted:
 }
 
 /**
- * If the failover took longer than the lease, it could not break the lock. In this case, returns an explanation.
+ * Returns an explanation if the lease expired before the failover ended, so that the failover could not break the lock.
  * Otherwise returns null.
  */
 function whyTooLate({ holder }: Failure, promotedMs: number): string | null {
@@ -108,7 +108,8 @@ export default {
     },
   },
   scorecard: {
-    // The lock must be free when the replicas lose their connection, also on a busy machine.
+    // A long pause between jobs ensures that the lock is free when the replicas are disconnected, even on a busy
+    // machine.
     options: { contenders: 1, think: '80ms' },
     predictions: losesLock('The new primary does not know the lock.'),
   },
@@ -133,7 +134,8 @@ export default {
 
     promoted = promotion.server;
     const tooLate = whyTooLate(failure, promotion.toldMs);
-    // The other ways to cause a failover also test how long no lock is available. This does not depend on the lease.
+    // A short lease makes only the mode `lagging` ineffective. The other modes still measure how long the lock is
+    // unavailable.
     const whyNoEffect = failure.whyNoEffect ?? (how === 'lagging' ? tooLate : null);
     return {
       what: [what, describePromotion(promotion, failure.atMs), ...(tooLate === null ? [] : [tooLate])].join('; '),

@@ -30,7 +30,7 @@ export default {
     return {
       what: `lockbench ended a PostgreSQL session (pg_terminate_backend) while its ${describeHolder(holder)}`,
       atMs,
-      // The server released the lock, although the holder had not asked for this. This counts as a loss of data.
+      // An ended session counts as data loss, because the server released a lock without a request from its holder.
       lost: problem === null && lab.claims.needsNoSession !== true ? lab.targets : [],
       probe: () => Promise.resolve(problem),
     };

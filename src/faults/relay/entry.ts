@@ -48,8 +48,8 @@ async function open(routes: readonly RelayRoute[], seed: number): Promise<Answer
 }
 
 /**
- * Starts a relay, which forwards the data of one connection. Each relay has its own random numbers, so that traffic on
- * one relay does not change the random delays of another relay.
+ * Starts a TCP proxy (relay) to one server. Each proxy has its own random generator, so that traffic on one proxy does
+ * not change the random delays of another.
  */
 async function openRoute({ name, upstream, initial }: RelayRoute, seed: number): Promise<Relay> {
   const { delayMs = 0, jitterMs = 0, ...others } = initial;

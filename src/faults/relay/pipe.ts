@@ -1,15 +1,12 @@
 /**
- * Queues the data that one side of a connection sends to the other. Also queues the end of the connection, because
- * during a network partition, a client cannot notice that the server has closed the connection.
+ * Buffers one direction of a proxied TCP connection. The end of the connection is buffered like data, because a client
+ * cannot see the server close the connection during a network partition.
  */
 import { nowMs } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import type { RelayDirection } from './state.js';
 
-/**
- * Maximum number of waiting bytes in one direction of a connection. If more data is waiting, the relay resets the
- * connection.
- */
+/** Maximum number of buffered bytes in one direction of a connection. Above this limit, the connection is reset. */
 export const maxHeldBytes = 16 * 2 ** 20;
 
 /**
@@ -118,8 +115,7 @@ export class Pipe {
   }
 
   /**
-   * Counts the pieces of data that a fault has affected. Each piece counts once, even if it was first delayed and then
-   * dropped.
+   * Counts a chunk of data as affected by a fault. A chunk counts once, even if it is first delayed and then dropped.
    */
   #count(queued: QueuedItem): void {
     if (!queued.counted && typeof queued.item !== 'string') this.direction.touched += 1;

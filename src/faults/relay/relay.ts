@@ -1,4 +1,7 @@
-/** A TCP relay between clients and one server. To simulate network faults, it can delay, hold or drop the data. */
+/**
+ * A TCP proxy (relay) between clients and one server. It simulates network faults by delaying, holding or dropping
+ * data.
+ */
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { seededRandom, type Random } from '../../base/random.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -17,7 +20,7 @@ export interface RelaySettings {
   readonly permanent?: Partial<Latency>;
   /** Random numbers for the jitter, which is a random delay. Default: the same numbers in every run. */
   readonly random?: Random;
-  /** Waits for the delays. Default: a timer of Node.js */
+  /** The timer that implements the network delays. Default: a Node.js timer */
   readonly timer?: RelayDirection['timer'];
 }
 
@@ -46,8 +49,8 @@ export class Relay {
   }
 
   /**
-   * Changes how the relay treats data. If the relay now drops or holds data, this also applies to data that is already
-   * waiting. New delays apply only to later data.
+   * Changes how the proxy treats traffic. Dropping and holding also apply to data that is already buffered. A new delay
+   * applies only to new data.
    */
   set(change: Partial<RelayState>): void {
     this.#state = { ...this.#state, ...change };
@@ -62,8 +65,8 @@ export class Relay {
   }
 
   /**
-   * Closes all connections with a TCP reset (RST). `midReply`: first waits for the next reply, and sends only half of
-   * it.
+   * Closes all connections with a TCP reset (RST).
+   * @param midReply If true, each connection first waits for its next reply and forwards half of it.
    */
   reset(midReply = false): void {
     if (!midReply) this.#ended += this.#connections.size;
@@ -79,7 +82,7 @@ export class Relay {
     for (const connection of this.#connections) connection.cut();
   }
 
-  /** Returns how many pieces of data and how many connections were affected by faults since the last call. */
+  /** Returns the number of data chunks and connections that faults have affected since the last call. */
   touched(): number {
     const count = this.#ended + this.#requests.touched + this.#replies.touched;
     this.#ended = this.#requests.touched = this.#replies.touched = 0;

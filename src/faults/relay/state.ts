@@ -13,7 +13,7 @@ export interface RelayState {
    * order.
    */
   readonly jitterMs: number;
-  /** Whether the relay closes new connections immediately. */
+  /** Whether the proxy closes new connections immediately. */
   readonly refuse: boolean;
 }
 
@@ -50,11 +50,11 @@ export interface Latency {
 }
 
 export class RelayDirection {
-  /** Number of pieces of data that a fault has delayed, held, dropped or cut. */
+  /** Number of data chunks that a fault has delayed, held, dropped or truncated. */
   touched = 0;
   state: DirectionState = { passage: 'pass', delayMs: 0, jitterMs: 0 };
 
-  /** `permanent`: latency that always applies, even without a fault. */
+  /** @param permanent Latency that always applies, even without a fault. */
   constructor(
     private readonly permanent: Latency,
     private readonly random: Random,

@@ -1,6 +1,6 @@
 /**
- * Runs the relays, which forward data between clients and servers, in a separate thread. In the main thread, other work
- * would delay the data.
+ * Runs the TCP proxies (relays) between clients and servers in a separate thread. In the main thread, other work would
+ * delay the traffic.
  */
 import { Worker } from 'node:worker_threads';
 import { fromErrorData } from '../../contract/errors.js';
@@ -12,7 +12,7 @@ export interface Route {
   /** Unique name, such as "worker 0 to master 3". The name is also part of the seed for the random delays. */
   readonly name: string;
   readonly upstream: NodeEndpoint;
-  /** Initial settings of the relay. The initial delay always applies, and the delays of faults are added to it. */
+  /** Initial settings of the proxy. The initial delay is permanent, and faults add their delays to it. */
   readonly initial?: Partial<LinkState>;
 }
 
@@ -59,8 +59,8 @@ export class RelayThread {
   }
 
   /**
-   * Starts one relay for each route, and returns the relays in the same order. Rejects with BAD_ARGUMENT if a server
-   * uses TLS.
+   * Starts one TCP proxy for each route, and returns the proxies in the same order. Rejects with BAD_ARGUMENT if a
+   * server uses TLS.
    */
   async open(routes: readonly Route[], seed: number): Promise<RelayLink[]> {
     for (const { upstream } of routes) refuseTls(upstream);
@@ -126,13 +126,12 @@ function addressOf({ host, port, tls }: Endpoint): Endpoint {
 export interface RelayRoute {
   readonly name: string;
   readonly upstream: Endpoint;
-  /** Initial settings of the relay. The initial delay always applies, even without a fault. */
+  /** Initial settings of the proxy. The initial delay applies even without a fault. */
   readonly initial: Partial<LinkState>;
 }
 
 /**
- * A request to the relay thread. `link`: number of the relay, starting at 0, in the order in which the relays were
- * started.
+ * A request to the thread that runs the TCP proxies. The field `link` is the index of a proxy, in order of creation.
  */
 export type RelayRequest =
   | { readonly kind: 'open'; readonly routes: readonly RelayRoute[]; readonly seed: number }

@@ -1,6 +1,6 @@
 /**
- * Pauses or kills a contender at a certain event, for example when the contender gets a lock. Does nothing if this
- * event does not happen within the time limit.
+ * Pauses or kills a client at a given event, for example when the client gets a lock. Does nothing if the event does
+ * not happen within the time limit.
  */
 import type { AffectedContender, ContenderAction, FaultContenders, FaultEvent } from '../../contract/index.js';
 import { after } from '../../base/clock.js';
@@ -8,8 +8,8 @@ import type { FromWorker, ToWorker } from '../../measure/worker/protocol.js';
 import type { WorkerPool } from '../../measure/worker/worker-pool.js';
 
 /**
- * Actions that a fault can use at each event. At `acquire-sent`, the contender does not have the lock yet, so killing
- * the contender would not test the lock.
+ * The actions that a fault may apply to a client at each event. Killing is not allowed at `acquire-sent`, because the
+ * client does not hold the lock yet.
  */
 const allowed: Readonly<Record<FaultEvent, readonly ContenderAction['kind'][]>> = {
   'acquire-sent': ['stand-still'],
@@ -19,8 +19,8 @@ const allowed: Readonly<Record<FaultEvent, readonly ContenderAction['kind'][]>> 
 };
 
 /**
- * Returns a function that gives a fault access to the contenders, for example to pause one of them. The first contender
- * comes from a random worker, and each further one comes from the next worker.
+ * Returns a factory for the object through which a fault pauses or kills clients. The first affected client is in a
+ * random worker. Each further one is in the next worker.
  */
 export function contenderFaults(workerPool: WorkerPool): (random: () => number) => FaultContenders {
   const eventFaults = new EventFaults(workerPool);
@@ -100,8 +100,7 @@ class EventFaults {
   }
 
   /**
-   * Sends a message that changes the clock to all workers. Returns the change that was measured. If the workers measured
-   * different changes, returns the smallest one.
+   * Asks all running workers to change their clocks. Returns the smallest clock change, in ms, that a worker measured.
    */
   async changeClocks(messageOf: (id: number) => ToWorker): Promise<number> {
     const { workerPool } = this;

@@ -1,6 +1,5 @@
 /**
- * Creates a `FaultLab` for each fault. Through this object, a fault can control the servers, the connections and the
- * contenders.
+ * Creates a `FaultLab` for each fault: the object through which the fault controls servers, connections and clients.
  */
 import {
   LockbenchError,
@@ -44,8 +43,8 @@ export interface PreparedFault {
   readonly fault: Fault;
   readonly plan: FaultPlan;
   /**
-   * Prepares the fault. Call this function only when the fault begins, because the fault may target the server that is
-   * the leader at that time. Rejects if there is no leader.
+   * Resolves the target servers and creates the fault's context. Call this only when the fault begins, because the
+   * target may be the current leader. Rejects if the target is the leader and there is none.
    */
   createRun(eventTimeoutMs: number, leftMs: number): Promise<FaultRun>;
 }
@@ -60,16 +59,11 @@ export interface FaultRun {
   readonly undo: Undo;
   /** Returns the names of the workers or contenders that the fault affected. */
   clients(): readonly string[];
-  /**
-   * Returns the last contender that lockbench forced to keep its lock, or null if there was none. `untilMs` is null
-   * while the contender still has the lock.
-   */
+  /** Returns the last client that the fault forced to keep its lock, or null if there was none. */
   kept(): KeptHolder | null;
 }
 
-/**
- * Prepares all faults of the plan. If several faults choose their servers at random, each fault gets different servers.
- */
+/** Prepares all faults that the benchmark settings list. Faults that choose servers at random get different servers. */
 export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[] {
   const { plan, strategy, round, servers } = world;
   const targets = new Map<FaultPlan, Target['servers']>();
@@ -103,11 +97,11 @@ export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[
       fault: kind,
       plan: fault,
       async createRun(eventTimeoutMs, leftMs) {
-        const aimedAt = target.servers === 'leader' ? [await leaderOf(servers, eventTimeoutMs)] : target.servers;
+        const indices = target.servers === 'leader' ? [await leaderOf(servers, eventTimeoutMs)] : target.servers;
         return newFaultRun(
           world,
           fault,
-          { targets: aimedAt, workers, serversOfOtherFaults, disturbs },
+          { targets: indices, workers, serversOfOtherFaults, disturbs },
           random,
           eventTimeoutMs,
           leftMs,
@@ -131,7 +125,7 @@ async function leaderOf(servers: RunningServers, eventTimeoutMs: number): Promis
   }
 }
 
-interface Aim {
+interface FaultScope {
   readonly targets: readonly number[];
   readonly workers: readonly number[];
   serversOfOtherFaults(): readonly FaultServer[];
@@ -141,7 +135,7 @@ interface Aim {
 function newFaultRun(
   { plan, strategy, servers, serverLinks, contendersFor, attempts, ending }: World,
   fault: FaultPlan,
-  { targets, workers, serversOfOtherFaults, disturbs }: Aim,
+  { targets, workers, serversOfOtherFaults, disturbs }: FaultScope,
   random: (what: string) => () => number,
   eventTimeoutMs: number,
   leftMs: number,
@@ -154,7 +148,7 @@ function newFaultRun(
   const catchOne = async (...[event, nth, action, timeoutMs]: CatchArgs): Promise<AffectedContender | null> => {
     const found = await catchInAnyWorker(contenders, event, nth, action, timeoutMs);
     if (found === null) return null;
-    // A lock from the user's own file does not tell lockbench which token it has stored on the servers.
+    // lockbench does not know which token a user's own lock stores on the servers.
     const caught =
       strategy.file !== null && (strategy.library !== null || strategy.env !== undefined)
         ? { ...found, token: null }
@@ -212,8 +206,8 @@ function newFaultRun(
 type CatchArgs = Parameters<FaultContenders['affectAt']>;
 
 /**
- * Maximum number of workers in which lockbench waits for a suitable contender. Some workers may have crashed or lost
- * their connections.
+ * Maximum number of workers to try when a fault looks for a client to pause or kill. One is not enough, because a
+ * worker may have crashed or lost its connections.
  */
 const maxWorkers = 4;
 const minWaitMs = 150;
@@ -249,7 +243,7 @@ class Undo {
   readonly #steps: (() => Promise<unknown>)[] = [];
   #over = false;
 
-  /** Adds a function that undoes a change. If `run` was already called, calls the function immediately. */
+  /** Registers an undo step. If the fault has already been undone, runs the step immediately. */
   add(step: () => Promise<unknown>): void {
     if (this.#over) void attempt(step);
     else this.#steps.push(step);

@@ -18,8 +18,8 @@ export function shimsFor(faults: readonly Fault[]): ShimNeeds {
 }
 
 /**
- * Throws if a fault needs servers that lockbench has started itself, but the run uses other servers. Call this function
- * after the servers have been chosen, because the plan may only say `--servers auto`.
+ * Throws if a fault needs local server processes, but the run uses containers or external servers. Call this after the
+ * servers have been chosen, because `--servers auto` leaves the choice open.
  */
 export function refuseForeignServers(hosts: readonly ServerHost[], faults: readonly Fault[]): void {
   const fault = faults.find(({ needs }) => needs.ownServers === true);
@@ -33,8 +33,8 @@ export function refuseForeignServers(hosts: readonly ServerHost[], faults: reado
 }
 
 /**
- * Returns an error if a fault would end sessions that the worker shares with other clients. This is known only after
- * lockbench has connected to the servers, because the address of a pooler does not tell whether it shares sessions.
+ * Returns an error if a fault would end PostgreSQL sessions that a connection pooler shares among clients. Call this
+ * after connecting, because the address alone does not show whether sessions are shared.
  */
 export function sharedSessionsError(
   servers: readonly Pick<RunningServers, 'endpoints'>[],

@@ -12,11 +12,11 @@ import { openLabs, type PreparedFault, type FaultRun, type World, reason } from 
 import type { Observer } from '../../base/observer.js';
 import type { AffectedHolder, CompletedFault, FaultRecordBase } from '../../measure/metrics/recovery.js';
 
-/** Some faults wait for a certain event, such as the next grant of a lock. This is the maximum waiting time. */
+/** Maximum time that a fault waits for its trigger event, such as the next grant of a lock. */
 const patienceLimitMs = 3000;
 /**
- * Some faults wait for a certain event, but at most for this share of the remaining time. The rest of the time is
- * needed to observe the effect of the fault.
+ * Share of the remaining measurement time that a fault may wait for its trigger event. The rest is needed to observe
+ * the effect of the fault.
  */
 const patienceShare = 0.5;
 const healthyLimitMs = 3000;
@@ -26,14 +26,14 @@ const pollMs = 20;
 interface Running {
   readonly result: Promise<CompletedFault>;
   /**
-   * Returns the contender that lockbench forced to keep its lock, or null. Call this function at the end of the round,
-   * because the contender may keep the lock even after the fault has ended.
+   * Returns the client that the fault forced to keep its lock, if any. Call this at the end of the measurement, because
+   * the client may keep the lock after the fault has ended.
    */
   kept(): Pick<CompletedFault, 'kept'> & Pick<FaultRecord, 'keptInside'>;
 }
 
 export class FaultSchedule {
-  readonly #aimed: readonly PreparedFault[];
+  readonly #prepared: readonly PreparedFault[];
   readonly #running: Running[] = [];
   readonly #tooLate: Promise<void>;
 
@@ -42,25 +42,26 @@ export class FaultSchedule {
     faults: readonly Fault[],
     private readonly observer: Observer,
   ) {
-    this.#aimed = openLabs(world, faults);
+    this.#prepared = openLabs(world, faults);
     this.#tooLate = new Promise((resolve) =>
       world.ending.onCancel(() => void backgroundDelay(endLimitMs).then(resolve)),
     );
   }
 
   async prepare(): Promise<void> {
-    for (const { fault, createRun } of this.#aimed)
+    for (const { fault, createRun } of this.#prepared)
       if (fault.prepare !== undefined) await fault.prepare((await createRun(0, 0)).lab);
   }
 
   /**
-   * Plans the start of all faults. `openMs` and `closeMs`: start and planned end of the measurement, in ms, as returned
-   * by `nowMs`.
+   * Schedules all faults.
+   * @param openMs Start of the measurement, on the clock of `nowMs`.
+   * @param closeMs Planned end of the measurement, on the same clock.
    */
   start(openMs: number, closeMs: number): void {
-    for (const aimed of this.#aimed) {
+    for (const prepared of this.#prepared) {
       let run: FaultRun | null = null;
-      const result = this.#run(aimed, openMs, closeMs, (opened) => (run = opened));
+      const result = this.#run(prepared, openMs, closeMs, (opened) => (run = opened));
       const kept: Running['kept'] = () => {
         const holder = run?.kept() ?? null;
         if (holder === null) return { keptInside: null };
@@ -195,7 +196,10 @@ export class FaultSchedule {
   }
 }
 
-/** A paused client keeps a lock without a lease, unless the fault has released it. */
+/**
+ * Returns whether the fault paused a client and made it lose its lock. A lock that never expires is lost only if the
+ * fault also removed it from a server.
+ */
 function losesLock({ pausedHolder, lost = [] }: InjectedFault): boolean {
   return pausedHolder !== undefined && (pausedHolder.validUntilMs !== Infinity || lost.length > 0);
 }

@@ -1,6 +1,6 @@
 /**
- * Waits until a contender has a lock, and chooses servers that store this lock, so that a fault can hit them. Prefers a
- * lock that is stored on few servers, because the loss of one server can then break it.
+ * Waits until a client holds a lock, and selects servers that store this lock as the target of a fault. Prefers a lock
+ * that is stored on few servers, because losing one server can break such a lock.
  */
 import type { AffectedContender, FaultEvent, FaultLab, FaultServer } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
@@ -11,12 +11,9 @@ export interface HeldLockTarget {
   readonly hitServers: readonly FaultServer[];
   /** Text for the report, such as "while client w0.1 held the lock on key 0 (stored on 3 of 5 servers)". */
   readonly when: string;
-  /**
-   * Call this function as soon as the fault has hit the servers. It remembers whether the lock was still held at this
-   * time.
-   */
+  /** Records whether the client still holds the lock. Call this immediately after the fault is injected. */
   markHit(): void;
-  /** Calls `kill` for each of `hitServers`, and `markHit` at the right moment. */
+  /** Kills all target servers with `kill`, and records whether the client still held the lock at that moment. */
   killAll(kill: (server: FaultServer) => Promise<void>): Promise<void>;
   /**
    * Returns why the fault did not test the lock, for example because the lock had already been released. Returns null
@@ -28,8 +25,8 @@ export interface HeldLockTarget {
 /** The holder keeps the lock for this share of its lease. The rest is left for the holder's last write. */
 const keptInsideShare = 0.9;
 /**
- * At first, lockbench accepts only a lock that the fault can break. After this share of the time limit, it accepts any
- * lock.
+ * Share of the time limit during which lockbench waits for a lock that the fault can break. After that, any held lock
+ * is accepted.
  */
 const selectiveShare = 0.8;
 /**
@@ -39,8 +36,8 @@ const selectiveShare = 0.8;
 const queryTimeoutMs = 200;
 
 /**
- * Waits until a contender has a lock, and chooses the servers that the fault will hit. Rejects if no contender gets a
- * lock within the time limit.
+ * Waits until a client holds a lock, and selects the target servers of the fault. Rejects if no client gets a lock
+ * within the time limit.
  */
 export async function waitForHeldLock(lab: FaultLab): Promise<HeldLockTarget> {
   const startMs = lab.nowMs();
@@ -55,7 +52,7 @@ export async function waitForHeldLock(lab: FaultLab): Promise<HeldLockTarget> {
     const hitServers = chooseServers(lab, knowing);
     const why = whyNoProof(lab, knowing, hitServers);
     const isSelective = isWorthWaiting && lab.nowMs() - startMs < selectiveShare * lab.holderTimeoutMs;
-    if (isHeld(lab, holder) && (why === null || !isSelective)) return aimAt(lab, holder, knowing, hitServers, why);
+    if (isHeld(lab, holder) && (why === null || !isSelective)) return targetLock(lab, holder, knowing, hitServers, why);
     holder.letGo();
   }
 }
@@ -73,8 +70,8 @@ export function keepHolderInside(
 }
 
 /**
- * Each holder keeps the lock for almost its whole lease. A lease that ends too early does harm only if the lock is still
- * in use.
+ * Share of the lease for which holders are forced to keep the lock. It is almost 1, because a lease that expires early
+ * causes harm only while the lock is in use.
  */
 const wholeLeaseShare = 0.999;
 /**
@@ -85,8 +82,8 @@ const catchLimitMs = 500;
 const retryMs = 20;
 
 /**
- * Forces one holder after the other to keep its lock until its lease ends, but for at most `mostMs`. Call the returned
- * function to stop this.
+ * Forces each new lock holder to keep its lock until the lease ends, but for at most `mostMs`. Returns a function that
+ * stops this behaviour.
  */
 export function keepHoldersInside({ contenders }: FaultLab, mostMs: number): () => Promise<void> {
   let over = false;
@@ -115,7 +112,7 @@ const missedEvents: Readonly<Record<FaultEvent, string>> = {
   'extend-sent': 'no client asked for a longer lease',
 };
 
-/** Creates the error for a fault that waited for an event of a client, but the event happened fewer than `nth` times. */
+/** Creates the error for a fault whose trigger event did not happen `nth` times within the time limit. */
 export function eventTimeout(event: FaultEvent, limitMs: number, nth = 1): Error {
   const missed = nth === 1 ? missedEvents[event] : `the event "${event}" happened fewer than ${nth} times`;
   return new Error(`${missed} within ${Math.round(limitMs)} ms`);
@@ -153,8 +150,9 @@ export async function serversWithLock(lab: FaultLab, holder: AffectedContender):
 }
 
 /**
- * Returns the servers that the fault will hit. If the user gave only a number of servers, prefers servers that store
- * the lock (`knowing`).
+ * Selects the target servers of the fault. If the target names no particular server (for example "2" or "minority"),
+ * prefers servers that store the lock.
+ * @param knowing The servers that store the lock.
  */
 function chooseServers(lab: FaultLab, knowing: readonly FaultServer[]): readonly FaultServer[] {
   const count = lab.targets.length;
@@ -189,7 +187,7 @@ function isHeld(lab: FaultLab, { validUntilMs }: AffectedContender): boolean {
   return validUntilMs === null || lab.nowMs() < validUntilMs;
 }
 
-export function aimAt(
+export function targetLock(
   lab: FaultLab,
   holder: AffectedContender,
   knowing: readonly FaultServer[],
@@ -211,7 +209,7 @@ export function aimAt(
     when: `while ${describeHolder(holder)}${where}${more}`,
     markHit,
     async killAll(kill) {
-      // A holder whose lease is its session can notice the kill, and stop, before all processes of the server have ended.
+      // A session-based lock can notice the kill, and stop its holder, before the server has fully exited.
       const noticesKill = lab.claims.lease === 'session';
       if (noticesKill) markHit();
       await Promise.all(hitServers.map(kill));

@@ -5,8 +5,8 @@ import { names } from './held-lock.js';
 export const passing: LinkState = { requests: 'pass', replies: 'pass', delayMs: 0, jitterMs: 0 };
 
 /**
- * Applies `state` to the connections between the affected clients and servers. `describe` returns the text for the
- * report. It gets the names of the clients, such as "worker 0", and of the servers.
+ * Applies a network fault, such as a delay, to the connections between the affected clients and servers.
+ * @param describe Builds the report text from the names of the clients (such as "worker 0") and of the servers.
  */
 export async function changeLinks(
   lab: FaultLab,

@@ -32,7 +32,10 @@ export async function pauseHolder(
   return { ...describePause(holder, ms, describeMoment(holder)), pausedHolder: holder };
 }
 
-/** `moment`: when the pause began, such as "while its client w0.1 held the lock on key 0". */
+/**
+ * Returns the report text and the effectiveness check for a paused client.
+ * @param moment When the pause began, such as "while its client w0.1 held the lock on key 0".
+ */
 export function describePause(caught: AffectedContender, ms: number, moment: string): InjectedFault {
   const lasts = caught.over.then(() => {});
   return {

@@ -1,6 +1,6 @@
 /**
- * Connects the servers of a ZooKeeper cluster through relays, so that a fault can separate one server from the others.
- * The relays must run before the servers start, because each server reads the addresses of the others only once.
+ * Connects the servers of a ZooKeeper cluster through TCP proxies (relays), so that a fault can isolate one server. The
+ * proxies must start before the servers, because each server reads the addresses of its peers only once.
  */
 import type { FaultLink } from '../../contract/index.js';
 import type { RelayPeers } from '../../backends/open-servers.js';
@@ -11,7 +11,7 @@ interface PeerLink {
   readonly link: FaultLink;
 }
 
-/** The relays add no random delays, so every run can use the same seed. */
+/** A fixed seed is enough, because the proxies between servers add no random delays. */
 const seed = 0;
 
 export class PeerRelays {

@@ -1,10 +1,10 @@
-/** Replaces a PostgreSQL primary with a replica that has had no connection to it for a moment. */
+/** PostgreSQL failover to a lagging replica: disconnects the replica, kills the primary, and promotes the replica. */
 import type { AffectedContender, FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
 import { isCommitWaiting, promotePostgres, waitAtCommitsFor } from '../../backends/postgres/postgres-replicas.js';
 import { keepHolderInside } from './held-lock.js';
 import { anyReplica } from './promotion.js';
 
-/** How long lockbench waits for a grant, before it looks whether commits wait for the replica. */
+/** Time to wait for a client to get a lock, before checking whether commits are blocked by the disconnected replica. */
 const grantWaitMs = 300;
 const maxCatchUpMs = 20;
 
@@ -15,14 +15,17 @@ interface Lag {
   readonly hasCommitWaited: boolean;
 }
 
-/** Disconnects the replica. Tries again if it still stores an older lease, which would keep other clients out by chance. */
+/**
+ * Disconnects a replica from the primary. Retries if the replica still stores an older lease of the lock, because that
+ * lease would block other clients and hide the lost lock.
+ */
 async function cutOff(lab: FaultLab, replica: FaultServer): Promise<Lag> {
   const link = lab.replicationLink(replica);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   for (;;) {
     const atMs = lab.nowMs();
     await link.set({ requests: 'hold', replies: 'hold' });
-    // A grant that arrives at once can be older than the cut.
+    // Skips locks that were granted just before the replica was disconnected.
     await lab.sleep(maxCatchUpMs);
     const holder = await keepHolderInside(lab, grantWaitMs);
     const hasCommitWaited = await isCommitWaiting(lab.servers[0]!);
@@ -41,7 +44,7 @@ export async function promoteCutOffReplica(lab: FaultLab): Promise<InjectedFault
   const { atMs, holder, hasCommitWaited } = await cutOff(lab, chosen);
   const killedMs = lab.nowMs();
   await primary.kill();
-  // No client reaches the old primary again. lockbench needs it only to clean up.
+  // The old primary is restarted only for the cleanup. Clients do not use it again.
   lab.onHeal(() => primary.start('kept').then(() => waitAtCommitsFor(primary, 0)));
   await lab.replicationLink(chosen).reset();
   await promotePostgres(chosen);

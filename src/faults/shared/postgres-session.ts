@@ -14,7 +14,10 @@ export interface EndedSessions {
   readonly problem: string | null;
 }
 
-/** A user's own lock has names that lockbench does not know, so all sessions of its worker are ended. */
+/**
+ * Ends the PostgreSQL session that holds the client's lock. If lockbench cannot find that session, as with a user's own
+ * lock, ends all sessions of the client's worker.
+ */
 export async function endSessionOf(holder: AffectedContender, lab: FaultLab): Promise<EndedSessions> {
   const name = lab.keyPrefix + holder.key;
   const isKnown = ((await lab.servers[0].call(sessionsOfLock, name)) as readonly unknown[]).length > 0;
@@ -31,7 +34,10 @@ const sessionsWithLock = `${sessionsOfWorker} AND (state = 'idle in transaction'
 const tablesOfWorker = `SELECT DISTINCT pg_class.oid::regclass::text FROM pg_class, pg_stat_activity
   WHERE application_name = $1 AND relkind = 'r' AND pg_relation_size(pg_class.oid) < 20000000 AND strpos(query, relname) > 0`;
 
-/** Returns whether a worker has a lock in one of its sessions, or has just used a table with a row for its key. */
+/**
+ * Returns whether PostgreSQL appears to store a user's own lock. This is true if the worker has an advisory lock or an
+ * open transaction, or if its last query used a table that contains the lock's key.
+ */
 export async function storesOwnLock({ worker, key }: AffectedContender, lab: FaultLab): Promise<boolean> {
   const rowsOf = async (sql: string, value: string): Promise<readonly (readonly [string])[]> =>
     (await lab.servers[0].call(sql, value)) as unknown as readonly (readonly [string])[];

@@ -1,4 +1,4 @@
-/** Results that `bench scorecard` expects for several faults. */
+/** Expected test outcomes that several faults share. `bench scorecard` compares them with the real outcomes. */
 import type { Prediction } from '../../contract/index.js';
 
 /** Returns the expected results of faults that make a server forget a lock while a client still holds it. */

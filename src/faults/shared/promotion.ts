@@ -25,8 +25,8 @@ export function anyReplica(lab: FaultLab): FaultServer {
 
 const maxCatchUpMs = 20;
 /**
- * Maximum time to wait until the replicas have received all data. The time is long, because replicas report their
- * progress only once per second.
+ * Timeout for the replicas to catch up with the primary. It is long, because replicas report their progress only once
+ * per second.
  */
 const catchUpLimitMs = 3000;
 const pollMs = 5;
@@ -42,8 +42,8 @@ export interface CutOff {
 }
 
 /**
- * Disconnects a replica from the primary, and waits until a client gets a lock that the replica does not know. If
- * the replica still stores an older key of this lock, connects it again and repeats this.
+ * Disconnects a replica from the primary, and waits until a client gets a lock that the replica does not store. If the
+ * replica still stores an older key of that lock, reconnects the replica and retries.
  */
 export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOff> {
   const link = lab.replicationLink(replica);
@@ -115,8 +115,8 @@ export async function waitForReplicatedLock(
 }
 
 /**
- * Kills the primary and promotes `chosen`. `beforePromotion` is called between these two steps, while clients have no
- * primary.
+ * Kills the primary and promotes the replica `chosen`.
+ * @param beforePromotion Called after the kill and before the promotion, while there is no primary.
  */
 export async function promote(
   lab: FaultLab,

@@ -5,7 +5,7 @@
  */
 import type { FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { aimAt, keepHolderInside, names, waitForHeldLock, type HeldLockTarget } from './held-lock.js';
+import { keepHolderInside, names, targetLock, waitForHeldLock, type HeldLockTarget } from './held-lock.js';
 import { keysOfLock } from '../../backends/redis/keys.js';
 import { killUntilFaultEnds } from './restart-servers.js';
 
@@ -23,8 +23,8 @@ const reconnectLimitMs = 3_000;
 const pollMs = 5;
 
 /**
- * Returns whether the fault affects a primary of a Redis Cluster. Such a fault must first find out which primary stores
- * a lock in use, because each lock is stored on only one primary.
+ * Returns whether the fault targets a primary of a Redis Cluster. Each lock is stored on only one primary, so the fault
+ * must first find a primary that stores a held lock.
  */
 export function hitsClusterPrimary({ topology, targets }: FaultLab): boolean {
   return topology.kind === 'redis-cluster' && targets.some(({ index }) => index < topology.nodes);
@@ -94,7 +94,7 @@ export async function waitForUnreplicatedLock(lab: FaultLab): Promise<HeldLockTa
       const copies = await Promise.all(lab.servers.map((server) => keysOfLock(lab.keyPrefix + holder.key, server)));
       const storing = lab.servers.filter((_, i) => copies[i]!.length > 0);
       if (storing.length === 1 && storing[0] === primary)
-        return aimAt(lab, holder, [primary!], [primary!], null, ', and its replicas were disconnected');
+        return targetLock(lab, holder, [primary!], [primary!], null, ', and its replicas were disconnected');
       holder.letGo();
     }
     await allowReplication(primary!, true);

@@ -1,6 +1,6 @@
 /**
- * Connects replicas to their primary through relays, so that faults can interrupt the replication. With Redis Sentinel,
- * all replicas share one relay, because Sentinel accepts only one address for the primary. Source:
+ * Connects replicas to their primary through TCP proxies (relays), so that faults can interrupt replication. With Redis
+ * Sentinel, all replicas share one proxy, because Sentinel accepts only one address for the primary. Source:
  * sentinelRefreshInstanceInfo in sentinel.c.
  */
 import { delay, nowMs } from '../../base/clock.js';
@@ -12,14 +12,11 @@ import { monitorPrimaryAt } from '../../backends/redis/sentinels.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 
 export interface ReplicationRelays {
-  /**
-   * The relay between each replica and the primary. With Redis Sentinel, all replicas share one relay, so all entries
-   * are the same.
-   */
+  /** The proxy between each replica and the primary. With Redis Sentinel, all entries are the same proxy. */
   readonly links: readonly RelayLink[];
   /**
-   * Addresses of the servers. With Redis Sentinel, the first entry also contains the address of lockbench's relay,
-   * because Sentinel gives this address to clients.
+   * Addresses of the servers. With Redis Sentinel, the primary's entry also lists the address of its proxy, because
+   * Sentinel announces that address to clients.
    */
   readonly endpoints: readonly NodeEndpoint[];
 }

@@ -10,8 +10,8 @@ import { demote, watchPrimary, type CutOff } from './promotion.js';
 const promotionLimitMs = 20_000;
 const pollMs = 5;
 /**
- * Default lease time of runs in which Redis Sentinel promotes a replica. A promotion usually takes 2 s, and a lock can
- * only break if its lease ends later.
+ * Default lease (TTL) in ms for Sentinel failover tests. A failover takes about 2 s, and can break a lock only if the
+ * lease lasts longer.
  */
 export const failoverDefaults = { ttl: 5000 } as const;
 /**
@@ -29,8 +29,9 @@ export function refuseWithoutSentinels({ topology }: { readonly topology: Topolo
 }
 
 /**
- * Disconnects all replicas from the primary, and waits until a client gets a lock that no replica knows. Tries again if
- * a replica still stores an earlier grant of the same lock. `cut`: the directions of the network that are interrupted.
+ * Disconnects all replicas from the primary, and waits until a client gets a lock that no replica stores. Retries if a
+ * replica still stores an earlier grant of the same lock.
+ * @param cut The network directions to block. Default: both
  */
 export async function cutOffReplicas(
   lab: FaultLab,
@@ -40,7 +41,7 @@ export async function cutOffReplicas(
   const link = lab.replicationLink(replicas[0]!);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   let maxTried = 0;
-  /** True if a client got a lock that no replica knew, but a replica still had an earlier one. */
+  /** True if an attempt failed because the replicas still stored the key of a previous holder. */
   let hasMissed = false;
   for (;;) {
     const atMs = lab.nowMs();
@@ -73,8 +74,8 @@ export interface Promotion {
 }
 
 /**
- * Call this function before the primary fails, because it remembers the old primary. The returned function waits until
- * Redis Sentinel has promoted a replica, or returns null after a time limit.
+ * Returns a function that waits until Redis Sentinel has promoted a replica, or resolves to null after a timeout. Call
+ * `watchPromotion` before the primary fails, because it records the current primary.
  */
 export async function watchPromotion(lab: FaultLab): Promise<() => Promise<Promotion | null>> {
   const replicas = lab.servers.slice(1);
@@ -98,7 +99,7 @@ export async function watchPromotion(lab: FaultLab): Promise<() => Promise<Promo
   };
 }
 
-/** Returns a text such as "the sentinels promoted replica 1 after 889 ms, and announced it to clients after 1850 ms". */
+/** Returns text such as "the sentinels promoted replica 1 after 889 ms, and announced it to clients after 1850 ms". */
 export function describePromotion({ server, writableMs, toldMs }: Promotion, sinceMs: number): string {
   const after = (atMs: number): string => `after ${Math.round(atMs - sinceMs)} ms`;
   return `the sentinels promoted ${server.name} ${after(writableMs)}, and announced it to clients ${after(toldMs)}`;

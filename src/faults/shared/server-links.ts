@@ -1,6 +1,6 @@
 /**
- * Connects workers to servers, either directly or through relays that can disturb the connection. Each worker has its
- * own relay to each server, so that a fault can affect a single worker.
+ * Connects workers to servers, either directly or through TCP proxies (relays) that can inject network faults. Each
+ * worker has its own proxy to each server, so that a fault can affect a single worker.
  */
 import type { FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -12,13 +12,13 @@ import { relayReplication, type ReplicationRelays } from './replication-relays.j
 export interface ServerLinks {
   endpointsOf(worker: number): readonly NodeEndpoint[];
   /**
-   * Returns the relay between a worker and a server, or null if they are connected directly. The sentinels have the
-   * indices after the last server.
+   * Returns the proxy between a worker and a server, or null if they are connected directly. Sentinels are numbered
+   * after the last server.
    */
   link(worker: number, server: number): FaultLink | null;
-  /** Returns the relay between a replica and the primary, or null if they are connected directly. */
+  /** Returns the proxy between a replica and the primary, or null if they are connected directly. */
   replicationLink(replica: number): FaultLink | null;
-  /** Returns the relays between a server and the other servers of its cluster. Empty if they are connected directly. */
+  /** Returns the proxies between a server and the other servers of its cluster. Empty if there are no proxies. */
   peerLinks(server: number): readonly FaultLink[];
   /**
    * Connects all clients of the primary to the server with the index `server`, and closes their existing connections.

@@ -5,7 +5,7 @@
 import type { Topology } from '../../contract/index.js';
 
 export interface Target {
-  /** Indices of the servers. `leader`: the server that is the leader when the fault begins. */
+  /** Indices of the target servers, or 'leader' for the server that is the leader when the fault begins. */
   readonly servers: readonly number[] | 'leader';
   readonly clients: 'one' | 'all' | null;
 }
@@ -14,8 +14,9 @@ const targetHelp =
   'a target such as 2 (two servers), minority, majority, all, primary, replicas, leader or node-3 (the third server). Network faults can also say which clients they affect, such as 2/one or 2/all';
 
 /**
- * Finds the servers that `text` describes, such as "minority". If `text` is not valid, returns an explanation of the
- * valid targets (`wrong`). `taken`: servers that other faults already target.
+ * Resolves a fault target, such as "minority", to server indices. For an invalid target, returns a description of the
+ * valid targets in the field `wrong`.
+ * @param taken Servers that other faults already target.
  */
 export function targetOf(
   text: string,

@@ -6,12 +6,12 @@ import type { Check, CountEvidence, CountName, Evidence } from '../../contract/i
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
 
 /**
- * Maximum time for which lockbench itself may stand still, for example because the machine was suspended. After a
- * longer pause, the results of the run cannot be trusted.
+ * Maximum time for which the lockbench process may be stalled, for example by a suspended machine. After a longer
+ * stall, the results of the run cannot be trusted.
  */
 const standstillLimitMs = 2000;
 
-/** Returns an error for the report if lockbench itself stood still for too long. Otherwise returns null. */
+/** Returns evidence for the report if the lockbench process was stalled for too long. Otherwise returns null. */
 export function standstillEvidence(standstillMs: number): CountEvidence | null {
   if (standstillMs <= standstillLimitMs) return null;
   return { kind: 'count', what: 'standstill-ms', seen: standstillMs, expected: standstillLimitMs, key: null };

@@ -1,6 +1,6 @@
 /**
- * Checks that clients do not use the protected data too late, which means after the next holder of the lock has
- * started. For example, a client is late if it was paused just before its write.
+ * Checks that a client does not access the protected data after the next lock holder has started to use it. This can
+ * happen, for example, if the client is paused just before its write.
  */
 import type { Check, ResourceRows } from '../../contract/index.js';
 import { excuseForLateness, judgedIfComplete } from './shared/verdict.js';
@@ -9,8 +9,8 @@ import { SectionFinder, diagramOfGrants, refused, resourceEvidence } from './sha
 const maxEvidence = 4;
 
 /**
- * Two row numbers. `late`: an operation that came too late, because the next holder of the lock had already started.
- * `newer`: the first operation of this next holder.
+ * Row indices of two storage operations. `late` is a previous holder's operation that ran after `newer`, the first
+ * operation of the next holder.
  */
 interface Late {
   readonly newer: number;
@@ -21,8 +21,7 @@ export default {
   name: 'contiguity',
   help: 'when the next holder begins to use the protected data, the previous holder no longer uses it',
   open(history, context) {
-    // If the lock is only there to avoid double work, two holders at the same time do no harm. This check is then
-    // skipped.
+    // Skips the check if the lock only avoids duplicate work, because overlapping holders then damage no data.
     if (history.resource?.kind !== 'server' || context.harm?.costOnly === true) return null;
     const { rows } = history.resource;
     const { grants, late } = findLate(rows);
@@ -50,7 +49,7 @@ export default {
   },
 } satisfies Check;
 
-/** Finds operations that a holder made after the next holder had begun to use it. */
+/** Finds storage operations that a client made after the next lock holder had started to use the storage. */
 function findLate(rows: ResourceRows): { readonly grants: number; readonly late: readonly Late[] } {
   const firstOfNewest = new Map<number, number>();
   const lastGrant = new Map<number, number>();

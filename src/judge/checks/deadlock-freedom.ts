@@ -57,8 +57,8 @@ function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {
 }
 
 /**
- * Returns a reason why the lock may have stayed free although its design is correct, such as missing records. Returns
- * null if there is no such reason.
+ * Returns an external reason why a lock seemed to stay free while clients waited, such as missing records. Returns null
+ * if there is none.
  */
 export function excuseForStall(history: History): Evidence | null {
   const { standstillMs } = history;

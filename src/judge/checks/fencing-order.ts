@@ -29,8 +29,7 @@ interface Problem {
   readonly what: ResourceEvidence['what'];
   readonly operation: number;
   /**
-   * Row number of the other operation that is part of the problem, such as an earlier one with the same fencing token.
-   * Null if there is none.
+   * Row index of the conflicting operation, such as an earlier one with the same fencing token. Null if there is none.
    */
   readonly other: number | null;
   /**
@@ -48,7 +47,8 @@ export default {
     const { rows } = history.resource;
     const firsts = firstOperations(rows);
     const growth = new TokenGrowth(rows, firsts);
-    // Storage with unique keys refuses work that was already done, whatever the fencing token is.
+    // Storage with unique keys refuses duplicate work regardless of the fencing token, so its refusals say nothing
+    // about tokens.
     const refusal = context.fencing === 'unique' ? null : findRefusal(rows);
     const grantsToDraw = new SectionFinder(rows, refusal === null ? [] : [refusal.newer, refusal.refused]);
     return {
@@ -142,8 +142,8 @@ class TokenGrowth {
   readonly found: Problem[] = [];
   readonly #entries = new EntryCounts();
   /**
-   * For each contender: `firsts` contains the row of its first operation after each grant, and `at` is the index of the
-   * next row to compare.
+   * A cursor for each client. `firsts` lists the row of the client's first storage operation in each grant, and `at` is
+   * the current position in that list.
    */
   readonly #next = new Map<number, { readonly firsts: number[]; at: number }>();
   /** For each lock: row number of the operation with the largest fencing token that an earlier holder used. */

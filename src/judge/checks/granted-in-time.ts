@@ -21,7 +21,7 @@ export default {
           const flags = block.flags[row];
           if ((flags & rowFlags.lateGrant) === 0) continue;
           const waitedMs = block.acquireUs[row] / 1000;
-          // After a step of its wall clock, a client can take a new lease for an expired one. This harms nobody.
+          // After its wall clock jumps, a client can mistake a fresh lease for an expired one. This is not a violation.
           if (hasWrongClocks && waitedMs < context.ttlMs / 2) continue;
           late += 1;
           if (evidence.length === maxEvidence) continue;

@@ -55,8 +55,8 @@ function inMemory(
 ): CheckResult {
   const evidence: CountEvidence[] = believed.flatMap((expected, key) => {
     const seen = found[key];
-    // A worker that crashed could not report its last updates, but they are in the shared memory. So the memory may
-    // contain more updates than were reported.
+    // The shared memory may contain more updates than were reported, because a crashed worker cannot report its last
+    // ones.
     const isExplained = seen === expected || (seen > expected && history.lost.length > 0);
     return isExplained ? [] : [{ kind: 'count', what: 'updates', seen, expected, key }];
   });

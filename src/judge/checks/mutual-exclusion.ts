@@ -34,8 +34,8 @@ export default {
 function evidenceOf(history: History, context: CheckContext, broken: BrokenLease, isDrawn: boolean): OverlapEvidence {
   const story = diagramSourceOf(history);
   const { inside, entering, entered } = broken;
-  // Looks for a contender that released the lock of the holder by mistake. Skips the search if the lock design prevents
-  // this mistake and the run has faults, because a fault is then the more likely cause.
+  // Looks for a client that released another client's lock. Skips the search if only the owner can release the lock and
+  // the run has injected faults, because a fault is the more likely cause.
   const releasedBy = context.claims.ownerRelease && history.faults.length > 0 ? null : findWrongRelease(story, broken);
   return {
     kind: 'overlap',

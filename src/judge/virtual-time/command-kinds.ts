@@ -1,15 +1,24 @@
-/** Tells which Redis commands need special treatment in the simulation. The real server handles all others unchanged. */
+/**
+ * Classifies the Redis commands that need special handling in the simulation. All other commands go to the real server
+ * unchanged.
+ */
 
 const patterns = {
-  /** Clients send it when they connect. It says nothing about the lock, and its answer can change. */
+  /**
+   * Commands that clients send to set up or close a connection. They are unrelated to the lock, and their replies can
+   * vary.
+   */
   isSetup: /^(HELLO|CLIENT|INFO|AUTH|SELECT|SCRIPT|PING|QUIT|COMMAND)$/i,
-  /** A real server would do a part of it in real time, or would close the connection. */
+  /**
+   * Commands that the simulation handles in part itself, for example because they wait in real time or close the
+   * connection.
+   */
   needsSimulation: /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE|MULTI|EXEC|DISCARD)/i,
-  /** It may be answered much later, or not at all. */
+  /** Blocking commands, whose reply can come much later or never. */
   blocks: /^(B(LPOP|RPOP|LMOVE|RPOPLPUSH|LMPOP|ZPOPMIN|ZPOPMAX|ZMPOP)|XREAD(GROUP)?)$/i,
   subscribes: /^[PS]?(UN)?SUBSCRIBE$/i,
   beginsTransaction: /^MULTI$/i,
-  /** It changes what later commands of the same connection do. */
+  /** Commands that change the state of the connection, such as its database. */
   changesConnection: /^(SELECT|CLIENT)$/i,
   hasScriptText: /^EVAL(_RO)?$/i,
   hasScriptHash: /^EVALSHA(_RO)?$/i,
@@ -18,7 +27,7 @@ const patterns = {
 
 type Kind = { readonly [Fact in keyof typeof patterns]: boolean };
 
-/** The kinds by the names of the commands, because a story sends the same few commands hundreds of times. */
+/** Caches the classification by command name, because a simulation sends the same few commands hundreds of times. */
 const kinds = new Map<string, Kind>();
 
 export function kindOf(words: readonly string[]): Kind {
@@ -35,13 +44,18 @@ export function isSetup(words: readonly string[]): boolean {
   return kindOf(words).isSetup;
 }
 
-/** Returns whether a command is only about its connection. Such a command is no step of a story. */
+/**
+ * Returns whether a command only manages its connection, such as HELLO or PING. No fault is injected at such a command.
+ */
 export function isGreeting(words: readonly string[]): boolean {
   const kind = kindOf(words);
   return kind.isSetup && !kind.managesScripts;
 }
 
-/** Returns the position of the timeout of a blocking command, and its unit in ms. Null if the command has none. */
+/**
+ * Returns the index of a blocking command's timeout argument, and the unit of that argument in ms. Returns null if the
+ * command does not block.
+ */
 export function timeoutIn(words: readonly string[]): { readonly at: number; readonly unitMs: number } | null {
   if (!kindOf(words).blocks) return null;
   if (!/^X/i.test(words[0]!)) return { at: /MPOP$/i.test(words[0]!) ? 1 : words.length - 1, unitMs: 1000 };

@@ -1,4 +1,7 @@
-/** Runs a lock design of lockbench, or a published library, in the simulation like a user's own lock. */
+/**
+ * Adapts a built-in lock design or a published library to the interface of a user's own lock, so that it can be
+ * simulated.
+ */
 import { noCancel } from '../../base/cancel.js';
 import { after, nowMs, sleep, wallClock } from '../../base/clock.js';
 import { loadStrategy } from '../../base/plugins.js';
@@ -41,7 +44,7 @@ export async function moduleOfDesign(plan: StrategyPlan): Promise<LockModule> {
       retry: retryPolicy(plan.retry),
     };
     const session = await design.open(client, env, plan.options);
-    // Some libraries do not report a lost lock, so their users must look at the clock first.
+    // Checks the expiry before extending, because some libraries do not report that the lock was lost.
     const extend = async ({ grant }: Held, ttlMs: number): Promise<boolean> =>
       nowMs() < grant.validUntilMs && (await session.extend!(grant, ttlMs)).kind === 'extended';
     return {

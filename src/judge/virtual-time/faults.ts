@@ -2,10 +2,10 @@ import { LockbenchError, severeTroubles, type Trouble } from '../../contract/ind
 import { nearest } from '../../base/plugins.js';
 import { faultKinds, severeFaults } from '../stories/faults.js';
 
-/** These faults of real servers have a story fault with the same name. */
+/** Values of `--fault` that have a simulated fault with the same name. */
 const sameName = ['restart', 'pause-holder', 'crash-holder', 'cut-replies'];
 
-/** These faults of real servers are played as a similar story fault. */
+/** Maps other values of `--fault` to the most similar simulated fault. */
 const similar = {
   'delayed-restart:all': 'all-restart-late',
   'client-clock-step': 'slow-clock',
@@ -13,20 +13,20 @@ const similar = {
   'busy-script': 'error',
 };
 
-/** The category of story faults that each value of `--fault` selects. */
+/** Maps each value of `--fault` to a category of simulated faults. */
 const troubleOfFault: Readonly<Record<string, Trouble>> = Object.fromEntries(
   [...[...Object.keys(severeFaults), ...sameName].map((name) => [name, name] as const), ...Object.entries(similar)].map(
     ([name, kind]) => [name, faultKinds[kind]!.trouble],
   ),
 );
 
-/** Returns whether a fault only matters for the safety of a lock, and can be played in virtual time. */
+/** Returns whether a fault can be simulated and tests only the safety of a lock, not its availability. */
 export function decidesSafety(fault: string): boolean {
   const { [fault]: trouble } = troubleOfFault;
   return trouble !== 'silent-server' && trouble !== 'cut-off' && severeTroubles.some((severe) => severe === trouble);
 }
 
-/** Returns what goes wrong in the stories. `faults`: names of faults, for which the user asks. */
+/** Converts values of `--fault` to categories of simulated faults. Throws if a fault cannot be simulated. */
 export function troublesOf(faults: readonly string[]): readonly Trouble[] {
   const names = faults.flatMap((text) => text.split(',')).map((name) => name.trim());
   return names.map((name) => {

@@ -1,29 +1,32 @@
 /**
- * The scripts that a simulated server knows. The real server keeps its scripts from story to story, because `SCRIPT FLUSH`
- * and compiling them again take as long as ten commands. Clients cannot tell the difference.
+ * Emulates the Lua script cache of a Redis server, so that each simulation appears to start with an empty cache. The
+ * real cache is kept, because flushing and recompiling the scripts takes as long as ten commands.
  */
 import { hashOf } from '../stories/recorder.js';
 import { kindOf } from './command-kinds.js';
 
-/** No script has this hash, so the real server answers that it does not know it. */
+/** A hash that matches no script. Sending it makes the real server reply NOSCRIPT. */
 const unknownHash = '0'.repeat(40);
 
 export class KnownScripts {
-  /** The hashes of all scripts that the real server has got, by their text. */
+  /** Maps the source of each script that was sent to the real server to its hash. */
   readonly #loaded = new Map<string, string>();
-  /** The texts of the scripts that the simulated server knows, by their hash. */
+  /** The emulated script cache. Maps each hash to the source of its script. */
   readonly #known = new Map<string, string>();
 
   get loadedCount(): number {
     return this.#loaded.size;
   }
 
-  /** Forgets all scripts, like a server that restarts. */
+  /** Empties the emulated script cache, as a server restart does. */
   forget(): void {
     this.#known.clear();
   }
 
-  /** Returns a command that has the same effect on the real server as `words` on the simulated one. Usually, this is `words`. */
+  /**
+   * Rewrites a command so that the real server's reply matches the emulated script cache. Most commands are returned
+   * unchanged.
+   */
   translate(words: readonly string[]): readonly string[] {
     const kind = kindOf(words);
     const first = words[1];
@@ -35,11 +38,14 @@ export class KnownScripts {
     if (/^EXISTS$/i.test(first)) return words.map((word, at) => (at < 2 || this.#knows(word) ? word : unknownHash));
     if (!/^FLUSH$/i.test(first)) return words;
     this.forget();
-    // This command has the same answer, and no effect.
+    // Replaces SCRIPT FLUSH with a command that also replies OK, but keeps the real script cache.
     return ['SCRIPT', 'DEBUG', 'NO'];
   }
 
-  /** Returns the script that a command runs. Undefined if it runs none, or one that the server does not know. */
+  /**
+   * Returns the source of the Lua script that a command runs. Returns undefined if it runs no script, or an unknown
+   * one.
+   */
   textOf(words: readonly string[]): string | undefined {
     const { hasScriptText, hasScriptHash } = kindOf(words);
     return hasScriptText ? words[1] : hasScriptHash ? this.#known.get(words[1]?.toLowerCase() ?? '') : undefined;

@@ -1,4 +1,7 @@
-/** Reports each new listener of an event. Install it before the lock is loaded, because ioredis copies these methods. */
+/**
+ * Patches `EventEmitter` and `EventTarget` to report each listener that is added. Install the patch before the lock is
+ * loaded, because ioredis copies the methods of `EventEmitter`.
+ */
 import { EventEmitter } from 'node:events';
 import type { Replacements } from './replacements.js';
 

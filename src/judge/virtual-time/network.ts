@@ -1,4 +1,6 @@
-/** One Redis server, and the simulated network between it and the clients, with the things that can go wrong there. */
+/**
+ * Simulates the network between the clients and one Redis server, including delays, lost messages and server failures.
+ */
 import type { Fate, Sender } from '../stories/history.js';
 import type { StoredKey } from '../stories/stage.js';
 import { isSetup, kindOf, timeoutIn } from './command-kinds.js';
@@ -9,7 +11,7 @@ import type { ServerLink } from './server-link.js';
 import type { SimSocket, SocketNetwork } from './sim-socket.js';
 import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
 
-/** Virtual time 0, in ms since 1970. */
+/** The Unix time, in ms, at which every simulation starts. */
 export const epochMs = 1_800_000_000_000;
 
 type RangeMs = readonly [least: number, most: number];
@@ -17,7 +19,7 @@ type RangeMs = readonly [least: number, most: number];
 /** Network delays of messages in one direction. */
 export interface Delays {
   readonly usualMs: RangeMs;
-  /** Share of the messages that need longer. */
+  /** Share of messages that get a delay from `slowMs` instead of `usualMs`. */
   readonly slowShare: number;
   readonly slowMs: RangeMs;
 }
@@ -29,7 +31,7 @@ export interface SentCommand {
   readonly words: readonly string[];
 }
 
-/** Says what happens to a request. */
+/** The fault to apply to one request, such as losing or delaying it. */
 export interface Interference {
   readonly fate: Fate | null;
   /** Time in ms for which a request, its answer or its connection is held. Default: 0 */
@@ -37,19 +39,19 @@ export interface Interference {
   executed?(answers: readonly string[]): void;
 }
 
-/** Redis answers this while another client runs a long script. */
+/** The error reply of Redis while another client runs a long script. */
 export const refusal = '-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n';
 const dayMs = 86_400_000;
 const unknownSender: Sender = { client: null, place: null };
 const nothing = (): null => null;
 const always = (): boolean => true;
 
-/** Returns whether a replica gets a command. Commands that are about the connection would do nothing there. */
+/** Returns whether a command is replayed on a replica. Commands that affect only the connection are skipped. */
 function isCopied([name]: readonly string[]): boolean {
   return !/^(HELLO|CLIENT|AUTH|PING|QUIT|RESET|WAIT|.*SUBSCRIBE)$/i.test(name!);
 }
 
-/** Returns the position of the first command that can block. In a transaction, none can. */
+/** Returns the index of the first blocking command, or -1. Commands inside a transaction never block. */
 function blockingAt(commands: Commands, isInTransaction: boolean): number {
   if (!commands.some((words) => kindOf(words).blocks)) return -1;
   return commands.findIndex((words) => {
@@ -60,7 +62,7 @@ function blockingAt(commands: Commands, isInTransaction: boolean): number {
 
 export class Network implements SocketNetwork {
   delays = fastNetwork;
-  /** Error of the server's clock at time 0, in ms. Positive if the clock is ahead. */
+  /** Offset of the server's clock at the start of the simulation, in ms. Positive if the clock is ahead. */
   aheadMs = 0;
   /** Speed of the clock of the server. 1 is correct, 1.01 is 1 % too fast. */
   clockRate = 1;
@@ -70,24 +72,30 @@ export class Network implements SocketNetwork {
   downUntilMs = 0;
   /** Processes that cannot reach the server. */
   readonly refused = new Set<SimProcess>();
-  /** Number of replicas that get the changes of this server, and confirm them. */
+  /** Number of replicas that acknowledge this server's writes, as reported by WAIT and INFO. */
   replicas = 0;
   /** Time of the last start of the server. */
   startedMs = -dayMs;
-  /** Log of all commands. A replica, or a server that has lost its power, executes a part of them again. */
+  /** Log of all executed commands. A part of it is replayed to simulate a lagging replica or a power failure. */
   readonly #changes: { readonly atMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
-  /** For each connection that waits in a blocking command: the function to call after its answer. */
+  /** Maps each connection that waits in a blocking command to the callback for its reply. */
   readonly #blocked = new Map<SimSocket, (answer: string) => void>();
   #nextExpiry: TimedEvent | null = null;
-  /** Commands that have arrived while the server was silent. */
+  /** Requests that arrived while the server was unresponsive. They run when it responds again. */
   readonly #waiting: (() => void)[] = [];
-  /** Decides what happens to a request. `isSwallowed`: true if a silent connection has lost it. Default: nothing */
+  /**
+   * Hook that chooses the fault for a request. Default: no fault
+   * @param isSwallowed True if the request was sent on a dead connection and never reaches the server.
+   */
   interfere: (process: SimProcess, commands: Commands, sender: Sender, isSwallowed: boolean) => Interference | null =
     nothing;
-  /** Returns false to refuse a new connection. Default: true */
+  /** Hook that returns false to refuse a new connection. Default: accepts all connections */
   accepts: (process: SimProcess) => boolean = always;
   onCommand: (command: SentCommand) => void = nothing;
-  /** Returns who sends the current command. Default: unknown, because this takes time */
+  /**
+   * Returns the client and the source line that send the current command. By default both are null, because finding
+   * them is slow.
+   */
   senderOf: () => Sender = () => unknownSender;
   readonly sockets = new Set<SimSocket>();
 
@@ -100,7 +108,10 @@ export class Network implements SocketNetwork {
     private readonly random: () => number,
   ) {}
 
-  /** Lets go of the story. V8 keeps old clients until its next full collection, and would copy all that they can reach. */
+  /**
+   * Drops all references to the finished simulation. V8 keeps old Redis clients until its next full garbage collection,
+   * and would keep copying every object that they reference.
+   */
   close(): void {
     this.#changes.length = 0;
     this.sockets.clear();
@@ -135,13 +146,13 @@ export class Network implements SocketNetwork {
       .map(({ value, leftMs }) => ({ value, endMs: this.time.nowMs + leftMs / this.clockRate }));
   }
 
-  /** Executes a command that belongs to no client. Returns the answer in the Redis protocol. */
+  /** Executes one of lockbench's own commands on the server. Returns the raw reply in the Redis protocol. */
   call(...words: readonly (string | number)[]): string {
     this.#setServerTime();
     return this.server.call(...words);
   }
 
-  /** Runs a script in the database of the lock, and returns the number that it answers. */
+  /** Runs a Lua script in the Redis database that the lock uses. Returns the script's integer result. */
   evaluate(script: string, argument: string): number {
     this.#setServerTime();
     return this.server.evaluate(script, argument);
@@ -159,7 +170,7 @@ export class Network implements SocketNetwork {
     this.disconnect(null);
   }
 
-  /** Deletes the changes after the given time, for example because they were not on the disk yet. */
+  /** Discards all writes after the given time, for example to simulate a power failure before they reached the disk. */
   loseChanges(untilMs: number): void {
     this.call('FLUSHALL');
     this.#changes.splice(this.#changes.findLastIndex(({ atMs }) => atMs <= untilMs) + 1);
@@ -167,7 +178,7 @@ export class Network implements SocketNetwork {
   }
 
   #repeatChanges(on: ServerLink, untilMs: number): void {
-    // Each client needs its own connection, because transactions and the chosen database belong to it.
+    // Replays each client's commands on a separate connection, because transactions and SELECT apply per connection.
     const connections = new Map<SimSocket, ServerConnection>();
     for (const { atMs, socket, commands } of this.#changes) {
       if (atMs > untilMs) break;
@@ -179,8 +190,8 @@ export class Network implements SocketNetwork {
   }
 
   /**
-   * Lets a replica take over that has all changes until the given time. The changes are repeated on another server at this
-   * moment, because the replication of a real server takes a different time in every run.
+   * Fails over to a replica that has received all writes up to `untilMs`. The writes are replayed from a log, because
+   * the timing of real replication differs between runs.
    */
   replaceBy({ server: replica }: Network, untilMs: number): void {
     this.#repeatChanges(replica, untilMs);
@@ -188,7 +199,7 @@ export class Network implements SocketNetwork {
     this.disconnect(null);
   }
 
-  /** Closes all connections of a process, or all connections. Returns their number. */
+  /** Closes the connections of one process, or of all processes if `process` is null. Returns how many were closed. */
   disconnect(process: SimProcess | null): number {
     const own = [...this.sockets].filter(
       (socket) => (process ?? socket.owner) === socket.owner && !socket.destroyed && !socket.isBroken,
@@ -197,12 +208,12 @@ export class Network implements SocketNetwork {
     return own.length;
   }
 
-  /** Reports the commands that a client writes to a silent connection. */
+  /** Reports commands that a client writes to a dead connection. The server never receives them. */
   swallow(socket: SimSocket, bytes: string): void {
     if (bytes.startsWith('*')) this.interfere(socket.owner, readRequests(bytes).commands, unknownSender, true);
   }
 
-  /** Executes the commands that have arrived at the server, or keeps them while the server is silent. */
+  /** Executes a request that has reached the server, or queues it while the server is unresponsive. */
   receive(socket: SimSocket, bytes: string, sender: Sender): void {
     const execute = (): void => this.#arrive(socket, bytes, sender);
     if (this.#waiting.length === 0 && this.time.nowMs >= this.silentUntilMs) return execute();
@@ -238,7 +249,7 @@ export class Network implements SocketNetwork {
     execute();
   }
 
-  /** `bytes`: the commands in the Redis protocol. Null if they are only a part of a request. */
+  /** @param bytes The commands, encoded in the Redis protocol. Null if they are only a part of the original request. */
   #execute(socket: SimSocket, commands: Commands, bytes: string | null, interference: Interference): void {
     if (socket.isBroken || !this.sockets.has(socket) || commands.length === 0) return;
     const at = blockingAt(commands, socket.isInTransaction);
@@ -262,7 +273,10 @@ export class Network implements SocketNetwork {
     this.#deliverMessages();
   }
 
-  /** The real server waits without a limit, because the timeout is virtual. `later`: the rest of the request. */
+  /**
+   * Executes a blocking command, such as BLPOP. The real server gets no timeout, because a virtual timer ends the wait.
+   * @param later The commands that follow the blocking one in the same request.
+   */
   #block(socket: SimSocket, words: readonly string[], later: Commands, interference: Interference): void {
     if (socket.isBroken) return;
     const { server, time } = this;
@@ -275,7 +289,7 @@ export class Network implements SocketNetwork {
     const held = (socket.held = [() => this.#execute(socket, later, null, interference)]);
     const goOn = (): void => {
       if (timeout !== null) timeout.isCancelled = true;
-      // A replica must take the element at this moment, without waiting.
+      // Logs the blocking command inside a transaction, so that it does not block when it is replayed on a replica.
       this.#changes.push({ atMs: time.nowMs, socket, commands: [['MULTI'], words, ['EXEC']] });
       time.schedule(0, null, () => {
         socket.held = null;
@@ -298,7 +312,10 @@ export class Network implements SocketNetwork {
     this.#answer(socket, [words], answers, interference);
   }
 
-  /** Does the part of a command that the real server would do in real time. Returns the command for the real server. */
+  /**
+   * Simulates the effects of a command that involve real time or the connection, such as WAIT or QUIT. Returns the
+   * command to send to the real server.
+   */
   #adapt(socket: SimSocket, words: readonly string[]): readonly string[] {
     const { time } = this;
     const [name = '', first = '', second = ''] = words;
@@ -314,7 +331,7 @@ export class Network implements SocketNetwork {
       case 'INFO':
         return ['ECHO', this.#info()];
       case 'QUIT':
-        // The real connection stays open for the next client. UNWATCH has the same answer.
+        // QUIT is not forwarded, because the real connection is reused. UNWATCH also replies OK.
         time.schedule(0, null, () => socket.hangUp());
         return ['UNWATCH'];
       case 'WAIT':
@@ -326,14 +343,14 @@ export class Network implements SocketNetwork {
         throw notSimulated('a lock that waits for the disk of the server');
       case 'SUBSCRIBE':
       case 'PSUBSCRIBE':
-        // The server looks for expired keys in real time.
+        // Keyspace notifications cannot be simulated, because the server looks for expired keys in real time.
         if (words.some((word) => word.startsWith('__key')))
           throw notSimulated('a lock that uses keyspace notifications');
     }
     return words;
   }
 
-  /** Returns the answer to `INFO`. Most fields of the real answer differ in every run. */
+  /** Builds a deterministic reply to `INFO`. Most fields of the real reply differ between runs. */
   #info(): string {
     const uptime = Math.max(0, Math.floor((this.time.nowMs - this.startedMs) / 1000));
     return [...this.server.info, `uptime_in_seconds:${uptime}`, `connected_slaves:${this.replicas}`, ''].join('\r\n');
@@ -348,7 +365,7 @@ export class Network implements SocketNetwork {
         this.#blocked.get(socket)?.(message);
         this.#blocked.delete(socket);
       }
-    // A client that caches a key must hear that it has expired.
+    // Checks again at the next key expiry, because clients with client-side caching must get an invalidation message.
     const ms = this.server.nextExpiryInMs();
     if (this.#nextExpiry !== null) this.#nextExpiry.isCancelled = true;
     if (ms < Infinity)

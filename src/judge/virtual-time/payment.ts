@@ -1,6 +1,6 @@
 /**
- * Two workers want to collect the same bill, and a lock should let only one of them work at a time. Unlike other stories,
- * this one has no random troubles, because it is recorded for people who want to understand it.
+ * A demonstration scenario: two workers try to charge the same bill, and a lock should prevent a double charge. The
+ * faults are fixed instead of random, so that the recorded timeline is easy to follow.
  */
 import {
   billDollars,
@@ -19,7 +19,7 @@ import { SceneRecorder } from './scene-recorder.js';
 import type { SimProcess, VirtualTime } from './virtual-time.js';
 
 const ttlMs = 1_000;
-/** Both workers are connected at this time, and have not used the lock yet. */
+/** A time at which both workers are connected, but have not used the lock yet. */
 const connectedMs = 60;
 /** Times at which worker A and worker B first ask for the lock. */
 const beginMs = [100, 190] as const;
@@ -27,13 +27,13 @@ const checkMs = 60;
 const prepareMs = 520;
 const chargeMs = 20;
 const pauseMs = 1.5 * ttlMs;
-/** Worker A has the lock at this time. */
+/** Time at which the server fault is injected. Worker A holds the lock at this time. */
 const hitMs = 330;
 const restartMs = 40;
-/** Time in which no lock stays on a server. */
+/** Downtime of a failed server. It is longer than the lease, so all locks expire before the server returns. */
 const awayMs = 1.1 * ttlMs;
 const leastRetryMs = 140;
-/** The drawing shows a short time after the last event. */
+/** Time for which the timeline continues after its last event. */
 const afterMs = 60;
 const limitMs = 10_000;
 
@@ -65,14 +65,17 @@ export class Payment {
   hasRefusal = false;
   readonly scene: SceneRecorder;
   readonly #workers: readonly Worker[];
-  /** Servers that decide about the lock. Replicas do not. */
+  /** The servers that grant the lock. Replicas are not included. */
   readonly #servers: readonly Network[];
   readonly #bankLane: number;
   readonly #refused = new Set<Worker>();
   #newestToken = -1n;
   #newestHolder: Worker | null = null;
   #hasPaused = false;
-  /** Number of workers and servers whose end the story must show. */
+  /**
+   * Number of workers that have not finished, plus servers that have not restarted. The scenario ends when it reaches
+   * 0.
+   */
   #awaited = 2;
   #hasEnded = false;
 
@@ -100,7 +103,7 @@ export class Payment {
     for (const worker of this.#workers)
       time.schedule(0, worker.process, () => void this.#live(worker, beginMs[worker.lane]!));
     if (choice.server === 'none') return;
-    // Otherwise worker A has the lock on all servers, and can lose one of them.
+    // Limits worker A to a bare majority of the servers. With the lock on all servers, losing one would do no harm.
     if (this.#servers.length > 1) time.schedule(connectedMs, null, () => this.#cut(this.#workers[0]!));
     time.schedule(hitMs, null, () => this.#hit(this.#servers[majorityOf(this.#servers.length) - 1]!));
   }
@@ -193,7 +196,7 @@ export class Payment {
     if (this.#awaited === 0) this.setup.time.schedule(afterMs, null, () => (this.#hasEnded = true));
   }
 
-  /** Returns what the lock returns, or null if another worker has it. */
+  /** Tries once to acquire the lock. Returns the lock handle, or null if the attempt fails. */
   async #ask(worker: Worker, lock: HandleLock): Promise<unknown> {
     const { name, lane } = worker;
     const { time, choice } = this.setup;
@@ -252,7 +255,7 @@ export class Payment {
     await this.setup.time.sleep(prepareMs);
     if (lane === 0 && this.setup.choice.worker === 'before-charge') {
       this.#pause(worker);
-      // The pause delays everything that the process does next.
+      // The pause takes effect only at the next timer of the process, so this short sleep lasts for the whole pause.
       await this.setup.time.sleep(1);
       this.#tell(`${name} goes on, and does not notice how late it is`, 'trouble');
       await this.setup.time.sleep(1);
@@ -269,7 +272,10 @@ export class Payment {
     return this.setup.choice.checksTokens && token !== null ? `, and shows number ${token}` : '';
   }
 
-  /** The bank remembers the newest token that it has seen, also if a worker only asks for the state of the bill. */
+  /**
+   * Returns whether the simulated bank accepts a fencing token. The bank remembers the highest token of all reads and
+   * writes, and refuses lower ones.
+   */
   #isAccepted({ name, lane }: Worker, token: bigint | null): boolean {
     if (!this.setup.choice.checksTokens || token === null) return true;
     if (token >= this.#newestToken) {

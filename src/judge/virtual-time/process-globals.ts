@@ -1,16 +1,22 @@
 /**
- * Gives each process of a story its own variables on `globalThis`. What a package puts there stays shared, because the
- * processes also share the package, which is loaded only once.
+ * Gives each simulated process its own variables on `globalThis`. Variables that npm packages set stay shared, because
+ * each package is loaded only once for all simulated processes.
  */
 import { isUserCode } from '../../base/user-code/user-code.js';
 import type { VirtualTime } from './virtual-time.js';
 
 export class ProcessGlobals {
-  /** The variables by the number of the process. They live as long as its copy of the lock file. */
+  /**
+   * The global variables of each simulated process, by process number. They are reset when the process reloads the
+   * lock's module.
+   */
   readonly #variables = new Map<number, Map<string | symbol, unknown>>();
   readonly #original = Object.getPrototypeOf(globalThis) as object;
 
-  /** Only names that `globalThis` does not have reach its prototype. */
+  /**
+   * Installs a proxy as the prototype of `globalThis`. The proxy sees only names that `globalThis` itself does not
+   * define.
+   */
   constructor(time: VirtualTime) {
     const own = (): Map<string | symbol, unknown> | undefined => this.#variables.get(time.current?.number ?? -1);
     const prototype = new Proxy(this.#original, {
@@ -28,7 +34,7 @@ export class ProcessGlobals {
     Object.setPrototypeOf(globalThis, prototype);
   }
 
-  /** Call this method before a process loads the lock file. */
+  /** Resets the global variables of a simulated process. Call this before the process loads the lock's module. */
   begin(process: number): void {
     this.#variables.set(process, new Map());
   }

@@ -1,7 +1,7 @@
 /**
- * Work that a lock starts outside of the simulation. Virtual time stands still during short work, such as an import or
- * a hash, because the story would otherwise depend on the speed of the machine. Work that goes on by itself, such as a
- * thread, is refused.
+ * Handles real asynchronous work that a lock starts during a simulation. Virtual time stops during short work, such as
+ * an import or a hash, so that results do not depend on the speed of the machine. Independent work, such as a thread,
+ * is rejected with an error.
  */
 import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
@@ -13,25 +13,34 @@ import type { VirtualTime } from './virtual-time.js';
 
 type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
 
-/** Functions that work in the thread pool of Node.js, and then call their last argument. */
+/** Node.js functions that run in the thread pool and take a callback as their last argument. */
 const inThreadPool = {
   'node:crypto': /^(pbkdf2|scrypt|hkdf|argon2|sign|verify|generateKey|generateKeyPair|generatePrime|checkPrime)$/,
-  // Node.js 26 no longer lists these among its requests.
+  // Node.js 26 does not list these file operations among its active requests.
   'node:fs': /^((read|write|append)File|cp)$/,
   'node:zlib': /^(gzip|gunzip|unzip|(de|in)flate(Raw)?|(brotli|zstd)(C|Dec)ompress)$/,
 } as const;
 
-/** Counts file operations, name lookups and imports. An import waits on a `MessagePort` for the thread that loads modules. */
+/**
+ * Counts pending file operations, DNS lookups and imports. A pending import appears as a `MessagePort` to the module
+ * loader thread.
+ */
 function countRequests(): number {
   let count = 0;
   for (const type of process.getActiveResourcesInfo()) if (type === 'MessagePort' || type.includes('Req')) count += 1;
   return count;
 }
 
-/** Lists only the requests. Unlike `getActiveResourcesInfo`, it does not visit each connection to the servers. */
+/**
+ * Lists the pending I/O requests of Node.js. It is faster than `getActiveResourcesInfo`, which also visits every
+ * socket.
+ */
 const listRequests = (process as unknown as { readonly _getActiveRequests?: () => unknown[] })._getActiveRequests;
 
-/** Returns a function that tells whether a request has not ended. It is called after each event, so it must be quick. */
+/**
+ * Returns a function that tells whether any I/O request is pending. That function must be fast, because it runs after
+ * every simulated event.
+ */
 function watchRequests(globals: Replacements): () => boolean {
   const ownPorts = process.getActiveResourcesInfo().filter((type) => type === 'MessagePort').length;
   let mayWait = true;
@@ -44,10 +53,10 @@ function watchRequests(globals: Replacements): () => boolean {
   return () => (mayWait = (mayWait || listRequests?.().length !== 0) && countRequests() > ownPorts);
 }
 
-/** Returns a function that tells whether this process waits for real work. */
+/** Returns a function that tells whether real asynchronous work, such as file I/O or hashing, is pending. */
 export function watchRealWork(globals: Replacements): () => boolean {
   const hasRequests = watchRequests(globals);
-  // Node.js does not list the work of its thread pool.
+  // Counts the pending thread pool calls, because Node.js does not list them.
   let calls = 0;
   const withCallback: ProxyHandler<AnyFunction> = {
     apply(original, self, args: unknown[]) {
@@ -76,7 +85,10 @@ export function watchRealWork(globals: Replacements): () => boolean {
   return () => calls > 0 || hasRequests();
 }
 
-/** Calls `refuse` with a description of the lock if a process of the simulation starts work that goes on by itself. */
+/**
+ * Patches the Node.js functions that cannot be simulated, such as starting a thread or sending an HTTP request. If
+ * simulated code calls one of them, `refuse` receives an error that explains why.
+ */
 export function refuseRealWork(
   globals: Replacements,
   time: VirtualTime,

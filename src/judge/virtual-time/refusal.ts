@@ -5,7 +5,10 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import { backendOfVariables } from '../../backends/registry.js';
 
-/** Returns the error for a lock that needs real time. `what`: for example, "a lock that starts threads". */
+/**
+ * Returns the error for a lock that cannot be simulated.
+ * @param what Describes the lock, for example "a lock that starts threads".
+ */
 export function notSimulated(what: string): LockbenchError {
   return new LockbenchError('BAD_PLAN', `${what} cannot run in virtual time`);
 }
@@ -19,7 +22,10 @@ export function otherServer(address: string): LockbenchError {
   );
 }
 
-/** Returns the options with which a user's lock finds its servers and its tables. */
+/**
+ * Returns the command-line options (`--env`, `--backend`, `--sql`) that connect a user's lock to its servers and
+ * tables.
+ */
 export function setupWords({ env, backend, sql }: StrategyPlan): readonly string[] {
   if (env === undefined) return [];
   return [
@@ -29,7 +35,7 @@ export function setupWords({ env, backend, sql }: StrategyPlan): readonly string
   ];
 }
 
-/** Returns the words that name a lock and its servers on the command line. */
+/** Returns the command-line arguments that select a lock and its servers. */
 export function lockWords(strategy: StrategyPlan): readonly string[] {
   const { file, revision, label, topology } = strategy;
   if (file === null) return [label];
@@ -49,7 +55,10 @@ export function realTimeHint(strategy: StrategyPlan): string {
   return `Test it in real time: ${commandLine(strategy.env === undefined ? `--strategy ${words}` : `simulate ${words} --real-time`)}`;
 }
 
-/** Adds the command for real time to an error of `notSimulated`. Returns all other errors as they are. */
+/**
+ * If `error` says that a lock cannot be simulated, adds a hint on how to test the lock in real time. Returns other
+ * errors unchanged.
+ */
 export function withWayOut(error: unknown, strategy: StrategyPlan): unknown {
   const isRefusal = error instanceof LockbenchError && error.code === 'BAD_PLAN';
   return isRefusal

@@ -2,10 +2,10 @@ import { createRequire, syncBuiltinESMExports } from 'node:module';
 
 export type Functions = Record<string | symbol, unknown>;
 
-/** Returns a module of Node.js as an object whose functions can be replaced. */
+/** Returns the mutable exports of a built-in Node.js module, so that its functions can be patched. */
 export const builtin: (name: `node:${string}`) => Functions = createRequire(import.meta.url);
 
-/** Replaces functions of Node.js, and remembers the original ones. */
+/** Patches functions of Node.js, and keeps the originals so that `undo` can restore them. */
 export class Replacements {
   readonly #undo: (() => void)[] = [];
 
@@ -20,7 +20,7 @@ export class Replacements {
     }
   }
 
-  /** Makes the replacements visible to ES modules. */
+  /** Makes the patched functions visible to ES modules that import built-in modules. */
   publish(): void {
     syncBuiltinESMExports();
   }

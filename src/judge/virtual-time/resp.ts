@@ -1,23 +1,23 @@
 /**
- * Finds the ends of requests and replies in the Redis protocol. Bytes are kept in strings with one character for each byte
- * (latin1), because short strings are much faster than buffers.
+ * A minimal parser and encoder for the Redis protocol (RESP). Bytes are stored in latin1 strings, one character per
+ * byte, because short strings are much faster than buffers.
  */
 import { notSimulated } from './refusal.js';
 
 const lineEnd = '\r\n';
 const zero = 48;
 
-/** The words of each command. */
+/** A list of Redis commands. Each command is its name followed by its arguments. */
 export type Commands = readonly (readonly string[])[];
 
 export interface Requests {
-  /** The complete requests. */
+  /** The commands that were parsed. An incomplete command at the end of the input is left out. */
   readonly commands: Commands;
-  /** Number of bytes that these requests use. */
+  /** Number of input bytes that the parsed commands occupy. */
   readonly bytes: number;
 }
 
-/** Reads the whole number in the line that begins at `start`, after the character of its type. Faster than `Number`. */
+/** Parses the integer in a Redis protocol line, such as ":42" or "$5", that begins at `start`. Faster than `Number`. */
 export function numberAt(buffer: string, start: number): number {
   const isNegative = buffer[start + 1] === '-';
   let number = 0;
@@ -92,12 +92,14 @@ export function hasReply(bytes: string): boolean {
   return partsOf(bytes).some(isReply);
 }
 
-/** Leaves out the pushes, unless there is nothing else. */
+/**
+ * Removes RESP3 push messages from the server's output. Returns the output unchanged if it contains only push messages.
+ */
 export function withoutPushes(bytes: string): string {
   return bytes.includes('>') ? partsOf(bytes).filter(isReply).join('') || bytes : bytes;
 }
 
-/** Leaves out the first replies, but no push. */
+/** Removes the first `count` replies from the server's output, but keeps all RESP3 push messages. */
 export function withoutReplies(bytes: string, count: number): string {
   let seen = 0;
   return partsOf(bytes)

@@ -1,4 +1,7 @@
-/** Plays stories with a lock. Runs in a child process, because it replaces the clocks of the process. */
+/**
+ * Entry point of the child process that runs simulations. A separate process is needed, because the simulation replaces
+ * the clocks of Node.js.
+ */
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { answerRequests, failOnEndlessLoop } from '../../base/child-process.js';
@@ -28,9 +31,9 @@ export interface RunnerSetup {
   readonly strategy: StrategyPlan;
   readonly servers: readonly VirtualServer[];
   readonly strict: StrictRules;
-  /** Null if the runner must find out how the lock works. */
+  /** The lock's behaviour as an earlier process detected it. Null if this process must detect it. */
   readonly known: Knowledge | null;
-  /** Limit for the connections to each server. Missing for the usual limit. */
+  /** Maximum number of client connections to each server. Default: `usualConnections` */
   readonly connections?: number;
 }
 
@@ -43,9 +46,12 @@ export type RunnerRequest =
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
 
 export type RunnerAnswer =
-  /** `clients`: versions of the Redis clients that the lock uses. */
+  /** The field `clients` contains the version of each Redis client library that the lock uses. */
   | { readonly kind: 'opened'; readonly known: Knowledge; readonly clients: Readonly<Record<string, string>> }
-  /** `isFull`: true if the process must be replaced, for example because it uses too much memory. It has then left out the last stories. */
+  /**
+   * `isFull` is true if the child process must be replaced, for example because it uses too much memory. In that case,
+   * `outcomes` may lack the last test scenarios.
+   */
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
   | { readonly kind: 'told'; readonly telling: Telling }
   | { readonly kind: 'costs'; readonly costs: Costs }
@@ -59,7 +65,10 @@ interface PackageFile {
 }
 
 const clientFolder = /^.*[\\/]node_modules[\\/](ioredis|@redis[\\/]client)(?=[\\/])/;
-/** Node.js never frees the copies of a lock file. A process that has grown by this number of bytes is replaced. */
+/**
+ * Memory growth, in bytes, after which the child process is replaced. Node.js never frees the reloaded copies of the
+ * lock's module.
+ */
 const mostGrowth = 150e6;
 
 let runner: StoryRunner | null = null;
@@ -67,21 +76,22 @@ let firstBytes: number | null = null;
 
 async function open({ strategy, servers, strict, known, connections }: RunnerSetup): Promise<RunnerAnswer> {
   const { file, env } = strategy;
-  // An app can read files, such as scripts, by their path from the current folder.
+  // Changes the working directory, because the user's code may read files, such as Lua scripts, by relative paths.
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
-  // The code of a Redis client has many functions between a socket and the code of the lock.
+  // Stack traces must be long enough to reach from a socket, through the Redis client, to the lock's code.
   Error.stackTraceLimit = 40;
   if (file !== null) failOnEndlessLoop(file);
   runner = new StoryRunner({
     strategy,
     strict,
     servers: await Promise.all(servers.map((server) => ServerLink.open(server, connections))),
-    // Only lock modules have the field `env`, and no complete strategies.
+    // The field `env` is set only if the file is a user's lock module, and not if it defines a complete lock design.
     load: async () =>
       (file !== null && env !== undefined ? await loadLockModule(file, true) : null) ?? moduleOfDesign(strategy),
   });
   const opened = { kind: 'opened', known: await runner.prepare(known), clients: clientVersions() } as const;
-  // Nothing outlives its story, but V8 would create some objects as old ones. Setting this earlier would slow down imports.
+  // Stops V8 from allocating objects directly in the old generation, because the objects of a simulation are
+  // short-lived. Setting this flag earlier would slow down imports.
   setFlagsFromString('--no-allocation-site-pretenuring');
   return opened;
 }

@@ -1,4 +1,7 @@
-/** Plays stories in this process. Must be the only user of the process, because it replaces the clocks of Node.js. */
+/**
+ * Runs test scenarios (stories) in virtual time. Nothing else may run in the same process, because the clocks of
+ * Node.js are replaced.
+ */
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import { seededRandom } from '../../base/random.js';
 import { isMistakeName } from '../../contract/finding-names.js';
@@ -22,25 +25,31 @@ export interface RunnerOptions {
   readonly strategy: StrategyPlan;
   readonly servers: readonly ServerLink[];
   readonly strict: StrictRules;
-  /** Loads the lock again, because processes share no modules. */
+  /** Loads a fresh copy of the lock's module, because simulated processes must not share module state. */
   load(): Promise<LockModule>;
 }
 
-/** Everything that a runner has found out about a lock. A later runner need not find it out again. */
+/** The detected behaviour of a lock. It is passed to later child processes, so that they can skip the detection. */
 export interface Knowledge extends Learned {
-  /** True if each story needs new copies of the lock file, because the file keeps something, such as a client in a variable. */
+  /**
+   * True if the lock's module keeps state, such as a Redis client in a variable. It is then reloaded for each
+   * simulation.
+   */
   readonly isStateful: boolean;
-  /** The Redis database of the lock. */
+  /** Number of the Redis database that the lock uses. */
   readonly database: string;
   readonly usedServers: readonly number[];
 }
 
-/** Limits for the work of one story: in general, while clients wait for a lock that nobody uses, and in a hurry. */
+/**
+ * Limits for the length of one simulation, in about the number of Redis commands. `waiting` replaces `usual` while
+ * clients wait for a lock that nobody uses. `impatient` replaces `waiting` if the caller wants to cut such waits short.
+ */
 const mostWork = { usual: 30_000, waiting: 80_000, impatient: 3_000 } as const;
 const eventsPerCommand = 3;
-/** Loading a small file takes as long as this number of commands. */
+/** Cost of loading the lock's module, expressed as the number of Redis commands that take the same time. */
 const workOfLoading = 20;
-/** A client connects within this number of turns of the event loop. */
+/** Number of event loop turns that a Redis client needs to open its connection. */
 const turnsBeforePause = 4;
 const mostLoadingTurns = 200;
 const leakingCalls = 4;
@@ -54,29 +63,40 @@ interface Played {
 interface PlayOptions {
   readonly isTold?: boolean;
   readonly isImpatient?: boolean;
-  /** Receives the director of a probe before its story begins. */
+  /**
+   * Set for trial runs that only detect how the lock behaves. Called before the run starts, with the object that
+   * controls it.
+   */
   readonly onProbe?: (director: Director) => void;
 }
 
 export class StoryRunner {
   readonly #world: World;
-  /** One copy of the lock file for each process, by its number. The next story loads the missing ones. */
+  /**
+   * Cached copies of the lock's module, by the number of the simulated process. Missing copies are loaded on demand.
+   */
   readonly #modules = new Map<number, LockModule>();
   #isStateful = false;
   #facts!: LockFacts;
-  /** True if a process has ended in the middle of a call. It may have left something in a package, which all stories share. */
+  /**
+   * True if a simulation ended while a call to the lock was pending. The call may have left state in an npm package,
+   * and all simulations share the packages.
+   */
   #hasLeftovers = false;
 
   constructor(private readonly options: RunnerOptions) {
     this.#world = new World(options.servers);
   }
 
-  /** See `World.crashed`. */
+  /** Reports an uncaught error to the simulation. Returns false if no simulated code has caused it. */
   crashed(error: unknown): boolean {
     return this.#world.crashed(error);
   }
 
-  /** Finds out how the lock works. Throws if it does not work at all. Call this method before all others. */
+  /**
+   * Detects how the lock behaves, unless `known` is given. Throws if the lock does not work at all. Call this method
+   * first.
+   */
   async prepare(known: Knowledge | null): Promise<Knowledge> {
     const knowledge = known ?? (await this.#learn());
     this.#facts = knowledge.facts;
@@ -128,7 +148,10 @@ export class StoryRunner {
     return { history, name: lockNames[0], ...keys };
   }
 
-  /** Returns null if an earlier story may have disturbed this one. A new process must then play it. */
+  /**
+   * Runs one test scenario. Returns null if state from an earlier scenario may have affected the result. The caller
+   * must then repeat the scenario in a new process.
+   */
   async play(story: StoryPlan, isImpatient: boolean): Promise<Outcome | null> {
     const hasLeftovers = this.#hasLeftovers;
     const play = async (): Promise<Outcome | null> => {
@@ -143,13 +166,14 @@ export class StoryRunner {
     const hasOldModules = !this.#isStateful && this.#modules.size > 0;
     const outcome = await play();
     if (!hasOldModules || outcome?.names.some(isMistakeName) !== true) return outcome;
-    // An earlier story may have caused the mistake.
+    // Repeats the scenario with freshly loaded modules, because state from an earlier scenario may have caused the
+    // failure.
     const again = await play();
     if (again?.names[0] !== outcome.names[0]) this.#isStateful = true;
     return again;
   }
 
-  /** The parts that the measurement of costs needs. */
+  /** The simulation and the module loader that the measurements of round trips, leaks and load use. */
   get costSetup(): CostSetup {
     const forget = (isClean: boolean): void => {
       if (this.#isStateful || !isClean) this.#modules.clear();
@@ -178,7 +202,8 @@ export class StoryRunner {
     if (this.#isStateful) this.#modules.clear();
     let loads = 0;
     const load = async (process: SimProcess): Promise<LockModule> => {
-      // Only a file that keeps something counts, because others are loaded at different times in different searches.
+      // Only reloads of a stateful module count towards the work limit. Other modules are cached, so counting their
+      // loads would make the result depend on earlier scenarios.
       loads += Number(this.#isStateful);
       return this.#modules.get(process.number) ?? this.#load(process);
     };
@@ -189,7 +214,8 @@ export class StoryRunner {
     const isTooLong = (): boolean =>
       work() > limit &&
       (director.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
-    // A lock that leaks connections uses them up in a long story. A lock that needs too many from its start is refused.
+    // Ends the scenario before a lock that leaks connections runs out of them. A lock that needs too many connections
+    // from the start gets an error instead.
     const isFull = (): boolean =>
       director.history.calls.length > leakingCalls &&
       world.servers.some(({ sockets }) => sockets.size > usualConnections - 3);
@@ -200,7 +226,8 @@ export class StoryRunner {
     director.end(true);
     await world.end();
     const { history } = director;
-    // A call that has not returned can leave something in the module, such as an entry in a list of held locks.
+    // Discards the module if a call is still pending, because the call can leave state behind, such as an entry in a
+    // list of held locks.
     for (const { process, returnedMs } of history.calls) if (returnedMs === Infinity) this.#modules.delete(process);
     for (const { process } of history.deaths) this.#modules.delete(process);
     this.#hasLeftovers ||= history.calls.some(({ returnedMs }) => returnedMs === Infinity);
@@ -210,7 +237,8 @@ export class StoryRunner {
   async #load(process: SimProcess): Promise<LockModule> {
     const { time, servers, globals } = this.#world;
     const hasSocket = (): boolean => servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
-    // A story must be the same with a copy that is already loaded, so the pauses of a file end at once until it connects.
+    // Fires the module's timers immediately while it loads, until it opens a connection. Loading must take no virtual
+    // time, so that a cached module gives the same result.
     const hurry = (turn: number): TimedEvent =>
       time.schedule(0, null, () => {
         if (hasSocket() || turn > mostLoadingTurns) return;

@@ -1,16 +1,18 @@
-/** Records a story in virtual time as a drawing: who had the lock, what each server knew, and what happened. */
+/**
+ * Records a simulation as a timeline drawing: which client held the lock, which servers stored it, and what happened.
+ */
 import type { Scene, SceneBar, SceneLane, SceneMark, SceneStep, SceneTone } from '../../contract/index.js';
 import type { Network } from './network.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** A bar that can still become longer or shorter. */
+/** A bar in the timeline drawing whose start and end can still be changed. */
 export type OpenBar = { -readonly [Key in keyof SceneBar]: SceneBar[Key] };
 
 export class SceneRecorder {
   readonly #bars: OpenBar[] = [];
   readonly #marks: SceneMark[] = [];
   readonly #steps: SceneStep[] = [];
-  /** The bar that shows the current lock on each server. */
+  /** For each server, the timeline bar of the lock that it currently stores. */
   readonly #stored = new Map<Network, OpenBar>();
 
   constructor(
@@ -20,7 +22,7 @@ export class SceneRecorder {
     private readonly lockKey: string | null,
   ) {}
 
-  /** Begins a bar that lasts until `untilMs`, or until somebody changes its end. */
+  /** Adds a bar to the timeline, from the current time to `untilMs`. The caller may change the returned bar. */
   begin(kind: SceneBar['kind'], lane: number, untilMs = Infinity, of = lane): OpenBar {
     const bar = { kind, lane, of, fromMs: this.time.nowMs, untilMs };
     this.#bars.push(bar);
@@ -35,19 +37,22 @@ export class SceneRecorder {
     this.#steps.push({ atMs: this.time.nowMs, text, tone });
   }
 
-  /** Asks a server whether it still knows the lock. `by`: the lane of the client that has just sent a command. */
+  /**
+   * Reads the lock's expiry from a server, and updates that server's bar in the timeline.
+   * @param by The timeline row of the client that has just sent a command.
+   */
   look(server: Network, lane: number, by: number): void {
     const { nowMs } = this.time;
     const untilMs = nowMs + server.leftMs(this.lockKey);
     const known = this.#stored.get(server);
     const isKnown = known !== undefined && known.untilMs > nowMs;
-    // The server counts in whole milliseconds.
+    // Ignores differences below 2 ms, because the server rounds expiry times to whole milliseconds.
     if (isKnown && Math.abs(known.untilMs - untilMs) < 2) return;
     if (isKnown) known.untilMs = nowMs;
     if (untilMs > nowMs) this.#stored.set(server, this.begin('stored', lane, untilMs, by));
   }
 
-  /** Returns the number of servers that know that this client has the lock. */
+  /** Returns how many servers currently store the lock for the client in the timeline row `lane`. */
   countStoredBy(lane: number): number {
     return [...this.#stored.values()].filter(({ of, untilMs }) => of === lane && untilMs > this.time.nowMs).length;
   }

@@ -1,4 +1,7 @@
-/** A connection to a real Redis server. It waits for answers without leaving the current function, so that no other code runs. */
+/**
+ * A synchronous connection to a real Redis server. Reads block the thread, so that no other code runs while a reply is
+ * pending.
+ */
 import { readSync, writeSync } from 'node:fs';
 import { Socket, type SocketConnectOpts } from 'node:net';
 import { LockbenchError } from '../../contract/errors.js';
@@ -12,18 +15,24 @@ interface Handle {
 const chunk = Buffer.allocUnsafe(65_536);
 
 export class ServerConnection {
-  /** The settings that the client has sent so far, such as `HELLO 3`. Null after its first command that is no greeting. */
+  /**
+   * The connection setup commands that the client has sent, such as `HELLO 3`. Null once the client has sent a command
+   * whose reply cannot be cached.
+   */
   settings: string | null = '';
-  /** False if an additional command could disturb the client, or would use another database. */
+  /**
+   * True if lockbench may append its own queries to the client's requests. False once a command such as SELECT has
+   * changed the state of the connection.
+   */
   isPlain = true;
-  /** True if the server tells the client about changes of the keys that it has read. */
+  /** True if the client has enabled client-side caching (`CLIENT TRACKING`). */
   isTracking = false;
   /** The commands since `MULTI`, including it. Null outside of a transaction. */
   transaction: Commands | null = null;
-  /** The number by which the server knows this connection. */
+  /** The ID that the server returns for `CLIENT ID`. */
   readonly id: number;
   #inbox = '';
-  /** Requests that are sent together with the next one. Nobody needs their answers. */
+  /** Requests to send along with the next write. Their replies are discarded. */
   #deferred: string[] = [];
   readonly #handle: Handle;
   readonly #fd: number;
@@ -38,19 +47,19 @@ export class ServerConnection {
 
   static open(address: SocketConnectOpts): Promise<ServerConnection> {
     return new Promise((resolve, reject) => {
-      // A paused socket leaves its data to `readSync`.
+      // The socket is paused, so that Node.js does not consume the data that `readSync` must read.
       const socket = new Socket().connect(address).pause();
       socket.once('error', reject);
       socket.once('connect', () => resolve(new ServerConnection(socket.unref())));
     });
   }
 
-  /** Sends a request together with the next one, which saves a round trip. */
+  /** Queues a request to be sent with the next write, which saves a round trip. Its reply is discarded. */
   defer(bytes: string): void {
     this.#deferred.push(bytes);
   }
 
-  /** Prepares the connection for the next client, together with the next request. */
+  /** Resets the connection so that another client can use it. The RESET command is sent with the next request. */
   reset(): void {
     this.settings = '';
     this.isPlain = true;

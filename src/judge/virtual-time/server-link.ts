@@ -1,4 +1,4 @@
-/** Sends commands to a real Redis server, which executes them at the virtual time. */
+/** Executes commands on a real Redis server, and makes key expiry follow the simulation's virtual time. */
 import { socketName } from '../../backends/redis/redis-process.js';
 import type { StoredKey } from '../stories/stage.js';
 import { kindOf } from './command-kinds.js';
@@ -12,14 +12,17 @@ import type { ServerTime } from './server-time/server-time.js';
 import { Transactions } from './transactions.js';
 import type { VirtualServer } from './virtual-servers.js';
 
-/** Returns the expiry and the name of each key, because one command is faster than one for each key. */
+/** Lua script that returns the TTL and the name of every key. One script is faster than one command per key. */
 const listKeys = `local found = redis.call('keys', '*')
 for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key end
 return found`;
 /** A key that lives longer than this counts as one that never expires. */
 const yearMs = 365 * 86_400_000;
 export const usualConnections = 24;
-/** Limit for stored scripts and greetings, because a lock can put a new token into each of them. */
+/**
+ * Number of cached Lua scripts and handshake replies at which both caches are cleared. They can grow without limit if a
+ * lock puts a unique token into each script or handshake.
+ */
 const mostStored = 200;
 /** Fields of `INFO` that are the same in every run. */
 const fixedFields = /^((redis|valkey)_version|(redis|server)_mode|loading|role|maxmemory_policy|cluster_enabled):/;
@@ -30,7 +33,7 @@ function hasFixedAnswer([name = '', first = '']: readonly string[]): boolean {
 }
 
 interface KeyContent {
-  /** Null if there is no such key. */
+  /** The key's value, as the raw reply to `DUMP`. Null if the key does not exist. */
   readonly value: string | null;
   /** Time in ms until the key expires: 0 if it does not exist, and Infinity if it never expires. */
   readonly leftMs: number;
@@ -39,7 +42,7 @@ interface KeyContent {
 /** Reads the answer of the script `listKeys`. */
 function keysIn(answer: string): readonly StoredKey[] {
   const [, ...lines] = answer.split('\r\n');
-  // Every second line is the length of the next one.
+  // In the Redis protocol, each string is preceded by a line with its length. Those lines are skipped.
   return lines.flatMap((line, at) => {
     if (at % 2 === 0) return [];
     const ms = Number.parseInt(line, 10);
@@ -49,25 +52,27 @@ function keysIn(answer: string): readonly StoredKey[] {
 
 export class ServerLink {
   readonly #used = new Set<ServerConnection>();
-  /** Connections on which data can arrive at any time: messages, or only the answer to a blocking command. */
+  /** Connections that can receive data at any time: Pub/Sub or push messages, or the reply to a blocking command. */
   readonly #listening = new Map<ServerConnection, 'messages' | 'answer'>();
   readonly #time: ServerTime;
   readonly #transactions = new Transactions((words) => {
     this.control.write(request('MULTI') + request(...words) + request('DISCARD'));
     return [1, 2, 3].map(() => this.control.read())[1]!;
   });
-  /** The keys that stories ask for after each command, and the request that does this. */
+  /** The lock keys whose value and expiry the simulation reads after each client command. */
   #watched: readonly string[] = [];
   #question = '';
-  /** The answer to `#question`. Null if a command may have changed the keys. */
+  /** Cached value and expiry of each watched lock key. Null if a command may have changed the keys. */
   #contents: readonly KeyContent[] | null = null;
-  /** The database of the last command of a client, and that of the watched keys. */
+  /** The Redis database that the most recent client command used. */
   database = '0';
   watchedDatabase = '0';
-  /** Answers of the real server to greetings, by the settings of the connection and the request. */
+  /**
+   * Cached replies to handshake commands, such as HELLO. The cache key is the connection's settings plus the request.
+   */
   readonly #greetings = new Map<string, readonly string[]>();
   #scripts = new KnownScripts();
-  /** True if the keys of the last story are still there. They are deleted together with the next command. */
+  /** True if the server still has the keys of the previous simulation. FLUSHALL is then sent with the next command. */
   #hasOldKeys = false;
   /** The lines of `INFO` that are the same in every run. */
   readonly info: readonly string[];
@@ -77,7 +82,7 @@ export class ServerLink {
 
   private constructor(
     private readonly control: ServerConnection,
-    /** Connections are used again after a `RESET`, because opening one takes real time. */
+    /** Pool of idle connections. Connections are reused after a `RESET`, because opening one takes real time. */
     private readonly spare: ServerConnection[],
     clockFile: VirtualServer['clockFile'],
   ) {
@@ -88,14 +93,14 @@ export class ServerLink {
       .filter((line) => fixedFields.test(line));
   }
 
-  /** `connections`: how many connections the clients may have at the same time. */
+  /** @param connections Maximum number of simultaneous client connections. */
   static async open({ host, port, clockFile }: VirtualServer, connections = usualConnections): Promise<ServerLink> {
     const first = await ServerConnection.open({ host, port });
     first.write(request('CONFIG', 'GET', 'dir'));
     const [, , , , folder = ''] = first.read().split('\r\n');
     first.close();
-    // Messages to a Unix socket arrive in the order in which they were sent, also on different connections. With TCP, they
-    // sometimes do not. The path of a socket has a limit of about 100 characters, so it is relative.
+    // Uses a Unix socket, because it keeps the order of messages across connections, and TCP sometimes does not. The
+    // socket path is relative, because it is limited to about 100 characters.
     const before = process.cwd();
     process.chdir(Buffer.from(folder, 'latin1').toString());
     const opening = Array.from({ length: 1 + connections }, () => ServerConnection.open({ path: socketName }));
@@ -104,19 +109,19 @@ export class ServerLink {
     return new ServerLink(control!, spare, clockFile);
   }
 
-  /** Sends a command as it is. */
+  /** Sends a command to the real server without converting its times, and returns the raw reply. */
   #ask(...words: readonly (string | number)[]): string {
     this.control.write(request(...words));
     return this.control.read();
   }
 
-  /** `epochMs`: the time of the server for the next commands, in ms since 1970. */
+  /** Sets the virtual time, in ms since 1970, at which the server executes the next commands. */
   setTime(epochMs: number): void {
     // The time is rounded to microseconds, so that the server and `statesOf` agree on the millisecond.
     this.#epochMs = Math.round(epochMs * 1000) / 1000;
   }
 
-  /** Chooses the database for the commands that belong to no client. */
+  /** Selects the Redis database for lockbench's own commands. */
   #select(database: string): void {
     if (database !== this.#selected) this.call('SELECT', database);
     this.#selected = database;
@@ -124,7 +129,7 @@ export class ServerLink {
 
   #write(connection: ServerConnection, bytes: string): void {
     const before = this.#time.prepare(this.#epochMs);
-    // A listening connection cannot execute every command, and its answers are not read one by one.
+    // A subscribed or blocked connection cannot run the expiry script, so the control connection runs it instead.
     const preparing = before !== '' && this.#listening.has(connection) ? this.control : connection;
     this.#contents = null;
     if (this.#hasOldKeys) preparing.defer(request('FLUSHALL'));
@@ -140,7 +145,10 @@ export class ServerLink {
     return this.control.read();
   }
 
-  /** Returns the time in ms until a key expires whose end a client may want to hear about. Infinity if there is none. */
+  /**
+   * Returns the time in ms until the next key may expire. Returns Infinity if no client uses client-side caching,
+   * because only such clients are notified of an expiry.
+   */
   nextExpiryInMs(): number {
     if (![...this.#listening.keys()].some(({ isTracking }) => isTracking)) return Infinity;
     return this.#time.dueMs() + 1 - this.#epochMs;
@@ -156,7 +164,10 @@ export class ServerLink {
     return numberAt(this.call('EVAL', script, 0, argument), 0);
   }
 
-  /** Asks for these keys together with each command of a client, which saves a round trip in `statesOf`. */
+  /**
+   * Sets the keys whose value and expiry are read along with each client command. This saves a round trip in
+   * `statesOf`.
+   */
   watch(keys: readonly string[]): void {
     if (keys.join() === this.#watched.join()) return;
     this.#watched = keys;
@@ -209,8 +220,9 @@ export class ServerLink {
   }
 
   /**
-   * Executes commands, and returns the answer to each. A listening connection has one text with all answers so far.
-   * `original`: the commands in the Redis protocol, if the caller has them.
+   * Executes commands, and returns one raw reply per command. For a subscribed or blocked connection, returns a single
+   * string with everything received so far.
+   * @param original The same commands, already encoded in the Redis protocol, if available.
    */
   execute(connection: ServerConnection, commands: Commands, original: string | null = null): readonly string[] {
     if (connection.transaction === null && !commands.some((words) => kindOf(words).beginsTransaction))
@@ -233,7 +245,7 @@ export class ServerLink {
     return this.#send(connection, bytes, commands);
   }
 
-  /** Asks the server only once for each greeting, because each story opens new connections. */
+  /** Answers handshake commands, such as HELLO, from a cache, because every simulation opens new connections. */
   #greet(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
     const key = `${connection.settings} ${bytes}`;
     const settings = commands.filter(([name]) => /^(HELLO|CLIENT)$/i.test(name!)).map((words) => request(...words));
@@ -250,10 +262,10 @@ export class ServerLink {
       const about = changesConnection ? words[1]?.toUpperCase() : undefined;
       connection.isTracking ||= about === 'TRACKING';
       if (subscribes || connection.isTracking) this.#listening.set(connection, 'messages');
-      // A blocking command does not block in a transaction, and otherwise comes alone.
+      // A blocking command that is sent with other commands is part of a transaction, where it does not block.
       else if (blocks && commands.length === 1 && !this.#listening.has(connection))
         this.#listening.set(connection, 'answer');
-      // The server must know the names of all connections.
+      // Flushes the queued setup commands of all connections, because CLIENT LIST and CLIENT KILL must see their names.
       if (about === 'LIST' || about === 'KILL') for (const other of [...this.#used, ...this.spare]) other.write('');
       connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
@@ -267,7 +279,7 @@ export class ServerLink {
   }
 
   #answersSoFar(connection: ServerConnection): string {
-    // The server has sent its answer to a command when it has answered two later commands.
+    // After two round trips on the control connection, the server has written all pending replies to other connections.
     this.#ask('PING');
     this.#ask('PING');
     return this.#received(connection);
@@ -279,7 +291,7 @@ export class ServerLink {
     return bytes;
   }
 
-  /** Returns the messages that the server has sent to listening connections since the last command. */
+  /** Returns the data that has arrived on subscribed or blocked connections since the last command. */
   messages(): readonly (readonly [ServerConnection, string])[] {
     if (this.#listening.size === 0) return [];
     this.call('PING');
@@ -288,7 +300,7 @@ export class ServerLink {
     return listening.map((one) => [one, this.#received(one)] as const).filter(([, bytes]) => bytes.length > 0);
   }
 
-  /** Prepares the server for the next story. */
+  /** Resets the server's connections, keys and scripts for the next simulation. */
   reset(): void {
     for (const connection of this.#used) this.giveBack(connection);
     this.watch([]);

@@ -1,16 +1,16 @@
 /**
- * Keeps a runner and its servers on one processor core. They never work at the same time, and waking another core for each
- * command takes longer than the command. This changes only the speed, so it is left out if the program `taskset` is missing.
+ * Pins a simulation process and its Redis servers to one CPU core. They never run at the same time, and waking another
+ * core takes longer than executing a command. This is only an optimisation, so it is skipped if `taskset` is missing.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 /** Index of the field `processor` in /proc/PID/stat, counted after the name of the program. */
 const processorField = 36;
-/** The cores of the searches of this process. */
+/** CPU cores that this process has already assigned to a simulation. */
 const taken = new Set<number>();
 
-/** Reads a list such as "0-3,8". */
+/** Parses a Linux CPU list, such as "0-3,8", into core numbers. */
 export function coresIn(list: string): readonly number[] {
   return list.split(',').flatMap((range) => {
     const [first = 0, last = first] = range.split('-').map(Number);
@@ -18,7 +18,10 @@ export function coresIn(list: string): readonly number[] {
   });
 }
 
-/** Prefers the core that the system has chosen for the process, because other programs may use the others. */
+/**
+ * Returns a CPU core that no other simulation of this process uses. Prefers the core on which `pid` last ran, because
+ * other programs may be using the remaining cores.
+ */
 function freeCore(pid: number): number | undefined {
   try {
     const current = Number(readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')[processorField]);
@@ -29,7 +32,10 @@ function freeCore(pid: number): number | undefined {
   }
 }
 
-/** Moves the main threads of the processes to one core. Returns a function that lets another search have this core. */
+/**
+ * Pins the main threads of the given processes to one CPU core. Returns a function that frees the core for another
+ * simulation.
+ */
 export async function shareCore(pids: readonly number[]): Promise<() => void> {
   const core = freeCore(pids[0]!);
   if (core === undefined) return () => {};

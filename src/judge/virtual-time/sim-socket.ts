@@ -1,4 +1,4 @@
-/** The connection of a Redis client in virtual time. It replaces `net.Socket`. */
+/** A simulated replacement for `net.Socket`. Redis clients use it to reach their server in virtual time. */
 import type { OnReadOpts } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { Sender } from '../stories/history.js';
@@ -39,22 +39,22 @@ export class SimSocket extends Duplex {
   readonly localPort = 1;
   readonly remotePort: number;
   readonly owner: SimProcess;
-  /** The code that has opened the connection. */
+  /** The client and the source line that opened the connection, if known. */
   readonly opener: Sender;
-  /** Part of a request whose rest has not arrived yet. */
+  /** The bytes of an incomplete command, kept until the rest arrives. */
   unread = '';
   /** The database that the client has chosen with `SELECT`. */
   database = '0';
-  /** True if the connection is dead, but neither side knows it. */
+  /** True if the connection drops all data, but neither side has noticed. */
   isSilent = false;
   /** True if the connection is broken. A paused process learns this only when it continues. */
   isBroken = false;
   /** True between `MULTI` and `EXEC`. */
   isInTransaction = false;
-  /** The requests that wait behind a late or a blocking one. Null if there is no such request. */
+  /** Requests that are queued behind a delayed or blocking request. Null if no request is delayed or blocking. */
   held: (() => void)[] | null = null;
   #connection: ServerConnection | null = null;
-  /** Stays the same if a replica takes over. */
+  /** The server that this socket first used. It does not change after a failover to a replica. */
   #link: ServerLink | null = null;
   #sentMs = 0;
   #answeredMs = 0;
@@ -102,7 +102,10 @@ export class SimSocket extends Duplex {
     return this.#connection === connection;
   }
 
-  /** Closes the connection at once. The client reacts in its own process, so a dead process cannot connect again. */
+  /**
+   * Closes the connection immediately. The client's handlers run as part of its simulated process, so a killed process
+   * cannot reconnect.
+   */
   abort(): void {
     this.network.time.runIn(this.owner, () => this.destroy());
   }
@@ -116,13 +119,15 @@ export class SimSocket extends Duplex {
     else time.schedule(0, this.owner, fail);
   }
 
-  /** Delays all further commands and answers, because the server blocks this connection. */
+  /**
+   * Delays all further commands and replies on this connection until the virtual time `ms`, as the command WAIT does.
+   */
   blockUntil(ms: number): void {
     this.#sentMs = Math.max(this.#sentMs, ms);
     this.#answeredMs = Math.max(this.#answeredMs, ms);
   }
 
-  /** Lets a request arrive only at the given time, and all later ones after it. */
+  /** Delays the arrival of a request until `untilMs`. Later requests on this connection queue behind it. */
   hold(untilMs: number, arrive: () => void): void {
     const held = (this.held = [arrive]);
     this.#sentMs = Math.max(this.#sentMs, untilMs);
@@ -136,7 +141,7 @@ export class SimSocket extends Duplex {
     this.#answeredMs = Math.max(this.#answeredMs, untilMs);
   }
 
-  /** Lets the connection lose everything, until the system notices that it is dead. */
+  /** Drops all data on this connection until `untilMs`, and then fails the connection with ETIMEDOUT. */
   goSilent(untilMs: number): void {
     this.isSilent = true;
     this.network.time.scheduleAt(untilMs, null, () => {
@@ -145,7 +150,7 @@ export class SimSocket extends Duplex {
     });
   }
 
-  /** Closes the side of the server, after all answers. */
+  /** Closes the server's side of the connection, after all pending replies have been delivered. */
   hangUp(): void {
     const { time } = this.network;
     time.scheduleAt(Math.max(this.#answeredMs, time.nowMs + this.network.delayMs()), this.owner, () => {
@@ -166,7 +171,10 @@ export class SimSocket extends Duplex {
     });
   }
 
-  /** Skips the buffer of the stream if the client waits for data, because this saves two callbacks for each answer. */
+  /**
+   * Passes a reply to the client. Bypasses the stream's buffer if the client is already reading, which saves two
+   * callbacks per reply.
+   */
   #emitData(data: Buffer): void {
     const isAwaited = this.readableFlowing === true && this.readableLength === 0 && this.listenerCount('data') > 0;
     if (isAwaited && this.readableEncoding === null) this.emit('data', data);
@@ -246,7 +254,7 @@ export class SimSocket extends Duplex {
     const sender = network.senderOf();
     this.#touch();
     this.#sentMs = Math.max(this.#sentMs, time.nowMs + network.delayMs());
-    // The message belongs to nobody: it arrives even if its sender has died or has closed the connection.
+    // The delivery event has no owning process, so the request arrives even if its sender has died or disconnected.
     if (this.isSilent) network.swallow(this, bytes);
     else
       time.scheduleAt(this.#sentMs, null, () => {

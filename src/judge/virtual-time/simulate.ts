@@ -1,6 +1,6 @@
 /**
- * Searches for the mistakes of a lock in virtual time. The lock runs against real Redis servers that use the time of the
- * story, so the same story always ends in the same way.
+ * Searches for bugs in a lock by running test scenarios in virtual time. The real Redis servers follow the same virtual
+ * clock, so a scenario always gives the same result.
  */
 import { availableParallelism } from 'node:os';
 import { clockShimAvailable } from '../../servers/preload/clock.js';
@@ -25,26 +25,30 @@ import { VirtualRunner } from './virtual-runner.js';
 
 export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'stories' | 'pairs' | 'seed' | 'isUnread'> {
   readonly strategy: StrategyPlan;
-  /** The troubles that the user has chosen with `--fault`. Only what they cause is reported. Default: null */
+  /**
+   * The fault categories that the user chose with `--fault`. Only failures that they cause are reported. Default: null
+   */
   readonly asked?: readonly Trouble[] | null;
-  /** Set to count what the lock costs, too. Default: false */
+  /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
-  /** Plays only this story. */
+  /** A single test scenario to run instead of a search. */
   readonly story?: StoryPlan;
-  /** Searches for this time in ms on all cores. The time begins with the first stories, because loading can take long. */
+  /**
+   * Duration of the search in ms. If set, the search uses all CPU cores. The time for loading the lock is not counted.
+   */
   readonly forMs?: number;
   readonly signal: AbortSignal;
-  /** Receives the number of stories that were played so far, and the time in ms that is left. */
+  /** Receives the number of test scenarios run so far, and the remaining time in ms. */
   onProgress?(played: number, leftMs: number): void;
 }
 
 export interface Simulated {
   readonly simulation: Simulation;
-  /** Null if the search was interrupted before it knew the lock. */
+  /** The detailed test result. Null if the search was interrupted before it had detected how the lock behaves. */
   readonly test: LockTest | null;
 }
 
-/** The costs and the leaks of a lock, which are counted without faults. */
+/** Measurements that are taken without injected faults: the lock's overhead and its resource leaks. */
 interface Extras {
   costs: Costs | null;
   leaks: readonly Leak[];
@@ -54,7 +58,7 @@ function noteOf(leak: Leak): LockFinding {
   return { name: 'leak', isMistake: false, leak };
 }
 
-/** Limit for the effort of a search whose size nobody has chosen, in about as many commands. */
+/** Default size of the search for bugs, in about the number of Redis commands. */
 const usualWork = 150_000;
 
 export async function simulate(request: SimulationRequest): Promise<Simulated> {
@@ -84,14 +88,14 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
     if (request.hasCosts === true) extras.costs = await runner.costs();
     search = new Search(runner, optionsOf(request));
     await (request.story === undefined ? search.run() : search.playOne(request.story));
-    // The jobs of a broken lock often do not come to an end.
+    // The leak test runs only if no bug was found, because jobs under a broken lock often never finish.
     const isSound = !search
       .result()
       .findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
     const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
     if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
   } catch (error) {
-    // An interrupted search keeps what it has found.
+    // Ignores the error if the search was aborted, so that the results so far are still returned.
     if (!signal.aborted) throw error;
   } finally {
     await runner?.close();
@@ -99,7 +103,7 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
   return simulatedOf(request, runner, search?.result() ?? nothingPlayed, extras);
 }
 
-/** Returns whether a lock breaks the same rule in a story as the lock for which the story was found. */
+/** Replays a test scenario in which another lock failed. Returns whether this lock fails in the same way. */
 export async function hasMistakeIn(
   strategy: StrategyPlan,
   { text, mistake }: NonNullable<LockFinding['story']>,
@@ -148,7 +152,7 @@ function simulatedOf(
   return { simulation, test: test && costs ? { ...test, costs } : test };
 }
 
-/** Returns why the faults that the user has chosen cannot have shown a mistake. Null if they can. */
+/** Returns why the faults chosen with `--fault` could not have revealed a bug, or null if they could. */
 function whyNoEffectIn(
   { strategy, asked, story }: SimulationRequest,
   { findings, coverage, stories }: SearchResult,
@@ -184,7 +188,10 @@ export function simulationOf(
   };
 }
 
-/** Throws an error with the reason if the lock cannot run in virtual time, or cannot have one of the troubles. */
+/**
+ * Throws if the lock cannot run in virtual time, or if a requested failover fault needs replicas that the lock does not
+ * have.
+ */
 export function checkSimulation(strategy: StrategyPlan, asked: readonly Trouble[]): void {
   const { label, backend } = strategy;
   const { kind } = strategy.topology;

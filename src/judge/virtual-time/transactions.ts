@@ -1,6 +1,6 @@
 /**
- * Keeps the commands of a transaction until its end. The real server then gets all of them at once, so that they use the
- * virtual time of `EXEC`, and no real connection stays in a transaction.
+ * Buffers the commands of a Redis transaction, and sends them to the real server together with `EXEC`. This way they
+ * all run at the virtual time of `EXEC`, and no real connection stays inside a transaction.
  */
 import type { Commands } from './resp.js';
 import type { ServerConnection } from './server-connection.js';
@@ -8,13 +8,16 @@ import type { ServerConnection } from './server-connection.js';
 const queued = '+QUEUED\r\n';
 
 export class Transactions {
-  /** The commands that the server accepts in a transaction, by their name and number of words. */
+  /** Caches which commands the server accepts inside a transaction, by command name and argument count. */
   readonly #accepted = new Set<string>();
 
-  /** `tryOut`: returns what the server answers to a command in a transaction, without executing it. */
+  /** @param tryOut Returns the server's reply to queueing a command in a transaction, without executing the command. */
   constructor(private readonly tryOut: (words: readonly string[]) => string) {}
 
-  /** Returns the answer to each command. `send` executes commands, and returns the answer to the last one. */
+  /**
+   * Returns one reply per command, and buffers the commands that belong to a transaction.
+   * @param send Executes commands on the real server, and returns the reply to the last one.
+   */
   execute(connection: ServerConnection, commands: Commands, send: (commands: Commands) => string): readonly string[] {
     return commands.map((words) => {
       const { transaction } = connection;

@@ -13,13 +13,16 @@ import { SimSocket } from './sim-socket.js';
 import { installTimers } from './virtual-timers.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** Greater than all process IDs of Linux, so that a lock cannot send a signal to a real process. */
+/**
+ * Base of the simulated process IDs. It is above Linux's maximum PID, so that a lock cannot signal a real process with
+ * its own ID.
+ */
 const firstPid = 5_000_000;
-/** Limit for the readings of the clock between two events. */
+/** Number of clock reads without a simulated event in between at which the code counts as stuck in a busy loop. */
 const mostReadings = 500_000;
 const machineUptimeSeconds = 86_400;
 
-/** The original functions, for code that does not belong to the simulation. */
+/** The unpatched timers, clocks and random generator, for code that runs outside the simulation. */
 export const real = {
   setImmediate,
   setTimeout,
@@ -31,13 +34,19 @@ export const real = {
 export interface VirtualWorld {
   readonly time: VirtualTime;
   random(): number;
-  /** Like `random`, but for tokens. Some packages get the bytes for many tokens at once, and this must not change a story. */
+  /**
+   * A separate random generator for crypto bytes and UUIDs. Some packages fetch bytes for many tokens at once, and this
+   * must not shift the other random numbers of the simulation.
+   */
   tokenRandom(): number;
   /** Opens a connection. Throws if the address cannot be simulated. */
   connect(address: string): SimSocket;
-  /** Ends the simulation. `what`: for example, "a lock that starts threads". */
+  /**
+   * Aborts the simulation, because the lock does something that cannot be simulated.
+   * @param what Describes the lock, for example "a lock that starts threads".
+   */
   readonly refuse: (what: string) => never;
-  /** Ends the process whose code is running. */
+  /** Crashes the simulated process whose code is currently running. */
   crash(error: Error): void;
 }
 
@@ -72,7 +81,10 @@ export function installVirtualGlobals(globals: Replacements, world: VirtualWorld
   });
 }
 
-/** Gives each process its own ID and host name, because many locks make their tokens from them. It can end alone. */
+/**
+ * Gives each simulated process its own PID and host name, because many locks build their tokens from them. Also makes
+ * `process.exit` end only the simulated process.
+ */
 function installProcess(globals: Replacements, world: VirtualWorld): void {
   const { time } = world;
   const { pid } = process;
@@ -91,7 +103,10 @@ function installProcess(globals: Replacements, world: VirtualWorld): void {
   globals.replace(builtin('node:os'), { hostname: () => `app-${time.current?.number ?? 0}` });
 }
 
-/** Returns a function that reads the virtual time. It refuses a loop that waits for the clock, which stands still then. */
+/**
+ * Returns a function that reads the virtual time. That function throws if it detects a busy-wait loop, because virtual
+ * time does not advance while code runs.
+ */
 function clockOf({ time, refuse }: VirtualWorld): () => number {
   let [step, readings] = [0, 0];
   return () => {
@@ -172,7 +187,7 @@ function installRandom(globals: Replacements, { random, tokenRandom, time }: Vir
   };
   const randomInt = (min: number, max?: number | Callback, done?: unknown): number | undefined => {
     const [low, high] = typeof max === 'number' ? [min, max] : [0, min];
-    // Throws the errors of Node for wrong limits.
+    // Calls the real function only so that invalid bounds throw the usual Node.js error.
     realRandomInt(low, high);
     const value = low + Math.floor(random() * (high - low));
     const callback = typeof max === 'function' ? max : done;

@@ -1,4 +1,4 @@
-/** Redis servers in virtual time, and the processes that play stories with them. */
+/** Starts and manages the child processes and the Redis servers that run simulations. */
 import { RequestChild } from '../../base/child-process.js';
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import { serverVariables } from '../../base/user-code/server-variables.js';
@@ -22,24 +22,30 @@ import { shareCore } from './shared-core.js';
 import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
 
-/** Ends a lock that never returns. Stories have limits of their own, which do not depend on the machine. */
+/**
+ * Real-time timeout for a request to the child process, in case the lock hangs. Ordinary simulations end earlier, at an
+ * event limit that does not depend on the machine.
+ */
 const limitMs = (): number => 180_000 + loadLimitMs();
 const storiesPerGroup = 25;
-/** Up to 25 processes with several connections each. */
+/**
+ * Connection limit per server for cost and load measurements, which use up to 25 simulated processes with several
+ * connections each.
+ */
 const connectionsOfCosts = 100;
 
 export interface VirtualSetup {
   readonly strategy: StrategyPlan;
   readonly signal: AbortSignal;
-  /** Default: none */
+  /** Whether late grants and late writes count as failures of the lock. Default: neither counts */
   readonly strict?: StrictRules;
-  /** Number of processes that play at the same time, each with its own servers. Default: 1 */
+  /** Number of child processes that simulate in parallel, each with its own servers. Default: 1 */
   readonly cores?: number;
-  /** See `startVirtualServers`. Default: false */
+  /** Whether to start the servers with a preloaded library that sets their clock. Default: false */
   readonly hasPreloadedClock?: boolean;
 }
 
-/** One process that plays stories, with its servers. */
+/** One child process that runs simulations, together with its Redis servers. */
 class Seat {
   known: Knowledge | null = null;
   clients: Readonly<Record<string, string>> = {};
@@ -51,7 +57,10 @@ class Seat {
     readonly running: VirtualServers,
   ) {}
 
-  /** Returns the process, and starts it if there is none. `connections`: see `RunnerSetup`. */
+  /**
+   * Returns the child process, and starts it if necessary.
+   * @param connections Maximum number of client connections to each server.
+   */
   async process(
     connections?: number,
     strategy = this.setup.strategy,
@@ -61,7 +70,7 @@ class Seat {
     if (this.#child !== null) return this.#child;
     const { servers, pids } = this.running;
     const variables = serverVariables(strategy.env ?? [], strategy.topology, virtualUrls(servers.length));
-    // Stories have no TLS, and Node.js would read all certificates at its start.
+    // Clears NODE_EXTRA_CA_CERTS, because loading certificates slows down the start and simulations do not use TLS.
     const env = { ...process.env, ...variables, TZ: 'UTC', NODE_EXTRA_CA_CERTS: '' };
     const main = new URL('./runner-main.js', import.meta.url);
     const child = (this.#child = new RequestChild<RunnerRequest, RunnerAnswer>('the simulation', main, {
@@ -111,9 +120,9 @@ export class VirtualRunner implements Runner {
     signal.addEventListener('abort', this.#stop);
   }
 
-  /** Finds out how the lock works. Throws if it does not work at all, or not in virtual time. */
+  /** Starts the servers and detects how the lock behaves. Throws if the lock does not work or cannot be simulated. */
   static async open(setup: VirtualSetup): Promise<VirtualRunner> {
-    // A replica is a server of its own, because the simulation repeats the changes there by itself.
+    // Replicas are started as independent servers, because the simulation replays the primary's writes on them itself.
     const { nodes, replicas } = setup.strategy.topology;
     const runner = new VirtualRunner([], setup.signal, setup.strategy);
     try {
@@ -165,7 +174,10 @@ export class VirtualRunner implements Runner {
     return (await (await this.#first.process()).ask({ kind: 'tell', story }, limitMs(), 'told')).telling;
   }
 
-  /** Uses a new process, so that the figures do not depend on earlier stories. */
+  /**
+   * Measures the lock's round trips, commands and waiting times. Uses a new child process, so that earlier simulations
+   * cannot affect the result.
+   */
   async costs(): Promise<Costs> {
     await this.#first.endProcess();
     const child = await this.#first.process(connectionsOfCosts);
@@ -174,7 +186,10 @@ export class VirtualRunner implements Runner {
     return costs;
   }
 
-  /** Returns the reason if the jobs did not come to an end. Uses a new process, because a design gets its retry delay at the start. */
+  /**
+   * Simulates a workload. Returns the measurements, or an error message if the jobs did not finish. Uses a new child
+   * process, because a lock design's retry delay is fixed at startup.
+   */
   async load(trial: LoadTrial): Promise<LoadFigures | string> {
     const retry = { kind: 'uniform', minMs: trial.retryMs / 2, maxMs: 1.5 * trial.retryMs, limit: null } as const;
     await this.#first.endProcess();
@@ -184,13 +199,13 @@ export class VirtualRunner implements Runner {
     return figures;
   }
 
-  /** Returns none if the jobs did not come to an end. The stories show the reason. */
+  /** Returns the lock's resource leaks. Returns an empty list if the leak test did not finish. */
   async leaks(): Promise<readonly Leak[]> {
     const { leaks } = await (await this.#first.process()).ask({ kind: 'leaks' }, limitMs(), 'leaks');
     return typeof leaks === 'string' ? [] : leaks;
   }
 
-  /** Plays a story in which two workers want to collect the same bill. */
+  /** Runs the demonstration scenario in which two workers try to charge the same bill. */
   async pay(choice: PaymentChoice): Promise<PaymentStory> {
     return (await (await this.#first.process()).ask({ kind: 'pay', choice }, limitMs(), 'paid')).story;
   }

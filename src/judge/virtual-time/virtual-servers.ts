@@ -7,7 +7,10 @@ import { LockbenchError } from '../../contract/index.js';
 export interface VirtualServer {
   readonly host: string;
   readonly port: number;
-  /** File that sets the clock of the server. Null for an unchanged server. */
+  /**
+   * The file through which lockbench sets the server's clock. Null if the server runs without a preloaded clock
+   * library.
+   */
   readonly clockFile: ClockFile | null;
 }
 
@@ -18,7 +21,9 @@ export interface VirtualServers {
   close(): Promise<void>;
 }
 
-/** `hasPreloadedClock`: set to start servers whose real clock can be set. */
+/**
+ * @param hasPreloadedClock If true, starts the servers with a preloaded library that lets lockbench set their clock.
+ */
 export async function startVirtualServers(nodes: number, hasPreloadedClock = false): Promise<VirtualServers> {
   const hosts = new ServerHosts({
     kind: 'process',

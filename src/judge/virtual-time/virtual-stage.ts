@@ -1,4 +1,7 @@
-/** Plays one story in the virtual world, and reports to its director what the clients and the servers do. */
+/**
+ * The virtual-time environment for one test scenario. It applies faults, and reports the actions of clients and servers
+ * to a listener.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { whyNoLock } from '../../base/user-code/lock-file.js';
 import { seededRandom } from '../../base/random.js';
@@ -16,13 +19,13 @@ import { virtualUrls, type World } from './world.js';
 export interface StageSetup {
   readonly world: World;
   readonly story: StoryPlan;
-  /** Number of servers that decide about the lock. All others are replicas of the first one. */
+  /** Number of servers that grant the lock. Any further servers are replicas of the first one. */
   readonly deciding: number;
-  /** The keys to watch, for each lock name. */
+  /** The Redis key to observe for each lock name. Null if the lock has no fixed key. */
   readonly keys: readonly (string | null)[];
-  /** True to find out which client and which line sends each command. This takes time. */
+  /** Whether to record which client and which source line sends each command. This is slow. */
   readonly isTold: boolean;
-  /** Returns the lock file of a process. */
+  /** Loads the lock's module for a simulated process. */
   load(process: SimProcess): Promise<LockModule>;
 }
 
@@ -40,7 +43,7 @@ export class VirtualStage implements Stage {
   readonly #processes = new Map<number, SimProcess>();
   readonly #locks = new Map<number, ModuleLock>();
   readonly #networks: readonly Network[];
-  /** The lock names whose keys are watched. */
+  /** Indices of the lock names whose Redis keys are read after each command. */
   readonly #watched: readonly number[];
   #listener!: StageListener;
 
@@ -138,7 +141,8 @@ export class VirtualStage implements Stage {
         tokens: seededRandom(value, `${name} tokens ${number}`),
       });
     const open = async (): Promise<void> => {
-      // Loading has its own random numbers, so that a story is the same with new and with old copies of the lock file.
+      // Module loading uses a separate random seed, so that a cached module and a freshly loaded one give the same
+      // simulation.
       seed('load', 0);
       const module = await load(process);
       seed('story', story.seed);
@@ -151,7 +155,7 @@ export class VirtualStage implements Stage {
     world.time.schedule(0, process, () => void open().catch((error) => this.#listener.crashed(number, errorOf(error))));
   }
 
-  /** Returns the lock of a process. Undefined if the process has not opened it. */
+  /** Returns the lock instance of a simulated process, or undefined if the process has not created it yet. */
   lockOf(process: number): ModuleLock | undefined {
     return this.#locks.get(process);
   }

@@ -2,8 +2,8 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { noteProgress } from '../../base/user-code/endless-loops.js';
 
 /**
- * Events in virtual time. Each event belongs to a process of the simulation. While a process is paused, its events wait,
- * and the events of a dead process never happen.
+ * The event queue and the clock of the simulation. An event can belong to a simulated process. The events of a paused
+ * process are postponed, and those of a killed process are dropped.
  */
 
 export class SimProcess {
@@ -11,7 +11,7 @@ export class SimProcess {
   isDead = false;
   /** How much the clock of this process is ahead of the true time, in ms. */
   clockAheadMs = 0;
-  /** The random numbers of this process. Default: those of the world */
+  /** The random generators of this simulated process. Null if it uses the simulation's shared generators. */
   random: { readonly usual: () => number; readonly tokens: () => number } | null = null;
 
   constructor(readonly number: number) {}
@@ -20,7 +20,7 @@ export class SimProcess {
     return this.#pausedUntilMs;
   }
 
-  /** Lets the process stand still. A pause that begins earlier never becomes shorter. */
+  /** Pauses the simulated process until the virtual time `ms`. Never shortens a pause that is already in effect. */
   pauseUntil(ms: number): void {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, ms);
   }
@@ -30,56 +30,57 @@ export interface TimedEvent {
   atMs: number;
   /** When the event would have happened if its process had not been paused. */
   readonly dueMs: number;
-  /** Events at the same time happen in this order. */
+  /** Sequence number that breaks ties between events with the same time. */
   readonly order: number;
   readonly owner: SimProcess | null;
   readonly run: () => void;
   isCancelled: boolean;
 }
 
-/** A timer of the simulated code. */
+/** A `setTimeout`, `setInterval` or `setImmediate` timer that simulated code has started. */
 export interface WatchedTimer {
   readonly delayMs: number;
   /** Called each time that the timer runs its callback. */
   onEnd: (() => void) | null;
-  /** Returns the time in ms for which the timer stays. Infinity for an interval that is still running. */
+  /** Returns the timer's remaining lifetime in ms. Returns Infinity for an active interval. */
   lastsMs(): number;
 }
 
 export class VirtualTime {
   nowMs = 0;
-  /** The process whose code has run last. */
+  /** The simulated process whose code ran most recently. */
   latest: SimProcess | null = null;
-  /** Number of events that have happened. */
+  /** Number of simulated events that have run so far. */
   steps = 0;
   /** Receives the callback of each `setImmediate`, and returns the function that runs in its place. Default: none */
   wrapImmediate: ((run: () => void) => () => void) | null = null;
-  /** Receives each new timer. Default: none */
+  /** Hook that is called for each timer that simulated code creates. Default: none */
   onTimer: ((timer: WatchedTimer) => void) | null = null;
-  /** Knows the process of a callback also if something real, such as an import, happened in between. */
+  /** Tracks which simulated process owns the running code, even across real asynchronous work such as an import. */
   readonly #context = new AsyncLocalStorage<SimProcess | null>();
   #order = 0;
-  /** A binary heap, whose first event is the next one. */
+  /** The pending events, as a binary min-heap ordered by time. */
   #events: TimedEvent[] = [];
 
   get isIdle(): boolean {
     return this.#next() === undefined;
   }
 
-  /** The process whose code is running. Null for the server and the network. */
+  /** The simulated process whose code is running. Null while server or network code runs. */
   get current(): SimProcess | null {
     return this.#context.getStore() ?? null;
   }
 
-  /** Runs code that belongs to a process. */
+  /** Calls `run` as part of the given simulated process. Timers and sockets that it creates belong to that process. */
   runIn<T>(process: SimProcess | null, run: () => T): T {
     this.latest = process ?? this.latest;
     return this.#context.run(process, run);
   }
 
   /**
-   * Returns a function like `find`. In the callback of a `setImmediate`, it falls back on what `find` returned at the call of
-   * `setImmediate`. This finds the line behind a command of node-redis, which sends its commands from such a callback.
+   * Wraps `find` so that its result carries over into `setImmediate` callbacks. If `find` returns null in such a
+   * callback, the wrapper returns the result from when the callback was scheduled. This is needed to find the source
+   * line of a node-redis command, because node-redis writes its commands in `setImmediate`.
    */
   throughImmediates<T>(find: () => T | null): () => T | null {
     let starter: T | null = null;
@@ -108,12 +109,15 @@ export class VirtualTime {
     return this.scheduleAt(this.nowMs + delayMs, owner, run);
   }
 
-  /** Lets the code of the current process wait. */
+  /** Resolves after `ms` of virtual time. The wait is longer if the calling simulated process is paused. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => void this.schedule(ms, this.current, resolve));
   }
 
-  /** Events with the same time keep their order. With `schedule`, rounding could change it. */
+  /**
+   * Schedules an event at an absolute virtual time. Use this for events that must keep their order, because the
+   * relative delays of `schedule` can introduce rounding errors.
+   */
   scheduleAt(atMs: number, owner: SimProcess | null, run: () => void): TimedEvent {
     const order = (this.#order += 1);
     const dueMs = Math.max(this.nowMs, atMs);
@@ -126,7 +130,7 @@ export class VirtualTime {
     return this.#events.some(({ owner, isCancelled }) => owner === process && !isCancelled);
   }
 
-  /** Lets the next event of a process happen at once, if it would happen within `ms`. */
+  /** Moves the next event of a simulated process to the current time, if that event is due within `ms`. */
   hurry(process: SimProcess, ms: number): void {
     const own = this.#events.filter(
       ({ owner, isCancelled, atMs }) => owner === process && !isCancelled && atMs < this.nowMs + ms,
@@ -137,7 +141,7 @@ export class VirtualTime {
     this.schedule(0, process, next.run);
   }
 
-  /** True if an event happens before any more time passes. */
+  /** True if an event is due at the current virtual time. */
   get isAnyDue(): boolean {
     return (this.#next()?.atMs ?? Infinity) <= this.nowMs;
   }
@@ -199,7 +203,10 @@ export class VirtualTime {
   }
 }
 
-/** Events that waited for a paused process keep their order, so that answers arrive in the order in which they were sent. */
+/**
+ * Compares two events by time. Events that a pause has postponed keep their original order, so that replies are not
+ * reordered.
+ */
 function isBefore(one: TimedEvent, other: TimedEvent): boolean {
   return (one.atMs - other.atMs || one.dueMs - other.dueMs || one.order - other.order) < 0;
 }

@@ -17,7 +17,7 @@ const longestDelayMs = 2 ** 31 - 1;
 class VirtualTimer implements WatchedTimer {
   onEnd: (() => void) | null = null;
   readonly #id: number;
-  /** Keeps the stores of all `AsyncLocalStorage`s for the callback. */
+  /** Preserves the `AsyncLocalStorage` context for the timer's callback. */
   readonly #scope = new AsyncResource('Timeout');
   #event: TimedEvent;
   #hasRef = true;
@@ -63,7 +63,10 @@ class VirtualTimer implements WatchedTimer {
     return this.#hasRef;
   }
 
-  /** Some packages read this field of Node to find out whether a timer is over. */
+  /**
+   * Mimics an internal field of Node.js timers. Some packages read it to check whether a timer has fired or was
+   * cleared.
+   */
   get _destroyed(): boolean {
     return this.#isCleared || this.#isOver;
   }
@@ -92,7 +95,7 @@ class VirtualTimer implements WatchedTimer {
   }
 }
 
-/** The error with which Node ends a timer. The reason of the signal is only its cause. */
+/** Mimics the error that Node.js throws when a timer is aborted. The signal's reason becomes the error's `cause`. */
 class AbortError extends Error {
   override readonly name = 'AbortError';
   readonly code = 'ABORT_ERR';
@@ -123,8 +126,8 @@ export function installTimers(globals: Replacements, time: VirtualTime): void {
       );
       return timer;
     };
-  // Some packages, such as bluebird, run the callbacks of all processes in one `setImmediate`. It must therefore run also if
-  // the process that has started it is paused or dead.
+  // A `setImmediate` callback runs even if its simulated process is paused or killed. Some packages, such as bluebird,
+  // batch the callbacks of all simulated processes into one `setImmediate`.
   const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
     checkCallback(fn);
     const { current } = time;
@@ -147,7 +150,10 @@ export function installTimers(globals: Replacements, time: VirtualTime): void {
       }, ms);
       signal?.addEventListener('abort', abort, { once: true });
     });
-  /** Like in Node, the ticks go on while the loop is busy, and the loop gets the missed ones at once. */
+  /**
+   * Implements `setInterval` of `node:timers/promises`. As in Node.js, ticks that a busy consumer misses are delivered
+   * immediately afterwards.
+   */
   async function* ticks(ms: number, value?: unknown, { signal }: WaitOptions = {}): AsyncGenerator {
     let missed = 0;
     let wake = (): void => {};

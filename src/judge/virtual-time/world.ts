@@ -1,6 +1,6 @@
 /**
- * The world in which locks run in virtual time: a clock, a network and servers. Replaces the clocks and connections of this
- * process until it is closed.
+ * The simulated environment of a lock: a virtual clock, a network and servers. It replaces the clocks and sockets of
+ * this Node.js process until it is closed.
  */
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import { seededRandom, type Random } from '../../base/random.js';
@@ -18,7 +18,7 @@ import { VirtualTime, type SimProcess } from './virtual-time.js';
 
 const firstPort = 6379;
 
-/** Returns the addresses of the servers in all stories, so that a story does not depend on the real ports. */
+/** Returns the URLs of the simulated servers. They are fixed, so that results do not depend on the real ports. */
 export function virtualUrls(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => `redis://127.0.0.1:${firstPort + index}`);
 }
@@ -26,22 +26,24 @@ export function virtualUrls(count: number): readonly string[] {
 /** Runs all promise callbacks that are waiting. Node.js does the same between two timers. */
 const runCallbacks = (process as unknown as { readonly _tickCallback?: () => void })._tickCallback;
 
-/** Limit for the events at the end of a story, because a callback can always start another one. */
+/** Maximum number of events to run during cleanup, because callbacks can keep scheduling new ones forever. */
 const mostAtEnd = 1_000;
-/** Real work is usually done after this number of turns of the event loop. After that, the process sleeps between two turns. */
+/** Number of event loop turns to poll for pending real I/O without sleeping. After that, each turn sleeps for 1 ms. */
 const busyTurns = 200;
 
 export class World {
   readonly time = new VirtualTime();
   readonly globals = new ProcessGlobals(this.time);
   servers: readonly Network[] = [];
-  /** Returns a random number from 0 to 1, which depends only on the number of the story. */
+  /** Returns a random number from 0 to 1. The sequence depends only on the seed of the simulation. */
   random: () => number = real.random;
   onCrash: (process: SimProcess, error: unknown) => void = () => {};
-  /** Receives each new listener until the next `reset`. */
+  /** Hook that is called whenever an event listener is added. `reset` removes the hook. */
   onListener: OnListener | null = null;
   #refusal: LockbenchError | null = null;
-  /** True after the last event, when the connections are closed. Clients may complain about that. */
+  /**
+   * True once the simulation is closing its connections. Uncaught errors from Redis clients are ignored from then on.
+   */
   #hasEnded = false;
   #tokenRandom = real.random;
   readonly #replaced = new Replacements();
@@ -66,19 +68,19 @@ export class World {
     this.#replaced.publish();
   }
 
-  /** Gives the process its real clocks and connections back. */
+  /** Restores the real clocks, timers and sockets of Node.js. */
   close(): void {
     this.#replaced.undo();
     this.globals.close();
   }
 
-  /** Takes all further random choices from `random`. */
+  /** Sets the random generator from which the simulation draws all further random numbers. */
   seed(random: Random): void {
     this.random = random;
     this.#tokenRandom = seededRandom(random() * 2 ** 32, 'tokens');
   }
 
-  /** Begins again at time 0, with empty servers. */
+  /** Resets the simulation to virtual time 0, with empty servers. */
   reset(random: Random): void {
     for (const server of this.servers) server.close();
     for (const link of this.links) link.reset();
@@ -91,7 +93,7 @@ export class World {
     );
   }
 
-  /** Runs events until `isOver` returns true. Returns false if nothing happens any more. */
+  /** Runs simulated events until `isOver` returns true. Returns false if the event queue becomes empty first. */
   async run(isOver: () => boolean): Promise<boolean> {
     for (;;) {
       await this.#runEvents(() => this.#refusal !== null || isOver());
@@ -102,7 +104,7 @@ export class World {
     }
   }
 
-  /** Lets time pass until the promise is settled, and returns its result. */
+  /** Advances virtual time until the promise settles, and returns its result. */
   async settled<T>(work: Promise<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => void (isSettled = true);
@@ -129,31 +131,32 @@ export class World {
     throw this.#refusal;
   }
 
-  /** Closes all connections, and runs what is left at this moment. */
+  /** Ends the simulation: closes all connections, and runs the events that are already due. */
   async end(): Promise<void> {
     this.#hasEnded = true;
     for (const { sockets } of this.servers) for (const socket of sockets) socket.abort();
-    // Some packages note in a variable that a `setImmediate` is waiting, and would wait for it for ever in the next story.
+    // Runs pending `setImmediate` callbacks. Some packages set a flag while one is pending, and would hang in the next
+    // simulation if it never ran.
     let left = mostAtEnd;
     await this.#runEvents(() => !this.time.isAnyDue || (left -= 1) < 0);
     await this.#finishRealWork();
   }
 
   /**
-   * Call this function with errors that nobody has handled. They end an ordinary program. Returns false if no event of this
-   * world has caused the error.
+   * Handles an uncaught error by crashing the simulated process that ran last, as Node.js would crash a real one.
+   * Returns false if no simulated code has run yet.
    */
   crashed(error: unknown): boolean {
     if (this.#hasEnded) return true;
     const { latest } = this.time;
     if (latest === null) return false;
-    // The lock does something that cannot be simulated.
+    // A `LockbenchError` means that the lock did something that cannot be simulated.
     if (error instanceof LockbenchError) this.#refusal = error;
     if (!latest.isDead) this.onCrash(latest, error);
     return true;
   }
 
-  /** Runs events until there are none, or something real must happen first. */
+  /** Runs simulated events until the queue is empty, `isOver` returns true, or real I/O is pending. */
   #runEvents(isOver: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const playOn = (): void => {
@@ -161,7 +164,7 @@ export class World {
           runCallbacks?.();
           while (!isOver() && !this.#hasRealWork() && this.time.step()) runCallbacks?.();
         } catch (error) {
-          // The handlers of the process must see this error. The remaining events run after them.
+          // Rethrows, so that the `uncaughtException` handlers see the error. The remaining events run afterwards.
           real.setImmediate(playOn);
           throw error;
         }

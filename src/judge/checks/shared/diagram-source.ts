@@ -1,4 +1,4 @@
-/** Collects the events for a diagram that shows what clients and servers did with one lock, in the order of time. */
+/** Collects the events for a sequence diagram of what clients and servers did with one lock. */
 import type { History, Moment, CheckContext, TraceStep } from '../../../contract/index.js';
 import { releasedNs, sectionOf, type Overlap, type HoldingPeriod } from './overlaps.js';
 
@@ -10,7 +10,10 @@ export interface DiagramSpan {
   readonly contenders: readonly number[];
 }
 
-/** The recorded history of a run. `sections` reads only the grants that a diagram needs, instead of all grants. */
+/**
+ * The recorded data from which a diagram is drawn. The method `sections` reads only the lock grants in a given time
+ * range.
+ */
 export interface DiagramSource extends Omit<History, 'rows'> {
   sections(span: Omit<DiagramSpan, 'contenders'>): readonly HoldingPeriod[];
 }
@@ -45,7 +48,8 @@ export const answerNs = 20e6;
 export function findWrongRelease(story: DiagramSource, { inside, entering }: Overlap): HoldingPeriod | null {
   const isSame = (a: HoldingPeriod, b: HoldingPeriod): boolean =>
     a.contender === b.contender && a.enterNs === b.enterNs;
-  // The late release can belong to a much older grant. So the search also includes grants before the lease of `inside`.
+  // The late release can come from a much older holder, so the search starts one lease before the current holder got
+  // the lock.
   const untilNs = inside.validUntilNs === Infinity ? entering.enterNs : inside.validUntilNs;
   const before = story.sections({
     key: inside.key,
@@ -64,19 +68,16 @@ export function findWrongRelease(story: DiagramSource, { inside, entering }: Ove
 }
 
 /**
- * Each grant is recorded twice: in the list of grants, and in the trace of commands. The two times differ by at most
- * this value.
+ * Maximum difference between the two timestamps of one lock grant: one in the list of grants, and one in the command
+ * trace.
  */
 const linkLimitNs = 20e6;
-/**
- * Events that the diagram does not take from the trace of commands, because the list of grants contains them with more
- * precise times.
- */
+/** Events that the diagram takes from the list of lock grants, because the command trace has less precise times. */
 const describedByRows: ReadonlySet<string> = new Set(['granted', 'leaves', 'released']);
 
 /**
- * Returns the commands that the given contenders sent. The trace does not contain the name of the contender, so the
- * contender is found by the token of its lock.
+ * Returns the commands that the clients in the diagram sent. The command trace does not name the client, so each
+ * command is matched to its client by the lock token.
  */
 export function traceMoments(story: DiagramSource, context: CheckContext, scene: DiagramSpan): DiagramMoment[] {
   const steps = story.trace.filter((step) => step.atNs <= scene.toNs && isOfKey(step, scene.key));
@@ -95,8 +96,8 @@ export function traceMoments(story: DiagramSource, context: CheckContext, scene:
 }
 
 /**
- * Returns whether a command is about the lock with the given number. The last number in `key` is the number of the
- * lock. Commands without a number belong to all locks.
+ * Returns whether a traced command belongs to the lock with the given number. The lock number is the last number in the
+ * command's key. A key without a number matches every lock.
  */
 function isOfKey({ key }: TraceStep, number: number): boolean {
   const digits = /(\d+)\D*$/.exec(key);
@@ -136,8 +137,8 @@ function isGranted({ node, what }: TraceStep): boolean {
 }
 
 /**
- * Returns the lock token that the contender used in `section`. To find it, compares the time of `section` with the
- * times in `granted`. Returns null if no time is close enough.
+ * Returns the lock token that a client used while it held the lock. The token comes from the traced grant that is
+ * closest in time. Returns null if no traced grant is close enough.
  */
 function tokenOf(granted: readonly TraceStep[], context: CheckContext, section: HoldingPeriod): string | null {
   const worker = context.workerOf(section.contender);

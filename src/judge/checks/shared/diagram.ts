@@ -24,10 +24,7 @@ import { sinceOpeningMs, spanMs } from './verdict.js';
 const refusal = 'refused';
 const momentsLimit = 15;
 const contendersLimit = 4;
-/**
- * If a holder leaves the lock at almost the same time as its lease ends, the diagram shows one event instead of two.
- * This is the maximum difference between the two times.
- */
+/** If a holder stops within this time of the end of its lease, the diagram shows both as one event. */
 const sameTimeNs = 10_000;
 
 const operationWords: Readonly<Record<number, { readonly text: string; readonly answer: string }>> = {
@@ -36,7 +33,9 @@ const operationWords: Readonly<Record<number, { readonly text: string; readonly 
   [resourceOps.refusedRead]: { text: 'tries to read', answer: refusal },
   [resourceOps.refusedWrite]: { text: 'tries to write', answer: refusal },
 };
-/** The process that stores the protected data. It is not in the list of servers, so it has a number of its own. */
+/**
+ * The diagram column for the process that stores the protected data. Its index is -1, because it is not a lock server.
+ */
 const storage = { name: 'storage', node: -1 };
 
 export function overlapDiagram(story: DiagramSource, context: CheckContext, overlap: Overlap): Diagram {
@@ -128,9 +127,7 @@ function momentsOf(story: DiagramSource, context: CheckContext, scene: DiagramSp
   return moments.sort((a, b) => a.atNs - b.atNs);
 }
 
-/**
- * Selects the events to remove if a diagram has too many events. The first function selects the least important events.
- */
+/** Filters that select the events to drop from a diagram that is too long, the least important events first. */
 const importance: readonly ((moment: DiagramMoment) => boolean)[] = [
   ({ event, answers }) => event === 'step' && answers === undefined,
   ({ event }) => event === 'step',
@@ -165,8 +162,7 @@ function holderMoments(story: DiagramSource, scene: DiagramSpan): DiagramMoment[
     const moment = (atNs: number, event: Moment['event'], text = ''): DiagramMoment[] =>
       atNs < scene.fromNs || atNs > scene.toNs ? [] : [{ atNs, event, contender, text }];
     const endNs = releasedNs(section);
-    // The answer to a release may arrive shortly after the last event of the diagram. `answerNs` is the tolerance for
-    // such answers.
+    // A late release is also shown if its reply arrives shortly (`answerNs`) after the end of the diagram.
     const isReleasedLate = endNs > validUntilNs && endNs - leaveNs > lateReleaseNs && endNs <= scene.toNs + answerNs;
     const leavesWithLease = Math.abs(leaveNs - validUntilNs) < sameTimeNs;
     return [
@@ -191,7 +187,7 @@ function resourceMoments({ resource }: DiagramSource, scene: DiagramSpan): Diagr
   if (resource?.kind !== 'server') return [];
   const { rows } = resource;
   const moments: DiagramMoment[] = [];
-  // The answers of the storage are shown only if they differ.
+  // The diagram shows the storage's replies only if at least one of them is a refusal.
   const hasRefusals = rows.op.some((op) => operationWords[op].answer === refusal);
   for (let row = 0; row < rows.count; row += 1) {
     const [atNs, contender] = [rows.atNs[row], rows.contender[row]];

@@ -14,8 +14,8 @@ export interface Gap extends Span {
 }
 
 /**
- * A period in which a lock was free. The fields about waiting contenders are filled in later, because a wait is
- * recorded only when it ends.
+ * A period in which a lock was free. Its waiting clients are added afterwards, because a wait is recorded only when it
+ * ends.
  */
 interface FreeTime extends Gap {
   /** Time at which the first of the waiting contenders began to wait. Infinity if no waiting contender is known yet. */
@@ -37,8 +37,8 @@ export interface GapOptions {
 }
 
 /**
- * Maximum number of periods in memory in which a lock was free. If there are more, the oldest one is evaluated early,
- * even if not all of its waiting contenders are known yet.
+ * Maximum number of idle periods of locks to keep in memory. Above this limit, the oldest period is evaluated early,
+ * and some of its waiting clients may be missed.
  */
 const freeTimesLimit = 2 ** 18;
 /** Maximum difference between the recorded end of a wait and the recorded time of the grant that ended this wait. */
@@ -49,8 +49,8 @@ export class GapFinder {
   readonly ofKey = new Map<number, KeyGaps>();
   readonly #heldUntilNs: Float64Array;
   /**
-   * For each lock: waits that ended without a grant or took several attempts. All other waits are recorded together
-   * with the grant.
+   * For each lock, the waits that failed or needed several attempts. A wait that succeeded at its first attempt is part
+   * of the grant's record instead.
    */
   readonly #waits = new Map<number, Span[]>();
   /**
@@ -70,7 +70,7 @@ export class GapFinder {
     for (const { key, sinceNs, untilNs } of waits) append(this.#waits, key, { fromNs: sinceNs, toNs: untilNs });
   }
 
-  /** Adds grants to the search. The grants must be sorted by time. */
+  /** Processes the next block of lock grants. The grants must be sorted by time. */
   rows(rows: GrantRows): void {
     const { leastNs, windowNs } = this.options;
     for (let row = 0; row < rows.count; row += 1) {
@@ -87,7 +87,7 @@ export class GapFinder {
     }
   }
 
-  /** Finishes the search. Call this function after the last call of `rows`. */
+  /** Evaluates the remaining periods in which a lock was free. Call this after the last call of `rows`. */
   close(): void {
     for (; this.#oldest < this.#freeTimes.length; this.#oldest += 1) this.#evaluate(this.#freeTimes[this.#oldest]);
     for (const key of this.#waits.keys()) {
@@ -151,8 +151,8 @@ export class GapFinder {
  */
 const leastGapMs = 250;
 /**
- * Waits of about one lease are counted, because they show that a lock became free only when its lease ended. This is
- * the minimum length of such a wait, as a share of the lease.
+ * Minimum wait, as a share of the lease, that counts as waiting for a whole lease. Such a wait suggests that the lock
+ * expired instead of being released.
  */
 const leaseShare = 0.9;
 
@@ -207,8 +207,8 @@ function append<T>(lists: Map<number, T[]>, key: number, item: T): void {
 }
 
 /**
- * Returns the time at which the lock became free. If the holder crashed, this is the end of its lease. If this lease
- * never ends, returns the time of the grant, because nobody can use the lock any more.
+ * Returns the time at which a holder stopped using the lock. For a crashed holder, this is the end of its lease. If
+ * that lease never expires, returns the time of the grant, so that the blocked lock counts as unused.
  */
 function heldUntilNs(rows: GrantRows, row: number): number {
   const validUntilNs = rows.validUntilNs[row];

@@ -23,10 +23,7 @@ export interface Overlap {
   readonly inside: HoldingPeriod;
 }
 
-/**
- * A lease that was broken, because the lock was also granted to other contenders. `entered`: number of these other
- * grants.
- */
+/** A lease during which the lock was also granted to other clients. The field `entered` counts those other grants. */
 export interface BrokenLease extends Overlap {
   entered: number;
 }
@@ -48,13 +45,13 @@ export class OverlapSweep {
   readonly broken: BrokenLease[] = [];
   readonly overstayed: Overlap[] = [];
   /**
-   * Two holders for each lock: the one whose valid lease ends last, and the one that stops using the lock last. The
-   * constant `at` describes the order of the numbers.
+   * Two holders for each lock: the one that holds it longest with a valid lease, and the one that stops using it last.
+   * Each holder is stored as four numbers, at the offsets in the constant `at`.
    */
   readonly #inside: Float64Array;
   /**
-   * Contains a lock if its current lease was already broken, so that the lease is counted only once. The value is null
-   * if there are enough examples for the report.
+   * The locks whose current lease has already been counted as violated, with the example for the report. The example is
+   * null if the report already has enough examples.
    */
   readonly #brokenOf = new Map<number, BrokenLease | null>();
 
@@ -132,10 +129,7 @@ export class OverlapSweep {
   }
 }
 
-/**
- * Order of the numbers that describe one holder. Two holders with four numbers each fit into one cache line of the
- * processor.
- */
+/** Offsets of the four numbers that describe one lock holder. Two holders fit into one CPU cache line. */
 const at = { enterNs: 0, leaveNs: 1, validUntilNs: 2, contenderAndFlags: 3 } as const;
 const sectionFields = 4;
 const keyFields = 2 * sectionFields;

@@ -1,13 +1,13 @@
 /**
- * Finds a write that the storage refused, because its fencing token was too old. Reports show it, because it proves that
- * the tokens protect the data.
+ * Finds a write that the storage refused because its fencing token was too old. Reports show this write as proof that
+ * fencing protects the data.
  */
 import { resourceOps, type ResourceRows } from '../../../contract/index.js';
 
-/** Row numbers of two operations. */
+/** A storage operation that was refused, and the operation that caused the refusal. Both are row indices. */
 export interface Refusal {
   readonly refused: number;
-  /** The first operation of a later holder, whose newer fencing token is the reason. */
+  /** Row index of the first operation with a newer fencing token than the refused one. */
   readonly newer: number;
 }
 
@@ -21,7 +21,10 @@ export function findRefusal(rows: ResourceRows): Refusal | null {
   return firstOf(resourceOps.refusedWrite) ?? firstOf(resourceOps.refusedRead);
 }
 
-/** Prefers a write, because some storage does not look at the fencing tokens of reads. */
+/**
+ * Returns the row of an operation that preceded the refused one and had a newer fencing token. Prefers a write, because
+ * some storage ignores the tokens of reads.
+ */
 function newerOperation({ op, key, fence }: ResourceRows, refused: number): number | null {
   const firstOf = (wanted: number): number =>
     op

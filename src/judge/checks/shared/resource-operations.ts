@@ -20,8 +20,8 @@ import { type DiagramSource, beganNs } from './diagram-source.js';
 import { sinceOpeningMs } from './verdict.js';
 
 /**
- * Row numbers of two writes of the same value to the same item. This happens only if two holders work at the same time,
- * because each holder reads the item first and then writes a new value.
+ * Row indices of two writes of the same value to the same item. Each holder reads the item and writes a new value, so a
+ * repeated value means that two holders overlapped.
  */
 interface Repeated {
   readonly first: number;
@@ -31,7 +31,7 @@ interface Repeated {
 export interface WritesSeen {
   readonly accepted: number;
   readonly repeated: readonly Repeated[];
-  /** For each write: the row of the write before it to the same item. -1 if there is none. */
+  /** For each write, the row index of the previous write to the same item, or -1 if there is none. */
   readonly previous: Int32Array;
 }
 
@@ -72,8 +72,9 @@ function findRepeated(rows: ResourceRows): WritesSeen {
 }
 
 /**
- * Returns how often the protected data was damaged: the number of lost updates, or of values that were written twice. A late
- * write also makes all later holders repeat values, but they only continue from what they find, so they do not count.
+ * Returns how often the protected data was damaged: the number of lost updates, or of values written twice. After a
+ * stale write, later holders repeat values too. Those repeats are not counted, because the later holders behaved
+ * correctly.
  */
 export function countHarm(resource: ResourceHistory | null): number {
   if (resource === null) return 0;
@@ -134,8 +135,8 @@ interface GrantOf {
 }
 
 /**
- * Finds out when the holders of the given operations got the lock. An operation contains only the number of its grant,
- * so the grants of each contender are counted.
+ * Finds the period in which the lock was held for each of the given storage operations. An operation records only that
+ * it belongs to its client's nth grant, so this class counts the grants of each client.
  */
 export class SectionFinder {
   readonly found: HoldingPeriod[] = [];
@@ -176,9 +177,10 @@ export class EntryCounts {
 }
 
 /**
- * Creates a diagram of two conflicting operations, `a` and `b`. The diagram starts when the first of the two contenders
- * asks for the lock. `entries`: when the contenders had the lock, if this is known. `isShort`: whether to leave out the
- * other operations of the two contenders, and what the lock servers did.
+ * Creates a diagram of two conflicting storage operations. It starts when the first of the two clients requests the
+ * lock.
+ * @param entries The periods in which the two clients held the lock, if known.
+ * @param isShort If true, omits the clients' other operations and the commands to the lock servers.
  */
 export function diagramOfGrants(
   history: History,
@@ -211,7 +213,7 @@ export function diagramOfGrants(
       ...operations.map((row) => rows.atNs[row]),
     ),
     toNs: rows.atNs[to],
-    // The first holder is on the left.
+    // The client that used the storage first gets the left column.
     contenders: [...new Set(operations.map((row) => rows.contender[row]))],
   };
   return diagramOf(source, context, scene, otherGrants.size);

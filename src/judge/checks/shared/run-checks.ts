@@ -41,8 +41,8 @@ export function contextOf(
 }
 
 /**
- * Runs all checks on the recorded history of a run. Reads the history only once, because it can be very large. `onRows`
- * receives the number of rows that have been read so far.
+ * Runs all checks on the recorded data of a run. Reads the data only once, because it can be very large.
+ * @param onRows Progress callback. Receives the number of lock grants read so far.
  */
 export function judgeHistory(
   checks: readonly Check[],
@@ -62,8 +62,8 @@ export function judgeHistory(
 }
 
 /**
- * If a unique key let no work be done twice, it does not matter in which order clients used the storage. Without a lock,
- * clients that worked at the same time also broke no promise.
+ * Marks failed checks as harmless if a unique key in the storage prevented all duplicate work. This applies to late
+ * storage operations, and to overlapping clients if the design does not guarantee mutual exclusion.
  */
 function markHarmless(
   results: readonly CheckResult[],
@@ -77,8 +77,8 @@ function markHarmless(
 }
 
 /**
- * If something other than the lock may have caused an error, such as a suspended machine or another user of the
- * servers, the failed checks become undecided. The run then counts as invalid.
+ * Changes failed checks to 'undecided' if the cause may be external, such as a suspended machine or another user of the
+ * servers. The run then counts as invalid.
  */
 function excuseViolations(results: readonly CheckResult[], { disturbances, doubts, standstillMs }: History): Verdict[] {
   const [incident] = [...disturbances, ...[standstillEvidence(standstillMs) ?? []].flat(), ...doubts];
@@ -115,8 +115,8 @@ function requireEffectiveFaults(verdicts: Verdict[], { faults }: History): Verdi
 }
 
 /**
- * Combines the verdicts of all rounds into one verdict for each check: 'fail' if any round failed, or else 'undecided'
- * if any round was undecided. Adds up the violations.
+ * Merges the results of several measurement intervals into one result per check. The worst result wins: 'fail', then
+ * 'undecided', then 'pass'. The violations are summed.
  */
 export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdict[] {
   const byCheck = new Map<string, Verdict[]>();
@@ -133,11 +133,11 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
   });
 }
 
-/** If one of these checks does not pass, the results of the run cannot be trusted. */
+/** Checks of the measurement itself. If one of them does not pass, the results of the run cannot be trusted. */
 const validity = new Set(['assumptions', 'accounting']);
 /**
- * A failure of these checks always counts as an error. A failure of other checks counts only if the lock design
- * promises the checked property.
+ * Checks whose failure counts as a violation for every lock. Other checks count only if the lock design guarantees the
+ * checked property.
  */
 const alwaysJudged = new Set([
   'mutual-exclusion',
@@ -148,12 +148,12 @@ const alwaysJudged = new Set([
   'contiguity',
   'deadlock-freedom',
 ]);
-/** If an injected fault had no effect, these checks cannot pass. Their result is then 'undecided'. */
+/** Checks that report 'undecided' instead of 'pass' if an injected fault had no effect. */
 const safety = new Set([...alwaysJudged, 'fencing-order', 'validity-honoured']);
 
 /**
- * Returns whether the check tests mutual exclusion. Two checks do this. Do not add up their violations, because both
- * checks count the same events.
+ * Returns whether a result comes from one of the two mutual exclusion checks. Do not add up their violations, because
+ * both count the same events.
  */
 export function isExclusion({ check }: Pick<Verdict, 'check'>): boolean {
   return check === 'mutual-exclusion' || check === 'mutual-exclusion-recheck';
@@ -205,7 +205,7 @@ export function violationsOf({ verdicts }: Pick<RunResult, 'verdicts'>): number 
  */
 export function violationsOrUndecided(run: Pick<RunResult, 'verdicts' | 'faults'>): number | 'undecided' | null {
   const exclusion = run.verdicts.filter(isExclusion);
-  // Two clients at the same time count even if they did no harm.
+  // Violations of mutual exclusion count even if they damaged no data.
   const violations = Math.max(violationsOf(run), ...exclusion.map((verdict) => verdict.violations));
   if (violations > 0) return violations;
   if (exclusion.length === 0) return null;
@@ -229,7 +229,7 @@ export function heldTwice({
   const isOpen =
     exclusion.some(({ verdict }) => verdict === 'undecided') ||
     faults.some((one) => !one.effective) ||
-    // Even without a lock, no two clients worked at the same time.
+    // A control run without a lock showed no overlap either, so this run could not have detected one.
     detectionPower?.violationsPer1000 === 0;
   return isOpen ? 'not decided' : 'never';
 }

@@ -34,7 +34,9 @@ export function judgedIfComplete(
 }
 
 /**
- * Returns the verdict 'undecided'. `reason`: why the check could not decide. `seen`: other observations for the report.
+ * Returns the result of a check that could neither pass nor fail.
+ * @param reason Why the check could not decide.
+ * @param seen Other observations for the report.
  */
 export function undecided(check: string, claimed: boolean, reason: Evidence, seen: readonly Evidence[] = []): Verdict {
   return { check, verdict: 'undecided', claimed, violations: 0, samples: 0, evidence: [reason, ...seen] };
@@ -77,14 +79,14 @@ export function leaseEvidence(
 }
 
 /**
- * If a holder plans to use more than this share of its lease, even a small delay makes it exceed the lease. This is
- * then the fault of the holder.
+ * A holder that plans to use this share of its lease or more is to blame if it overruns the lease, because even a small
+ * delay is enough.
  */
 const riskyShare = 0.8;
 
 /**
- * If a holder worked for longer than its lease, returns a reason why the holder is not to blame, such as a slow
- * machine. Returns null if the holder is to blame, or if the run has faults.
+ * Returns an excuse for a holder that worked past the end of its lease, such as a slow machine. Returns null if the
+ * holder is to blame, or if the run has injected faults.
  */
 export function excuseForLateness(
   { faults }: Pick<History, 'faults'>,

@@ -1,4 +1,4 @@
-/** Lets processes do jobs with a lock in a virtual world without faults, and records what they send. */
+/** Runs jobs under a lock in a fault-free simulation, and records the Redis commands that the clients send. */
 import { relative } from 'node:path';
 import { seededRandom, type Random } from '../../../base/random.js';
 import { errorOf, packagesIn, placeIn } from '../../../base/user-code/user-code.js';
@@ -12,24 +12,30 @@ import { virtualUrls, type World } from '../world.js';
 export interface CostSetup {
   readonly world: World;
   readonly facts: LockFacts;
-  /** Returns the lock file of a process. */
+  /** Loads the lock's module for a simulated process. */
   load(process: SimProcess): Promise<LockModule>;
-  /** Makes `load` forget the copies of the lock file that it must not use again. `isClean`: all calls have returned. */
+  /**
+   * Discards cached copies of the lock's module that may contain leftover state.
+   * @param isClean True if all calls to the lock have returned.
+   */
   forget(isClean: boolean): void;
 }
 
 export interface Client {
   readonly process: SimProcess;
   readonly lock: ModuleLock;
-  /** For the choices of lockbench, which must not depend on how often the lock calls `Math.random()`. */
+  /**
+   * Random generator for lockbench's own delays. It is separate, so that the lock's calls to `Math.random()` do not
+   * affect them.
+   */
   readonly random: Random;
 }
 
 export interface Sent {
-  /** Time of the arrival at the server. */
+  /** Virtual time at which the command or connection reached the server. */
   readonly atMs: number;
   readonly process: SimProcess;
-  /** Null for a new connection. */
+  /** The command and its arguments. Null if this entry records a new connection. */
   readonly words: readonly string[] | null;
   readonly origin: Origin | null;
 }
@@ -44,26 +50,29 @@ export interface JobTimes {
 export interface JobOrder {
   readonly name: string;
   readonly jobMs: number;
-  /** Default: false */
+  /** Whether the job throws an error. Default: false */
   readonly fails?: boolean;
-  /** Default: 10 s */
+  /** Lease duration to request. Default: 10 s */
   readonly ttlMs?: number;
-  /** Mean delay before lockbench calls a lock again that has answered "busy". Default: `retryMs` */
+  /** Mean delay before retrying a lock that is busy. Default: 20 ms */
   readonly retryMs?: number;
 }
 
 export interface StageOptions {
   readonly seed: number;
-  /** By how many ms the delay of a message varies. Without it, commands that are sent together arrive together. Default: 0 */
+  /**
+   * Maximum random variation of the network delay, in ms. With 0, commands that are sent together arrive together.
+   * Default: 0
+   */
   readonly jitterMs?: number;
-  /** Limit for the events in virtual time. It is the same on every machine. */
+  /** Maximum number of simulated events. Unlike a timeout, this limit does not depend on the speed of the machine. */
   readonly mostEvents: number;
-  /** For each server. The last value is for all further servers. Default: `roundTripMs` */
+  /** Network round-trip time to each server. The last value applies to all remaining servers. Default: 1 ms */
   readonly roundTripsMs?: readonly number[];
 }
 
 export const roundTripMs = 1;
-/** Usual delay before lockbench calls a lock again that has answered "busy". */
+/** Default delay before retrying a lock that is busy. */
 export const retryMs = 20;
 const usualTtlMs = 10_000;
 const waitMs = 60_000;
@@ -71,9 +80,9 @@ const connectMs = 100;
 
 export class CostStage {
   readonly sent: Sent[] = [];
-  /** Set to find the line of the user's code for each command. This takes time. */
+  /** Whether to record which line of the user's code sends each command. This is slow. */
   isTraced = false;
-  /** Returns the line of the user's code that is running. Null without `isTraced`. */
+  /** Returns the line of the user's code that is running. Returns null if tracing (`isTraced`) is off. */
   readonly origin: () => Origin | null;
   #crash: string | null = null;
   #processes = 0;
@@ -104,7 +113,7 @@ export class CostStage {
     }
   }
 
-  /** Returns the result of `script`, or the reason why it did not come to its end. */
+  /** Runs `script` in a new simulation. Returns its result, or an error message if it did not finish. */
   static async play<T extends object>(
     setup: CostSetup,
     { seed, jitterMs = 0, mostEvents, roundTripsMs = [roundTripMs] }: StageOptions,
@@ -129,7 +138,7 @@ export class CostStage {
     return outcome;
   }
 
-  /** The servers that decide about the lock. */
+  /** The servers that grant the lock. Replicas are not included. */
   get servers(): readonly Network[] {
     return this.setup.world.servers.slice(0, this.setup.facts.servers);
   }
@@ -157,7 +166,7 @@ export class CostStage {
     return { process, lock, random: randomFor('client') };
   }
 
-  /** Asks for the lock until the client has done one job. */
+  /** Runs one job under the lock, and retries until the client gets the lock. Returns the timestamps of the job. */
   async job({ process, lock, random }: Client, job: JobOrder): Promise<JobTimes> {
     const { name, jobMs, fails = false, ttlMs = usualTtlMs, retryMs: pauseMs = retryMs } = job;
     const times = { askedMs: this.nowMs, enteredMs: Infinity, leftMs: Infinity };
@@ -170,7 +179,8 @@ export class CostStage {
         }),
       );
       if (times.enteredMs < Infinity) return { ...times, returnedMs: this.nowMs };
-      // A lock that stays after its job would need thousands of attempts.
+      // Retries less often if the lock stays held after its job, because the wait would otherwise take thousands of
+      // attempts.
       await this.sleep((0.5 + random()) * Math.max(pauseMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
     }
   }
@@ -187,7 +197,7 @@ function originOf(error: Error): Origin | null {
   return place && { file: relative('', place.file), line: place.line, packages: packagesIn(error) };
 }
 
-/** Returns the origin that occurs most often. */
+/** Returns the source location that occurs most often in the list. */
 export function usualOrigin(origins: readonly (Origin | null)[]): Origin | null {
   const groups = new Map<string, Origin[]>();
   for (const origin of origins) {

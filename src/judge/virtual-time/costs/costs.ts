@@ -1,4 +1,7 @@
-/** Counts what a lock costs: when it is free, when 8 clients want it, and when one client waits for a long time. */
+/**
+ * Measures the round trips, commands and waiting times of a lock in three cases: uncontended, with 8 competing clients,
+ * and with one client that waits for a long time.
+ */
 import { median } from '../../../base/statistics.js';
 import type { CostName, Costs, JobCommand, Origin } from '../../../contract/index.js';
 import { request } from '../resp.js';
@@ -7,11 +10,14 @@ import { findLeaks } from './leaks.js';
 
 type Values = Partial<Record<CostName, number>>;
 
-/** The load of `cost.wait`. The pause of a client after its job is random, and `thinkMs` is its mean. */
+/**
+ * The workload for measuring a contended lock. Each client pauses between jobs for a random time with the mean
+ * `thinkMs`.
+ */
 export const contention = { clients: 8, holdMs: 10, thinkMs: 120, jobsOfClient: 25 } as const;
 const seeds = 8;
 const mostEvents = 150_000;
-/** The first jobs load scripts and fill pools. */
+/** Number of initial jobs that are not measured, because they load Lua scripts and fill connection pools. */
 const warmUpJobs = 3;
 const freeJobs = 10;
 const longWaitMs = 2_000;
@@ -20,7 +26,10 @@ const name = 'the-lock';
 export async function measureCosts(setup: CostSetup): Promise<Costs> {
   const values: Partial<Record<CostName, number[]>> = {};
   let whyMissing: string | null = null;
-  /** Plays a script with each seed, and returns its first result. */
+  /**
+   * Runs a scenario once per random seed, and collects its measurements. Returns the first result, or null if a run
+   * fails.
+   */
   const measure = async <T extends { readonly values: Values }>(
     jitterMs: number,
     script: (stage: CostStage) => Promise<T>,
@@ -62,7 +71,7 @@ function between(sent: readonly Sent[], fromMs: number, untilMs: number): readon
   return sent.filter(({ atMs }) => atMs > fromMs && atMs <= untilMs);
 }
 
-/** Everything that is sent at the same moment needs only one round trip. */
+/** Returns the time of each round trip. Commands that reach the server at the same time count as one round trip. */
 function roundTripsOf(sent: readonly Sent[]): readonly number[] {
   return [...new Set(sent.map(({ atMs }) => atMs))];
 }
@@ -72,7 +81,7 @@ async function freeLock(stage: CostStage): Promise<{ values: Values; commands: r
   const jobs: (JobTimes & { readonly sent: readonly Sent[] })[] = [];
   for (let at = 0; at < warmUpJobs + freeJobs; at += 1) {
     const times = await stage.job(client, { name: stage.setup.facts.keptMs > 0 ? `${name}-${at}` : name, jobMs: 2 });
-    // A lock may release its key without waiting for the answer.
+    // Waits for commands that are still in flight, because a lock may send its release without awaiting the reply.
     await stage.sleep(20 * roundTripMs);
     if (at >= warmUpJobs) jobs.push({ ...times, sent: between(stage.sent, times.askedMs, stage.nowMs) });
   }
@@ -121,7 +130,8 @@ async function contended(stage: CostStage): Promise<{ values: Values }> {
     const { leftMs } = jobs[at]!;
     return jobs.slice(at + 1).some(({ askedMs }) => askedMs < leftMs) ? Math.max(0, enteredMs - leftMs) : [];
   });
-  // A client does not overtake another one that has asked at almost the same time.
+  // A job counts as overtaking only if a client that is still waiting requested the lock more than two round trips
+  // earlier.
   const overtakes = ({ askedMs }: JobTimes, at: number): boolean =>
     jobs.slice(at + 1).some((later) => later.askedMs < askedMs - 2 * roundTripMs);
   return {
@@ -149,7 +159,8 @@ async function longWait(stage: CostStage): Promise<{ values: Values; retry: Cost
   const times = roundTripsOf(sent);
   const gaps = times.slice(1).map((atMs, at) => atMs - times[at]! - roundTripMs);
   const long = gaps.filter((ms) => ms > 0.1);
-  // The first commands of a waiter follow each other without a pause, also if it then waits for a message.
+  // Estimates the retry delay: 0 for a busy loop, null if the client does not poll. A few commands without a pause are
+  // not a busy loop, because a client that waits for a notification also starts that way.
   const ms = long.length > 0 && gaps.length < 20 * long.length ? median(long) : gaps.length >= 20 ? 0 : null;
   const origin = (ms === 0 ? null : usualOrigin(pauses)) ?? usualOrigin(sent.slice(-100).map((one) => one.origin));
   return {

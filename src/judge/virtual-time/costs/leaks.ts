@@ -8,17 +8,23 @@ import { CostStage, usualOrigin, type CostSetup } from './cost-stage.js';
 type Kind = Leak['what'];
 type Counts = Readonly<Record<Kind, number>>;
 
-/** A timer or a key is no leak if it ends by itself within this time. */
+/** A timer or a Redis key that expires within this time does not count as a leak. */
 const hourMs = 3_600_000;
-/** After each part, the clients are idle for this time, so that pools shrink and timeouts end. */
+/** Idle time after each phase of the leak test, so that connection pools shrink and timeouts expire. */
 const idleMs = 65_000;
-/** In each round, two clients ask for the same lock. */
+/** Each iteration of the leak test runs two jobs, because two clients compete for the same lock. */
 const jobsOfRound = 2;
 const rounds = { quick: 5, long: 125 } as const;
-/** A simulated server has a limited number of connections. More than these are not needed for two clients. */
+/**
+ * Connection count above which the leak test checks for a leak early, before the simulated server runs out of
+ * connections. Two clients never need this many.
+ */
 const mostConnections = 18;
 
-/** Returns the number of keys that stay, and of their entries. */
+/**
+ * Lua script that counts the long-lived keys if its argument is 'keys'. Otherwise it counts their elements, except the
+ * first of each key.
+ */
 const countData = `local lengths = { list = 'llen', set = 'scard', zset = 'zcard', hash = 'hlen', stream = 'xlen' }
 local keys, entries = 0, 0
 for _, key in ipairs(redis.call('keys', '*')) do
@@ -31,14 +37,15 @@ end
 return ARGV[1] == 'keys' and keys or entries`;
 
 /**
- * Returns the leaks of a lock, or the reason why they are unknown. Many jobs follow only if a few have left something, or
- * with `isThorough`. They tell a leak from a cache with a limit.
+ * Returns the resource leaks of a lock, or an error message if the test did not finish. A short test runs first. If it
+ * finds growth, a long test follows to distinguish a leak from a bounded cache.
+ * @param isThorough If true, runs the long test even if the short one finds nothing.
  */
 export async function findLeaks(setup: CostSetup, isThorough: boolean): Promise<readonly Leak[] | string> {
   const quick = await leaksAfter(setup, rounds.quick, 20_000);
   if (typeof quick === 'string' || (quick.length === 0 && !isThorough)) return quick;
   const long = await leaksAfter(setup, rounds.long, 150_000);
-  // Leaked timers that go on ticking can use up the events.
+  // Falls back to the short test's result, because leaked interval timers can exhaust the event limit of the long test.
   return typeof long === 'string' ? quick : long;
 }
 
@@ -46,7 +53,10 @@ function leaksAfter(setup: CostSetup, count: number, mostEvents: number): Promis
   return CostStage.play(setup, { seed: 1, mostEvents }, (stage) => play(stage, new Census(stage), count));
 }
 
-/** Plays a warm-up, two parts with one lock name, and two parts with a new name for each round. */
+/**
+ * Runs the five phases of the leak test: a warm-up, two phases with a fixed lock name, and two with changing lock
+ * names.
+ */
 async function play(stage: CostStage, census: Census, count: number): Promise<readonly Leak[]> {
   const clients = [await stage.start(), await stage.start()];
   const { runsJobs } = stage.setup.facts;
@@ -73,20 +83,20 @@ async function play(stage: CostStage, census: Census, count: number): Promise<re
   }
   return (Object.keys(before) as Kind[]).flatMap((kind) => {
     const steady = (part: number): number => (growths[part]![kind] > 0 ? growths[part + 1]![kind] : 0);
-    // Data for each lock name, such as a counter of fencing tokens, is no leak.
+    // Redis data that grows with the number of lock names, such as fencing token counters, does not count as a leak.
     const growth = Math.max(steady(1), kind === 'keys' || kind === 'entries' ? 0 : steady(3));
     return growth > 0 ? census.leak(kind, growth / (count * jobsOfRound)) : [];
   });
 }
 
 interface Listened {
-  /** The number of listeners at the last count. Null before the first one. */
+  /** Number of event listeners when they were last counted. Null if they have not been counted yet. */
   counted: number | null;
   readonly events: Set<string | symbol>;
   readonly origins: (Origin | null)[];
 }
 
-/** Counts what the processes and the servers hold. */
+/** Counts the resources that a lock can leak: connections, listeners, timers, subscriptions and Redis data. */
 class Census {
   readonly #targets = new Map<EventEmitter | EventTarget, Listened>();
   #listeners = 0;
@@ -106,7 +116,7 @@ class Census {
     };
   }
 
-  /** The open connections to the server that has most of them. */
+  /** The highest number of open connections to any one server. */
   get connections(): number {
     return Math.max(...this.stage.servers.map(({ sockets }) => sockets.size));
   }
@@ -126,7 +136,10 @@ class Census {
     };
   }
 
-  /** Only objects that lived before the last count can have grown. Others, such as closed connections, may be garbage. */
+  /**
+   * Adds up the listeners that each event emitter has gained since the previous count. New emitters are skipped,
+   * because they may be short-lived, such as closed connections.
+   */
   #countListeners(): void {
     for (const [target, listened] of this.#targets) {
       const count = [...listened.events].reduce((sum, event) => sum + getEventListeners(target, event).length, 0);

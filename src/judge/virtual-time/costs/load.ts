@@ -1,15 +1,18 @@
-/** Plays the load of a user's system in virtual time. The servers take no time there, so only the lock and the network limit it. */
+/**
+ * Simulates a user's workload in virtual time. Servers execute commands instantly, so only the lock and the network
+ * limit the throughput.
+ */
 import { seededRandom } from '../../../base/random.js';
 import type { LoadFigures, LoadTrial } from '../../../contract/index.js';
 import { CostStage, type Client, type CostSetup } from './cost-stage.js';
 
-/** Further clients share these processes. */
+/** Maximum number of simulated processes. If there are more clients, they share processes. */
 const mostProcesses = 25;
 const mostEvents = 1_000_000;
 /** Round trip to a server on the same machine. */
 const localMs = 0.2;
 
-/** Returns the figures, or the reason why the jobs did not come to an end. */
+/** Returns the throughput and waiting times under the given load, or an error message if the jobs did not finish. */
 export function playLoad(setup: CostSetup, trial: LoadTrial): Promise<LoadFigures | string> {
   const roundTripsMs = (trial.load.latencyMs.length === 0 ? [0] : trial.load.latencyMs).map((ms) =>
     Math.max(ms, localMs),
@@ -35,7 +38,7 @@ async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> 
         thinkMs === undefined ? startMs + (1000 * at) / load.rateHz : stage.nowMs + thinkMs * (0.5 + client.random());
       if (dueMs > stage.nowMs) await stage.sleep(dueMs - stage.nowMs);
       const order = { name: names[at]!, jobMs: load.holdMs, ttlMs, retryMs };
-      // For the other clients, a job that never ends is the same as a crash.
+      // Simulates a crashed holder with a job that never ends.
       if (hasCrash && at === 0) return void stage.job(client, { ...order, jobMs: 1e9 });
       const { enteredMs } = await stage.job(client, order);
       waits.push(1000 * (enteredMs - dueMs));
@@ -46,7 +49,7 @@ async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> 
   await Promise.all(Array.from({ length: clients }, (_, at) => work(processes[at % processes.length]!)));
   const at = (values: readonly number[], share: number): number =>
     values.toSorted((a, b) => a - b)[Math.min(values.length - 1, Math.floor(share * values.length))]!;
-  // At the start no client waits, and at the end some have nothing left to do.
+  // Measures throughput over the middle 60 % of the jobs, to exclude the ramp-up and the ramp-down.
   const [from, until] = [0.2, 0.8];
   return {
     reachedHz: (1000 * (until - from) * entries.length) / (at(entries, until) - at(entries, from)),

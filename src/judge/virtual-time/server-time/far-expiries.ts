@@ -1,28 +1,32 @@
 /**
- * Virtual time on an unchanged server. Each expiry is stored far in the future, so the server never lets a key expire. A
- * sweep deletes the keys whose virtual time has come. Commands that know time run through Lua code that converts their times.
+ * Makes an unmodified Redis server follow virtual time. Each expiry is stored far in the future, so the server never
+ * expires a key itself. Instead, a cleanup script (the sweep) deletes keys that have expired in virtual time. Commands
+ * that set or read times run through Lua code that converts those times.
  */
 import { numberAt, request } from '../resp.js';
 import { commandScript, farMs, sweepScript, timedLibrary, timedScript } from './lua.js';
 import { needsPreloadedClock, type Ask, type ServerTime } from './server-time.js';
 
 const timedNames = /^(H?P?EXPIRE(AT|TIME)?|H?P?TTL|[HMP]?[SG]ETEX|SET|TIME|XADD|RESTORE)$/;
-/** These commands read times that the server keeps by its own clock. */
+/** Commands that depend on the server's real clock in a way that cannot be converted to virtual time. */
 const unsupportedNames = /^(XCLAIM|XAUTOCLAIM|XPENDING|XINFO|OBJECT|LASTSAVE|INCREX|GCRA)$/;
 const allDatabases = Array.from({ length: 16 }, (_, at) => String(at));
 
 export class FarExpiries implements ServerTime {
   readonly expiryCommand = 'PEXPIRETIME';
   #dueMs = Infinity;
-  /** The hash of each script with its prelude, by the user's text. Null if the script does not compile. */
+  /**
+   * Maps the source of a user's Lua script to the hash of its virtual-time version. Null if the script does not
+   * compile.
+   */
   readonly #hashes = new Map<string, string | null>();
-  /** The arity of commands that know time, as `COMMAND INFO` returns it. Null if the server does not have the command. */
+  /** Caches the arity of time-related commands, from `COMMAND INFO`. Null if the server does not have the command. */
   readonly #arities = new Map<string, number | null>();
   readonly #databases = new Set(['0']);
   #hasFieldExpiries = false;
-  /** True if a command since the last sweep may have set an expiry. */
+  /** True if a command may have set an expiry since expired keys were last deleted. */
   #isChanged = false;
-  /** The same for the commands that will follow the next sweep. */
+  /** True if a command that has been rewritten, but not sent yet, may set an expiry. */
   #willChange = false;
   #sweptMs = -1;
   #own = { command: '', sweep: '' };
@@ -93,14 +97,20 @@ export class FarExpiries implements ServerTime {
     return answer.startsWith('$') ? answer.split('\r\n')[1]! : null;
   }
 
-  /** A script can send each command whose name it contains in quotes. */
+  /**
+   * Scans a Lua script for the Redis commands that it may call. Every quoted word counts as a possible command name.
+   */
   #noticeCode(code: string): void {
     for (const [, name] of code.matchAll(/['"](\w+)['"]/g))
-      // "object" is a usual word in scripts.
+      // The word "object" is common in scripts, so it counts as the command OBJECT only if "idletime" also occurs.
       if (!/^object$/i.test(name!) || /idletime/i.test(code)) this.#notice(name!.toUpperCase(), null);
   }
 
-  /** Finds out what the sweep must look at. `words`: null if the arguments are unknown. */
+  /**
+   * Records which databases, and whether hash fields, must be checked for expiry because of a command. Throws if the
+   * command needs the server's real clock.
+   * @param words The command and its arguments, or null if the arguments are unknown.
+   */
   #notice(name: string, words: readonly string[] | null): void {
     const isClaim = name === 'XREADGROUP' && words?.some((word) => /^CLAIM$/i.test(word)) === true;
     if (isClaim || unsupportedNames.test(name)) throw needsPreloadedClock(`a lock that uses ${name}`);
@@ -109,7 +119,10 @@ export class FarExpiries implements ServerTime {
     for (const database of allDatabases) if (words?.includes(database) ?? true) this.#databases.add(database);
   }
 
-  /** Returns whether the server knows a command with this number of words. If not, its own error is the answer. */
+  /**
+   * Returns whether the server has the command and accepts this number of arguments. Invalid commands are sent
+   * unchanged, so that the client gets the server's own error.
+   */
   #fits(name: string, length: number): boolean {
     if (!this.#arities.has(name)) {
       const [, arity] = /\r\n:(-?\d+)\r\n/.exec(this.ask('COMMAND', 'INFO', name)) ?? [];

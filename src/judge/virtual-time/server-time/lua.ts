@@ -1,11 +1,11 @@
-/** The Lua code with which an unchanged server uses the virtual time. `far-expiries.ts` explains the idea. */
+/** Lua code that makes an unmodified Redis server follow virtual time. `far-expiries.ts` explains the method. */
 
-/** Each expiry is stored this number of ms later, which is about 95 years. */
+/** Offset in ms (about 95 years) that is added to every expiry, so that the server never expires a key itself. */
 export const farMs = 3e12;
 
 /**
- * Executes a command at the time `now` in µs. A command with wrong arguments goes to the server unchanged, so that it
- * gets the usual error.
+ * Lua function that executes a Redis command at the virtual time `now`, in µs. A command with invalid arguments is
+ * passed on unchanged, so that the server returns its usual error.
  */
 const timed = `local function timed(call, name, ...)
   local c = type(name) == 'string' and name:upper() or ''
@@ -81,8 +81,8 @@ const timed = `local function timed(call, name, ...)
 end`;
 
 /**
- * Replaces `redis.call` and `redis.pcall`. `begin` takes the time from the end of the arguments. While a library of
- * functions is loaded, no global but `redis` exists.
+ * Lua code that wraps `redis.call` and `redis.pcall` to use virtual time. Its function `begin` reads the virtual time
+ * from the last argument. The top level may use no global except `redis`, because no other exists during FUNCTION LOAD.
  */
 const replacement = `local lockbench, begin = {}
 do
@@ -110,7 +110,10 @@ do
 end
 local redis, server = lockbench, lockbench `;
 
-/** The prelude is one line, so that errors have the line numbers of the user's script. */
+/**
+ * Returns a function that prepends `prelude` to a Lua script. The prelude is joined into one line, so that error
+ * messages keep the line numbers of the user's script.
+ */
 function withPrelude(prelude: string): (text: string) => string {
   const line = prelude.replaceAll(/\n\s*/g, ' ');
   return (text) => text.replace(/^(#!.*\n)?/, (shebang) => shebang + line);
@@ -119,12 +122,12 @@ function withPrelude(prelude: string): (text: string) => string {
 export const timedScript = withPrelude(forScript);
 export const timedLibrary = withPrelude(forLibrary);
 
-/** Executes its arguments as a command. */
+/** Lua script that executes its arguments as one Redis command in virtual time. */
 export const commandScript = timedScript('return redis.pcall(unpack(ARGV))');
 
 /**
- * Deletes what has expired, and returns the next stored expiry, or -1. Arguments: the time as it is stored, 1 if fields
- * of hashes can expire, and the databases.
+ * Lua script that deletes expired keys and hash fields. Returns the next stored expiry, or -1 if there is none. Its
+ * arguments are the virtual time plus `farMs`, then 1 if hash fields can expire, then the database numbers.
  */
 export const sweepScript = `local now, soonest = tonumber(ARGV[1]), 2 ^ 53
 local function isOver(at)

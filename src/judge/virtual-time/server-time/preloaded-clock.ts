@@ -1,4 +1,7 @@
-/** Sets the real clock of a server, through a library that the server has loaded. Only for what `FarExpiries` cannot do. */
+/**
+ * Sets the clock of a Redis server through a preloaded library. This is the fallback for locks and servers that
+ * `FarExpiries` does not support.
+ */
 import { frozenClock, type ClockFile } from '../../../servers/preload/clock.js';
 import { LockbenchError } from '../../../contract/errors.js';
 import type { Ask, ServerTime } from './server-time.js';
@@ -15,7 +18,8 @@ export function preloadedClock(file: ClockFile, ask: Ask): ServerTime {
     setMs = nowMs;
     return '';
   };
-  // Some servers, such as Valkey 9, estimate the time between two readings of the clock. Leases would end too early or late.
+  // Verifies that the server follows the clock that is set. Some servers, such as Valkey 9, extrapolate the time
+  // between clock reads, so leases would expire too early or too late.
   for (const ms of [1_800_000_000_000, 1_800_000_003_456]) {
     prepare(ms);
     if (Math.floor(serverMs()) !== ms)

@@ -2,29 +2,41 @@
 import { LockbenchError } from '../../../contract/errors.js';
 
 export interface ServerTime {
-  /** Returns the request that the server must execute before its next commands. Empty if there is none. */
+  /**
+   * Returns a raw request that brings the server to the virtual time `nowMs`. It must run before the next commands.
+   * Empty if none is needed.
+   */
   prepare(nowMs: number): string;
-  /** Receives the answer to this request. */
+  /** Receives the server's reply to the request that `prepare` returned. */
   prepared(answer: string): void;
-  /** Returns a command that does on the real server what `words` does at this time. `script`: the text of its script. */
+  /**
+   * Rewrites a Redis command so that it behaves as if the server's clock showed `nowMs`.
+   * @param script Source of the Lua script that the command runs, if any.
+   */
   rewrite(words: readonly string[], nowMs: number, script: string | undefined): readonly string[];
-  /** The command that asks when a key expires. */
+  /** The Redis command that reads a key's expiry, such as PTTL. */
   readonly expiryCommand: string;
-  /** Returns the time that a key has left. `answer`: a positive answer to `expiryCommand`. */
+  /**
+   * Returns the remaining lifetime of a key in ms.
+   * @param answer The server's reply to `expiryCommand`, for a key that has an expiry.
+   */
   leftMs(answer: number, nowMs: number): number;
-  /** Returns a time before which no key expires. */
+  /** Returns the earliest virtual time at which a key may expire. */
   dueMs(): number;
   /** Call this method after the real server has lost its scripts. */
   forgetScripts(): void;
 }
 
-/** Sends a command to the real server as it is, and returns the answer. */
+/** Sends a command to the real server without converting its times, and returns the raw reply. */
 export type Ask = (...words: readonly (string | number)[]) => string;
 
 const preloadHint =
   'It can if lockbench may set the clock of the server, which needs Linux and a C compiler or libfaketime.';
 
-/** Returns the error for something that needs a server with a preloaded clock, such as "a lock that uses XCLAIM". */
+/**
+ * Returns the error for a lock that can be simulated only if lockbench can set the server's clock.
+ * @param what Describes the lock, for example "a lock that uses XCLAIM".
+ */
 export function needsPreloadedClock(what: string): LockbenchError {
   return new LockbenchError('BAD_PLAN', `${what} cannot run in virtual time on this machine`, preloadHint);
 }
