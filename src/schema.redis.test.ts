@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
-import { bench, makeTempFolder, removeTempFolders, runFolders } from './cli/testing.js';
+import { bench, makeTempFolder, processesLeftIn, removeTempFolders, runFolders } from './cli/testing.js';
 import type { CompareDocument } from './measure/compare/document.js';
 import { documentOf, generationsOf, still } from './measure/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
@@ -136,26 +136,23 @@ describe('the output', { timeout: 180_000 }, () => {
     [
       [
         'contestants and thresholds',
-        '--strategy none,single,setnx --repeat 2 --threshold acquire.p50<1s --threshold throughput>1',
+        '--strategy none,setnx --repeat 2 --threshold acquire.p50<1s --threshold throughput>1',
       ],
       ['a rate', '--strategy single --rate 100 --keys 20 --workload counter'],
       ['faults', '--strategy redlock --fault pause-holder@granted+100ms --workload inventory --ttl 300ms --trials 2'],
     ],
-    'of a run with %s matches its schema',
+    'of a run with %s matches its schema, and so do the stored files',
     async (_, args) => {
-      const options = args.split(' ');
-      const duration = args.includes('--fault') ? [] : short;
-      expect(problems('summary', await printed([...options, ...duration, '--format', 'json']))).toEqual([]);
+      const duration = args.includes('--fault') ? ['--duration', '2s', '--warmup', '100ms'] : short;
+      const { ended, room } = bench([...args.split(' '), ...duration, '--format', 'json']);
+      const { out, err } = await ended;
+      expect(out, err).not.toBe('');
+      expect(problems('summary', JSON.parse(out))).toEqual([]);
+      const [stored] = runFolders(room);
+      for (const name of ['plan', 'summary'])
+        expect(problems(name, JSON.parse(readFileSync(join(stored, `${name}.json`), 'utf8')))).toEqual([]);
     },
   );
-
-  it('in the folder of a run matches its schema', { tags: ['slow'] }, async () => {
-    const { ended, room } = bench(['--strategy', 'single', ...short]);
-    await ended;
-    const [stored] = runFolders(room);
-    for (const name of ['plan', 'summary'])
-      expect(problems(name, JSON.parse(readFileSync(join(stored, `${name}.json`), 'utf8')))).toEqual([]);
-  });
 
   it('of bench conform matches its schema', async () => {
     const args = [
@@ -211,11 +208,16 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
     expect(problems('compare', document)).toEqual([]);
   });
 
-  it('matches its schema if the comparison was interrupted', { tags: ['slow'] }, async () => {
+  it('keeps the measurements after Ctrl-C, has no verdict, and matches its schema', { tags: ['slow'] }, async () => {
     const running = bench('compare --baseline single --candidate setnx --format json'.split(' '));
     await running.says('part 1 of');
     running.kill('SIGINT');
-    await running.ended;
+    const { code, out } = await running.ended;
+    expect(code).toBe(130);
+    const output = JSON.parse(out) as CompareDocument;
+    expect(output).toMatchObject({ partial: true, verdict: 'invalid' });
+    expect(output.generations.length).toBeGreaterThan(0);
+    expect(await processesLeftIn(running.room)).toEqual([]);
     const [stored] = runFolders(running.room);
     const document = JSON.parse(readFileSync(join(stored, 'compare.json'), 'utf8')) as CompareDocument;
     expect([document.partial, document.exitCode]).toEqual([true, 130]);

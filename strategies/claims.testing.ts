@@ -6,8 +6,8 @@ import { missingClaims, listCases, type Contestant, type ConformCase } from '../
 import type { CaseResult, ContestantResult } from '../src/judge/conform/results.js';
 
 /**
- * Number of test cases that apply to each lock design. Without it, a case could stop to apply, and nobody would notice.
- * The key is the label of a contestant, or else the name of its design.
+ * Number of test cases that apply to each lock design. The tests fail if fewer cases apply.
+ * The key is the name of the design, with or without options.
  */
 const applicableCases: Readonly<Record<string, number>> = {
   etcd: 58,
@@ -29,7 +29,7 @@ const applicableCases: Readonly<Record<string, number>> = {
   'single-notify': 59,
   zookeeper: 46,
 };
-/** The limit for a new design: a lock with a lease on one server reaches it. */
+/** Minimum number of applicable test cases for a lock design that is not in `applicableCases`. */
 const usualCases = 50;
 
 /** Creates one vitest test for each conformance case that applies to a lock. */
@@ -62,7 +62,7 @@ export async function testClaims(contestants: readonly Contestant[], tags: strin
   });
 }
 
-/** Returns the reason if a case did not get to the lock, because its servers were too slow. Otherwise returns null. */
+/** Returns the error message if a test case could not connect to its servers. Otherwise returns null. */
 function whyNotStarted({ verdict, evidence }: CaseResult): string | null {
   return verdict === 'error' && evidence.includes('could not connect to the test servers') ? evidence : null;
 }

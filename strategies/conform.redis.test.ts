@@ -55,9 +55,20 @@ const contestants = [
 ];
 /** `npm test` runs only these two combinations of lock and Redis client, to save time. */
 const quick = ['redlock on ioredis', 'failover on node-redis'];
-const isQuick = ({ label, client }: Contestant): boolean => quick.includes(`${label} on ${client}`);
-await testClaims(contestants.filter(isQuick));
-await testClaims(
-  contestants.filter((one) => !isQuick(one)),
-  ['slow'],
-);
+/** `npm run test:rest` runs every other lock once, with the client that is named here. Default: ioredis. */
+const slowClients: Readonly<Record<string, ClientName>> = {
+  'single-notify': 'node-redis',
+  'redlock-fair': 'pipelined',
+  'failover-sentinel': 'pipelined',
+};
+
+function groupOf({ label, name, client }: Contestant): 'quick' | 'slow' | 'long' {
+  if (quick.includes(`${label} on ${client}`)) return 'quick';
+  if (quick.some((one) => one.startsWith(`${name} on `))) return 'long';
+  return client === (slowClients[name] ?? 'ioredis') ? 'slow' : 'long';
+}
+
+for (const group of ['quick', 'slow', 'long'] as const) {
+  const members = contestants.filter((one) => groupOf(one) === group);
+  await testClaims(members, group === 'quick' ? [] : [group]);
+}

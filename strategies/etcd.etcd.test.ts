@@ -11,7 +11,10 @@ import { testClaims } from './claims.testing.js';
 import design from './etcd.js';
 
 const { strategies } = resolvePlan({ strategy: 'etcd,etcd@nodes=1' }, await openCatalogue(), 0);
-if (runsEtcd) await testClaims(strategies, ['slow']);
+if (runsEtcd) {
+  await testClaims(strategies.slice(0, 1), ['slow']);
+  await testClaims(strategies.slice(1), ['long']);
+}
 
 const options = { timeout: 300, maxExtensions: 10 };
 const ttlMs = 1_000;

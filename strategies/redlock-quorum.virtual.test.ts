@@ -1,5 +1,6 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect } from 'vitest';
 import { noCancel } from '../src/base/cancel.js';
+import { eachCase } from '../src/base/slow.testing.js';
 import { inVirtualTime } from '../src/judge/virtual-time/virtual-bench.testing.js';
 import type { VirtualClients } from '../src/judge/virtual-time/virtual-clients.testing.js';
 
@@ -42,7 +43,7 @@ inVirtualTime('redlock', (bench) => {
     clients = null;
   }
 
-  it.each(sizes)('grants the lock of %i servers if and only if enough of them are free', async (nodes) => {
+  eachCase([3, 0], sizes, 'grants the lock of %i servers if and only if enough of them are free', async (nodes) => {
     const quorums = new Map([
       ['majority', Math.floor(nodes / 2) + 1],
       ['all', nodes],

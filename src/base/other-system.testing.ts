@@ -1,12 +1,13 @@
 /**
- * Makes Node on Linux look like another system, with `NODE_OPTIONS=--import=…`: /proc is hidden, and the platform is that in
- * the variable LOOKS_LIKE. Default: macOS. It is no test of a real Mac.
+ * Makes Node on Linux look like another operating system. Load it with `NODE_OPTIONS=--import=…`. It hides /proc,
+ * and sets `process.platform` to the environment variable LOOKS_LIKE. Default: darwin. This does not replace a test on
+ * a real Mac.
  */
 import childProcess, { type SpawnOptions } from 'node:child_process';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
-// Packages of the test runner choose their native parts by the platform.
+// Code in node_modules must see the real platform, because it uses the platform to choose native add-ons.
 const isOurs = (): boolean => !/node_modules/.test(new Error().stack!.split('\n')[3] ?? '');
 const platform = process.env['LOOKS_LIKE'] ?? 'darwin';
 const real = process.platform;

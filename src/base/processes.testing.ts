@@ -16,7 +16,7 @@ function outputOf(program: string, ...words: readonly string[]): { readonly pid:
   return { pid, lines: stdout.split('\n').filter(Boolean) };
 }
 
-/** Returns null if the process ends at this moment. */
+/** Returns the result of `read`, or null if it throws. Reading from /proc fails if the process has just ended. */
 function unlessEnded<T>(read: () => T): T | null {
   try {
     return read();
@@ -52,7 +52,7 @@ export function commandOf(pid: number): string {
   return runningProcesses().find((one) => one.pid === pid)?.command ?? '';
 }
 
-/** Returns the current folder of each process that this user may look at. */
+/** Returns the working directory of each process that this user may inspect, by process ID. */
 export function workingFolders(): ReadonlyMap<number, string> {
   const folders = new Map<number, string>();
   if (hasProc)

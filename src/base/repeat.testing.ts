@@ -6,7 +6,7 @@ import { TestRunner } from 'vitest';
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** The reason for each repetition. The closing lines of the tests print them. */
+    /** The reason for each repetition. The test reporter prints the reasons at the end. */
     repeatedBecause?: string[];
   }
 }

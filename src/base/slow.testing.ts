@@ -3,8 +3,8 @@ import { it, type TestOptions } from 'vitest';
 type Arguments<T> = T extends readonly [...infer All] ? [...All] : [T];
 
 /**
- * Like `it.each`, but for slow tests. `npm test` runs only the first `quick` cases, and `npm run test:rest` runs the
- * other cases. With `[quick, slow]`, it runs only the next `slow` cases, and `npm run test:long` runs the last ones.
+ * Like `it.each`, but adds tags. The first `quick` cases get no tag, the next `slow` cases get the tag `slow`, and the
+ * other cases get the tag `long`. If `counts` is one number, it is `quick`, and all other cases get the tag `slow`.
  */
 export function eachCase<const T>(
   counts: number | readonly [quick: number, slow: number],

@@ -66,7 +66,7 @@ describe('the interval of a mean', () => {
 
 describe('the clustered bootstrap', () => {
   eachCase(
-    1,
+    [1, 1],
     [
       ['usual noise', usual],
       ['six generations of six slices', { ...usual, generations: 6, slices: 6 }],

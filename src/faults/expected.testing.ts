@@ -14,12 +14,10 @@ export function missing({ needs }: Case): string {
 /** Faults that are also tested with the client library ioredis, because ioredis reconnects in its own way. */
 const alsoOnLibraries: readonly string[] = ['freeze', 'reset', 'restart'];
 
-/**
- * Marks a test case as slow if `npm test` should skip it. Only quick cases run in `npm test`, and only with the first
- * client library.
- */
-export function tagsOf({ quick }: Case, client: number): string[] {
-  return quick === true && client === 0 ? [] : ['slow'];
+/** Returns the vitest tags of a test case. `client`: the index of its client library in `clientsUnder`. */
+export function tagsOf({ quick, long }: Case, client: number): string[] {
+  if (long === true || client > 0) return ['long'];
+  return quick === true ? [] : ['slow'];
 }
 
 /**
@@ -85,6 +83,7 @@ const breaksOne = (fault: string): readonly Case[] => [
   },
   {
     says: 'does not break a lock that all nodes granted',
+    ...(fault === 'restart-empty' ? {} : { long: true }),
     plan: { strategy: 'redlock@quorum=all', fault: `${fault}:1@100ms` },
     fails: [null],
   },
@@ -112,6 +111,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break a lock that a replica has stored',
+      long: true,
       plan: { ...onRedisCluster, fault: 'cluster-failover@100ms,how=kill' },
       fails: [null],
       also: ([{ faults }]) => expect(faults[0].what).toContain(' stored the lock'),
@@ -177,6 +177,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'breaks the order of fencing tokens, but not the locks, if all servers lose their data',
+      long: true,
       // After a restart without data, fencing tokens start again at a low number, and each attempt to get a lock
       // increases them. Long retry delays (`retry`) keep the tokens low, so that the test can detect the error.
       plan: {
@@ -249,6 +250,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'also finds the lock of the paused client in PostgreSQL',
+      long: true,
       plan: {
         strategy: 'postgres',
         fault: 'pause-acquire@acquire-sent',
@@ -261,7 +263,8 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'also finds the lock of the paused client in ZooKeeper',
-      // A busy server can miss the first pause, or end a short session. The run has room for more pauses.
+      long: true,
+      // A busy server can miss the first pause, or end a short session. The run is long enough for more pauses.
       plan: {
         strategy: 'zookeeper',
         fault: 'pause-acquire@acquire-sent',
@@ -286,6 +289,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'leaves a lock without a lease to its holder',
+      long: true,
       plan: { strategy: 'postgres', fault: 'pause-before-write@checked', workload: 'payments' },
       fails: [null],
       needs: 'postgres',
@@ -402,6 +406,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break a lock that the promoted replica knows, if an operator starts the failover',
+      long: true,
       // The lease (`ttl`) is longer than the failover. Otherwise the lease would end before a second client could ask
       // the new primary for the lock.
       plan: {
@@ -429,12 +434,14 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break a lock that a replica knows',
+      long: true,
       // No limit of operations, because the old primary continues to grant locks until the failover.
       plan: { strategy: 'failover-sentinel@waitReplicas=1', fault: 'cut-one-way@100ms', duration: '9s' },
       fails: [null],
     },
     {
       says: 'blocks a lock that waits for the replicas if their confirmations are lost, but no other lock',
+      long: true,
       plan: {
         strategy: 'failover,failover@waitReplicas=all',
         fault: 'cut-one-way@100ms,from=replicas',
@@ -452,6 +459,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break a lock if the replicas save it to disk',
+      long: true,
       plan: {
         strategy: 'failover@waitReplicas=1',
         fault: 'promote-restarted@100ms',
@@ -470,6 +478,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break Redlock if the clocks are less than 1 % too slow',
+      long: true,
       plan: {
         strategy: 'redlock',
         fault: 'client-clock-drift@50ms,rate=0.995',
@@ -493,11 +502,13 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break locks that check the clock',
+      long: true,
       plan: { strategy: 'redlock', fault: 'slow-fsync@100ms,by=450ms', contenders: '1', duration: '2500ms' },
       fails: [null],
     },
     {
       says: 'does not break ZooKeeper',
+      long: true,
       // The lease (`ttl`) is much longer than the delay of each fsync, so that no session expires.
       plan: { strategy: 'zookeeper', fault: 'slow-fsync@100ms', ttl: '2s', duration: '1500ms' },
       fails: [null],
@@ -506,9 +517,15 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   ],
   'busy-script': [
     {
-      says: 'blocks a lock without expiry for ever, because its release was refused, but not a lock with a lease',
-      plan: { strategy: 'setnx,single', fault: 'busy-script@100ms', duration: '2800ms' },
-      fails: ['deadlock-freedom', null],
+      says: 'blocks a lock without expiry for ever, because its release was refused',
+      plan: { strategy: 'setnx', fault: 'busy-script@100ms', duration: '2800ms' },
+      fails: ['deadlock-freedom'],
+    },
+    {
+      says: 'does not block a lock with a lease',
+      long: true,
+      plan: { strategy: 'single', fault: 'busy-script@100ms', duration: '2800ms' },
+      fails: [null],
     },
   ],
   'script-flush': [

@@ -5,7 +5,7 @@ import { repeatIfMissed } from '../base/repeat.testing.js';
 import { bench, runFolders, type Ended } from '../cli/testing.js';
 import { exitCodes, type Result, type RunResult } from '../contract/index.js';
 
-/** Returns why a run is not valid, if a fault had no effect or lockbench stood still. Otherwise returns null. */
+/** Returns why a run is not valid, if a fault had no effect or the machine paused lockbench. Otherwise returns null. */
 export function whyMissed({ faults, verdicts }: RunResult): string | null {
   const missed = faults.find(({ effective }) => !effective);
   if (missed !== undefined) return `the fault ${missed.name} had no effect: ${missed.whyNoEffect}`;
@@ -14,12 +14,12 @@ export function whyMissed({ faults, verdicts }: RunResult): string | null {
   return stoodStill ? 'lockbench stood still' : null;
 }
 
-/** Like `whyMissed`, for all locks. Returns null if the result is valid, or if any lock was blamed. */
+/** Like `whyMissed`, for all locks of a result. Returns null unless the exit code says that the run is not valid. */
 export function whyAllMissed({ exitCode, runs }: Result): string | null {
   return exitCode === exitCodes.invalid ? (runs.map(whyMissed).find((why) => why !== null) ?? null) : null;
 }
 
-/** Runs the program, and runs it again if its stored result says that it tested nothing. */
+/** Runs the lockbench command. Repeats it if the run was not valid for one of the reasons in `whyMissed`. */
 export async function benchUntilHit(...args: Parameters<typeof bench>): Promise<Ended> {
   const run = async (): Promise<Ended & { readonly room: string }> => {
     const { ended, room } = bench(...args);

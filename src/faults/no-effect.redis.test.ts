@@ -40,7 +40,7 @@ it('a pause has no effect if its event does not happen', { tags: ['slow'] }, asy
   expectNothingProven(result, 'pause-holder', 'the event "granted" happened fewer than 100000 times');
 });
 
-it('a pause has no effect if the run ends before it is over', { tags: ['slow'] }, async () => {
+it('a pause has no effect if the run ends before it is over', { tags: ['long'] }, async () => {
   const result = await runPlan({ strategy: 'single', fault: 'pause-holder@granted+4200ms', duration: '600ms' });
   expectNothingProven(result, 'pause-holder', 'the run ended before the fault was complete');
 });

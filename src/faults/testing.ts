@@ -57,18 +57,20 @@ export interface Case {
   /** One entry for each strategy in `plan`: the name of the check that is expected to fail, or null if none is. */
   readonly fails: readonly (string | null)[];
   readonly needs?: 'postgres' | 'zookeeper';
-  /** Whether the case is fast enough for `npm test`. Other cases run only in `npm run test:rest`. */
+  /** Whether the case is fast enough for `npm test`. Other cases run in `npm run test:rest`. */
   readonly quick?: true;
+  /** Whether the case runs only in `npm run test:long`. Each fault needs at least one case without this flag. */
+  readonly long?: true;
   readonly also?: (runs: readonly RunResult[]) => void;
 }
 
-/** A fault that begins this much later than planned leaves too little of a short run to show its effect. */
+/** Maximum delay of a fault. After a longer delay, a short run can end before the fault has an effect. */
 const lateMs = 300;
 
-/** Returns the failed checks that blame a lock which the case expects to hold. */
+/** Returns the checks that failed, although the test case expects no failure (`expected` is null). */
 function falseAlarmsIn(run: RunResult, expected: string | null): string[] {
   if (expected !== null) return [];
-  // These checks also fail if lockbench stood still, or if it could not bring a server back. They blame no lock then.
+  // Ignores checks that failed only because the machine paused lockbench, or because a server did not restart.
   const excused = [
     ...(whyMissed({ ...run, faults: [] }) === null ? [] : ['assumptions']),
     ...(run.faults.some(isNotHealed) ? ['keys-left'] : []),
@@ -81,8 +83,8 @@ function isNotHealed({ whyNotHealed, unhealthy }: FaultRecord): boolean {
 }
 
 /**
- * Returns why a run of a case has to be repeated, or null if it counts. It always counts if it blames a correct lock, and
- * if its faults hit in time but the expected violation is missing.
+ * Returns why a test case must run again, or null if its result is final. A wrong result is always final: a check
+ * failed for a correct lock, or a fault was injected in time and the expected check did not fail.
  */
 export function whyCaseMissed(runs: readonly RunResult[], fails: Case['fails']): string | null {
   if (runs.some((run, i) => falseAlarmsIn(run, fails[i]).length > 0)) return null;

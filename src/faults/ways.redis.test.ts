@@ -20,7 +20,7 @@ describe.each(faults.filter(({ hits }) => hits !== 'servers').map(({ name }) => 
   },
 );
 
-it('does not say that a lock waits for its replicas if it is only never free', { tags: ['slow'] }, async () => {
+it('does not say that a lock waits for its replicas if it is only never free', { tags: ['long'] }, async () => {
   const alwaysTaken = { hold: '270ms', think: '0', retry: 'uniform:1ms-2ms', ttl: '12s', duration: '8s' };
   const { runs } = await runPlan({ strategy: 'failover-sentinel', fault: 'sentinel-failover@100ms', ...alwaysTaken });
   const [{ what, whyNoEffect }] = runs[0].faults;

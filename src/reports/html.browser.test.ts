@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, BrowserContextOptions, Locator, Page as Tab } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { eachCase } from '../base/slow.testing.js';
 import { latencyNames, type Result, type StoredHistograms } from '../contract/index.js';
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
@@ -217,11 +218,12 @@ describe('the HTML report in a browser', { tags: ['slow'], timeout: 180_000 }, (
     await context.close();
   });
 
-  it.each([
+  const screens = [
     ['a light screen', {}],
-    ['a dark screen', { colorScheme: 'dark' }],
     ['a phone', phone],
-  ] as const)('is accessible on %s, and fits', async (_, options) => {
+    ['a dark screen', { colorScheme: 'dark' }],
+  ] as const;
+  eachCase([0, 2], screens, 'is accessible on %s, and fits', async (_, options) => {
     for (const of of [plain, broken, study]) {
       const tab = await open(of, options);
       // Folded parts are checked too.

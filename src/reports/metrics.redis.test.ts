@@ -60,7 +60,7 @@ it.each([
   expectHonestMetrics((await measure({ strategy })).runs[0], unmeasured);
 });
 
-it('a program has a value for exactly the metrics that were measured', { tags: ['slow'] }, async () => {
+it('a program has a value for exactly the metrics that were measured', { tags: ['long'] }, async () => {
   const { runs } = await measure({ strategy: `exec:${process.execPath} ${program}`, keys: '1', duration: '3s' });
   expectHonestMetrics(runs[0], commandMetrics);
 });

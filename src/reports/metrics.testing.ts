@@ -12,7 +12,7 @@ const mayBeZero = /^(violations|starved|unknown|errors|handoffs|refused\..*|.*\.
 /** Metrics that need an option, or more samples than a short run has. */
 const mayBeMissing = /^(trialsViolated|(cost|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
-/** Checks all metrics of a run in its thresholds and its CSV report. `unmeasured`: the metrics that must have no value. */
+/** Checks that thresholds and the CSV report agree on each metric. `unmeasured`: metrics that must have no value. */
 export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[]): void {
   const { columns, rows } = csvTableOf(result([run]));
   for (const { name, unit, field = name } of metrics) {

@@ -1,4 +1,4 @@
-/** Returns what the advice for a missing server program must match on this system. On macOS, it is one command. */
+/** Returns the pattern for the installation hint that lockbench prints on this system if a server is not installed. */
 export function adviceHere(onLinux: RegExp): RegExp {
   return process.platform === 'darwin' ? /Install it, then try again: brew install/ : onLinux;
 }

@@ -11,7 +11,7 @@ export interface PrivateServers {
   close(): Promise<void>;
 }
 
-/** Starts servers with other settings than usual. `change` gets the usual program of each server. */
+/** Starts servers with custom settings. `change` gets the default start settings of a server, and returns new ones. */
 export async function changedServers(
   backend: BackendServers,
   topology: Topology,

@@ -36,6 +36,7 @@ const variants = peers.flatMap((peer) =>
     clientsOf(peer).map((client) => [`${peer.name} (${profile}) on ${client}`, peer, profile, client] as const),
   ),
 );
+type Variant = (typeof variants)[number];
 
 it('there are at least seven published libraries', () => expect(peers.length).toBeGreaterThanOrEqual(7));
 
@@ -43,7 +44,20 @@ it('every installed library has a known version', () => {
   for (const { name, library } of peers) expect(installedPackage(library!)?.version ?? name).not.toBe('unknown');
 });
 
-describe.each(variants)('%s', (_, peer, profile, client) => {
+/** One library for each Redis client is enough for the profile `pipelined`, because it changes only the client. */
+const alsoPipelined = ['redis-semaphore', 'simple-redis-mutex'];
+
+/** Returns whether `npm test` runs a variant. The other variants are tagged `long`. */
+function isQuick([, peer, profile, client]: Variant): boolean {
+  if (profile === 'tuned') return true;
+  return profile === 'pipelined' ? alsoPipelined.includes(peer.name) : client === clientsOf(peer)[0];
+}
+
+const others = variants.filter((variant) => !isQuick(variant));
+describe.each(variants.filter(isQuick))('%s', (...variant) => testVariant(variant));
+describe.each(others)('%s', { tags: ['long'] }, (...variant) => testVariant(variant));
+
+function testVariant([, peer, profile, client]: Variant): void {
   const opened: { session: LockSession; backend: BackendClient }[] = [];
   let keys = 0;
 
@@ -150,4 +164,4 @@ describe.each(variants)('%s', (_, peer, profile, client) => {
     expect(backend.meter.roundTrips - before.roundTrips).toBeLessThanOrEqual(cycles * each * asked);
     expect(backend.failures()).toEqual([]);
   });
-});
+}

@@ -21,7 +21,7 @@ const isMissing = findPythonPackages() === null || 'missing' in findZookeeper();
 
 describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () => {
   eachCase(
-    [0, 3],
+    [0, 2],
     [
       ['redis-py', []],
       ['kazoo,zookeeper', []],

@@ -20,8 +20,8 @@ function fieldsOf(value: unknown, path = '', fields: Fields = new Map()): Fields
 }
 
 /**
- * Returns the fields of an earlier document that are missing in a current one, or that have another type there. A null
- * and an empty list say nothing about the fields below them, because they depend on what happened in the run.
+ * Returns the fields of an earlier document that are missing in a current one, or that have another type there. Ignores
+ * the fields inside a value that is null or an empty list, because such values differ from run to run.
  */
 export function lostFields(earlier: unknown, current: unknown): string[] {
   const found = fieldsOf(current);

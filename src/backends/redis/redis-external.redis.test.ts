@@ -152,7 +152,7 @@ describe('a Redis Cluster with one shard', { timeout: 60_000, tags: ['slow'] }, 
     const prefix = /--key-prefix '(.*)'/.exec(refused.err)?.[1];
     expect([refused.code, prefix]).toEqual([2, 'lockbench:{slot}:']);
     for (const options of [
-      `--strategy single,single-fenced --key-prefix ${prefix}`,
+      `--strategy single-fenced --key-prefix ${prefix}`,
       '--strategy redlock-v5 --topology redis-cluster',
     ]) {
       const { code, err } = await run(endpoint, options);

@@ -27,12 +27,12 @@ function expectSums({ counters, rows }: Ended): void {
 }
 
 describe.each([
-  ['thread', []],
-  ['process', ['slow']],
-] as const)('in a %s', (isolate, tags) => {
+  ['thread', [], 'slow'],
+  ['process', ['slow'], 'long'],
+] as const)('in a %s', (isolate, tags, slowTag) => {
   it(
     'a holder is paused beyond its lease, together with its worker, but not the main thread',
-    { tags: ['slow'] },
+    { tags: [slowTag] },
     async () => {
       await start(isolate);
       let longestMs = 0;
@@ -81,7 +81,7 @@ describe.each([
     expect(flagged(ended.rows, rowFlags.releaseLost)).toHaveLength(1);
   });
 
-  it('a holder is paused before it reads the answer to its extension', { tags: ['slow'] }, async () => {
+  it('a holder is paused before it reads the answer to its extension', { tags: [slowTag] }, async () => {
     await start(isolate, { hold: '100ms', 'extend-every': '20ms', wait: '1s', holder: 'naive' });
     const caught = await run.contenders.affectAt(
       'extend-sent',
@@ -102,7 +102,7 @@ describe.each([
     expect(flagged(ended.rows, rowFlags.lossTold)).toEqual(flagged(ended.rows, rowFlags.lost));
   });
 
-  it('a holder is kept inside for a share of its lease, or until it is let go', { tags: ['slow'] }, async () => {
+  it('a holder is kept inside for a share of its lease, or until it is let go', { tags: [slowTag] }, async () => {
     await start(isolate, { ttl: '20s', hold: '0' });
     const keep = { kind: 'keep-inside', share: 0.01, mostMs: 60_000 } as const;
     const first = await run.contenders.affectAt('granted', 1, keep, eventTimeoutMs);
@@ -156,7 +156,7 @@ describe.each([
 
 describe.each(['ioredis', 'node-redis'] as const)('on %s', (client) => {
   eachCase(
-    client === 'ioredis' ? 1 : 0,
+    client === 'ioredis' ? [1, 0] : [0, 1],
     ['redlock', 'single', 'failover@waitReplicas=1'],
     '%s is paused after its SET commands were sent',
     async (strategy) => {
@@ -187,7 +187,7 @@ describe.each(['ioredis', 'node-redis'] as const)('on %s', (client) => {
 
 describe('a crash', () => {
   eachCase(
-    1,
+    [1, 0],
     ['granted', 'checked', 'extend-sent'] as const,
     'at %s leaves an unfinished record and a complete report',
     async (event) => {

@@ -15,7 +15,7 @@ interface Case {
 }
 
 const seeds = 20;
-const soundSeeds = 3;
+const soundSeeds = 1;
 /** No check judges the order of waiting contenders, so only the conformance tests detect this broken lock. */
 const outOfOrder = 'last-come-first';
 

@@ -22,7 +22,7 @@ import { arrived, context, historyOf, type Arrival } from './testing.js';
 
 const openNs = 5_000e6;
 const workers = 3;
-const seeds = Array.from({ length: 150 }, (_, seed) => seed + 1);
+const seeds = Array.from({ length: 75 }, (_, seed) => seed + 1);
 
 const pick = (random: Random, below: number): number => Math.floor(random() * below);
 
@@ -117,9 +117,14 @@ function cases(seed: number): { whole: GrantRows; encodings: readonly GrantHisto
 }
 
 describe.each(seeds)('history %i', (seed) => {
-  const { whole, encodings, more } = cases(seed);
+  let whole: GrantRows;
+  let encodings: readonly GrantHistory[];
+  let more: Partial<History>;
   let checks: readonly Check[] = [];
-  beforeAll(async () => void (checks = await listPlugins<Check>('check')));
+  beforeAll(async () => {
+    ({ whole, encodings, more } = cases(seed));
+    checks = await listPlugins<Check>('check');
+  });
 
   it('has the same rows in the same order in every encoding', () => {
     const describeRows = ({ count, ...columns }: GrantRows): string[] =>

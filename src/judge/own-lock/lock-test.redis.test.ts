@@ -108,7 +108,7 @@ describe('the test of a lock in real time', options, () => {
 
 describe('the test of a lock in virtual time', options, () => {
   eachCase(
-    [1, 1],
+    [1, 0],
     [
       ['job-not-awaited', jobs(`try { job(); } finally { await ${free}; }`)],
       [

@@ -1,4 +1,4 @@
-/** Conditions of benchmarks in virtual time: their options on the command line, and everything that goes wrong. */
+/** Scenarios for benchmarks with a simulated clock. Each one has command-line options and faults to inject. */
 import { seededRandom } from '../../base/random.js';
 import type { RawOptions } from '../../plan/options.js';
 import type { Delays } from './network.js';
@@ -6,7 +6,7 @@ import type { Delays } from './network.js';
 type RangeMs = readonly [least: number, most: number];
 
 interface ServerFault {
-  /** Index of the server. The count begins again after the last one. */
+  /** Index of the server. The index wraps around if there are fewer servers. */
   readonly server: number;
   /** `restart-empty`: the server loses its data. */
   readonly kind: 'restart' | 'restart-empty' | 'freeze';
@@ -23,7 +23,7 @@ export interface Conditions {
   /** Probability that a connection breaks before or after the server has executed a command. */
   readonly lostCommands?: number;
   readonly lostAnswers?: number;
-  /** Speed of the clock of each server. The list begins again after the last one. */
+  /** Speed of the clock of each server. The list repeats if there are more servers than entries. */
   readonly clockRates?: readonly number[];
   readonly serverFaults?: readonly ServerFault[];
   readonly flushScriptsEveryMs?: RangeMs;

@@ -17,7 +17,7 @@ const { calm, sharedUnderFaults, extendedUnderFaults, pauses, serverDown } = con
 const troubled = [sharedUnderFaults, extendedUnderFaults, pauses, serverDown];
 
 inVirtualTime('a run in virtual time', (bench) => {
-  eachCase(2, locks, 'repeats exactly: %s', async (lock) => {
+  eachCase([1, 1], locks, 'repeats exactly: %s', async (lock) => {
     for (const conditions of troubled) {
       const [first, second] = [await bench().run(lock, conditions, 1), await bench().run(lock, conditions, 1)];
       expect(first.commands.length).toBeGreaterThan(0);

@@ -80,7 +80,7 @@ export default ({ urls }) => {
 
 describe('a simulation', { timeout: 180_000 }, () => {
   eachCase(
-    [1, 4],
+    [1, 1],
     [
       [
         'imports, files and work in the thread pool',
@@ -159,13 +159,14 @@ describe('a simulation', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    [1, 3],
+    [1, 1],
     [
       [
         'overlap',
         'a plain DEL, in another database',
         { release: 'redis.del(key)', options: '{ db: 3, commandTimeout: 1000 }' },
       ],
+      ['wrong-unit', 'seconds for milliseconds', before('ttlMs *= 1000')],
       ['overlap', 'no key on the server', { acquire: 'return { key, token };' }],
       [
         'overlap',
@@ -176,7 +177,6 @@ describe('a simulation', { timeout: 180_000 }, () => {
           options: '{ commandTimeout: 1000, autoResendUnfulfilledCommands: false }',
         },
       ],
-      ['wrong-unit', 'seconds for milliseconds', before('ttlMs *= 1000')],
       [
         'lost-script',
         'a script that it loads only once',
@@ -293,7 +293,7 @@ export async function withLock(key, ttlMs, job) {
   });
 
   eachCase(
-    [0, 1],
+    [0, 0],
     [['pipelined'], ['node-redis'], ['ioredis']] as const,
     'plays the locks of lockbench with the client %s',
     async (client) => {
@@ -343,14 +343,14 @@ export default async () => {
     expect([released.runsCronJobsTwice, kept.runsCronJobsTwice]).toEqual([true, false]);
   });
 
-  eachCase(1, [['clock-jump'], ['flushall']] as const, 'breaks every lock with %s', async (fault) => {
+  eachCase([1, 0], [['clock-jump'], ['flushall']] as const, 'breaks every lock with %s', async (fault) => {
     const { found, message } = await simulateLock('single', { fault, stories });
     expect(found?.mistake, message).toBe('overlap');
     expect(found?.trouble).toBe(fault);
   });
 
   eachCase(
-    [1, 2],
+    [1, 0],
     [
       ['redlock', 'clock-jump', 'overlap'],
       ['redlock', 'delayed-restart', undefined],
@@ -438,7 +438,7 @@ export default async () => {
 
   const caught = (code: string): LockFile => before(`try { ${code} } catch {}`);
   eachCase(
-    0,
+    [0, 1],
     [
       ['starts other programs', { top: "(await import('node:child_process')).execSync('true');" }],
       ['starts threads', caught("new (await import('node:worker_threads')).Worker('', { eval: true })")],
@@ -456,7 +456,7 @@ export default async () => {
   );
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'await job()'],
       ['not-refused', `${take}; await job();`, 'its commands had not taken the lock'],
@@ -491,7 +491,7 @@ export default async () => {
     await expect(play(file)).rejects.toThrow(/not decided/);
   });
 
-  it('finds the packages of an app whose tsconfig.json has a baseUrl', { tags: ['slow'] }, async () => {
+  it('finds the packages of an app whose tsconfig.json has a baseUrl', { tags: ['long'] }, async () => {
     const app = join(folder, 'app');
     mkdirSync(join(app, 'node_modules', 'settings'), { recursive: true });
     writeFileSync(join(app, 'node_modules', 'settings', 'index.js'), 'exports.prefix = "shop:";');

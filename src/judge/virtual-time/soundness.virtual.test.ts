@@ -31,24 +31,21 @@ const designs: readonly (readonly [strategy: string, conditions: readonly Name[]
   ['setnx', [...faultless, 'overtime']],
   ['single-del', faultless],
 ];
+/** These locks share most of their code with `redlock` or `single`, so most of their conditions are tagged `long`. */
+const variants = /^(redlock.|single-(fenced|notify|fair)|failover)/;
 const seeds = 1;
 const randomSeeds = 8;
 
 inVirtualTime('a lock in virtual time', (bench) => {
   describe.each(designs)('%s', (strategy, names) => {
-    // The variants of Redlock share most of its code, and take the most time.
-    eachCase(
-      [1, /^redlock./.test(strategy) ? 3 : Infinity],
-      names.toReversed(),
-      'keeps its promises: %s',
-      async (name) => {
-        expect(await bench().sweep(strategy, conditionSets[name], seeds)).toEqual(new Map());
-      },
-    );
+    const slow = variants.test(strategy) ? 2 : Infinity;
+    eachCase([1, slow], names.toReversed(), 'keeps its promises: %s', async (name) => {
+      expect(await bench().sweep(strategy, conditionSets[name], seeds)).toEqual(new Map());
+    });
   });
 
   const complete = designs.filter(([, names]) => names.length > faultless.length + 1);
-  eachCase([1, 2], complete, '%s keeps its promises under random conditions', async (strategy) => {
+  eachCase([1, 0], complete, '%s keeps its promises under random conditions', async (strategy) => {
     for (let seed = 1; seed <= randomSeeds; seed += 1) {
       const { verdicts, isSettled } = await bench().run(strategy, randomConditions(seed), seed);
       // Not every client gets the lock, because the faults never end.

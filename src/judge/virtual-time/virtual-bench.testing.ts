@@ -26,8 +26,8 @@ export interface Outcome extends Recorded {
 }
 
 /**
- * The first seed with which each check has failed, and its evidence. The name `settles` stands for calls of the lock that
- * did not return.
+ * Maps the name of each failed check to its first failing seed and its evidence. The extra name `settles` means that a
+ * call such as `acquire` never returned.
  */
 export type Findings = ReadonlyMap<string, { readonly seed: number; readonly evidence: readonly Evidence[] }>;
 
@@ -91,7 +91,7 @@ export class VirtualBench {
     return VirtualClients.connect(world, planned);
   }
 
-  /** Also loads all modules, because they must not keep the clocks of the simulation. */
+  /** Resolves the options. Also loads the plug-ins now, because a module must not be loaded while timers are faked. */
   async #plan(raw: RawOptions, seed: number): Promise<Planned> {
     const options: RawOptions = { warmup: '0', isolate: 'thread', ...raw };
     const catalogue = await this.#catalogueFor(options);
@@ -120,8 +120,8 @@ export class VirtualBench {
 }
 
 /**
- * Describes tests in virtual time. `bench`
- * returns the servers, which are running only while the tests run.
+ * Like `describe`, but starts Redis servers with a simulated clock before the tests, and stops them afterwards. Call
+ * `bench` only inside a test or a hook.
  */
 export function inVirtualTime(title: string, tests: (bench: () => VirtualBench) => void): void {
   describe(title, { timeout: 180_000 }, () => {

@@ -10,9 +10,9 @@ import type { World } from './world.js';
 
 export interface VirtualClient {
   readonly session: LockSession;
-  /** Runs code that belongs to the process of this client. */
+  /** Runs `code` in the simulated process of this client. */
   in<T>(code: () => T): T;
-  /** Lets the process of this client stand still. */
+  /** Pauses the simulated process of this client. */
   pause(ms: number): void;
 }
 
@@ -65,7 +65,7 @@ export class VirtualClients {
     return this.world.time.nowMs;
   }
 
-  /** Lets time pass until the promise is settled, and returns its result. */
+  /** Advances the simulated clock until the promise is settled, and returns its result. */
   settled<T>(work: Promise<T>): Promise<T> {
     return this.world.settled(work);
   }

@@ -26,7 +26,7 @@ import { keysOn } from './network.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
 
-/** Not a folder, so the workers keep their records in memory. */
+/** A path that cannot be created. Workers keep their records in memory if they cannot write them to a file. */
 const nowhere = join(fileURLToPath(import.meta.url), 'records');
 
 export interface Planned {
@@ -45,9 +45,9 @@ export interface Recorded {
   readonly history: History;
   /** Like `history`, but with the fencing token of each grant in place of the protected data. */
   readonly withTokens: History;
-  /** All commands that the servers have got, with their times. */
+  /** All commands that the servers have received, with their times. */
   readonly commands: readonly string[];
-  /** True if every call of the lock has returned, and no release was left over. */
+  /** True if every call such as `acquire` has returned, and no release is pending. */
   readonly isSettled: boolean;
 }
 
@@ -170,7 +170,7 @@ export class VirtualRun {
     };
   }
 
-  /** Remembers the fencing tokens, because the memory that the lock protects here does not. */
+  /** Wraps `acquire` to record the fencing token of each grant, because the in-memory test data stores no tokens. */
   #recordTokens(connection: Connection): Connection {
     const { session } = connection;
     const acquire: LockSession['acquire'] = async (key, request) => {
@@ -228,7 +228,7 @@ export class VirtualRun {
     });
   }
 
-  /** `run`: returns how many ms it takes. */
+  /** Calls `run` repeatedly, with a random delay from `everyMs`. `run` returns extra ms for the next delay. */
   #again(everyMs: readonly [number, number], run: () => number): void {
     this.#later(everyMs, () => {
       const ms = run();
@@ -291,7 +291,7 @@ export class VirtualRun {
   }
 }
 
-/** Returns one read operation for each token, because the check of their order needs such a list. */
+/** Converts each fencing token to a read operation, because the check `fencing-order` takes operations as input. */
 function readsWith(tokens: readonly GrantedToken[]): ResourceRows {
   const keys = [...new Set(tokens.map(({ key }) => key))];
   return {

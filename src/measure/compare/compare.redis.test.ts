@@ -62,7 +62,7 @@ async function waitUntilAllEnded(room: string): Promise<void> {
 }
 
 describe('bench compare', { timeout: 180_000 }, () => {
-  it('counts fewer round trips if all nodes are asked at the same time', { tags: ['slow'] }, async () => {
+  it('counts fewer round trips if all nodes are asked at the same time', { tags: ['long'] }, async () => {
     const one = ['--contenders', '1', '--budget', '11s', '--seed', '1'];
     const { ended, room } = bench(compare('redlock@fanout=sequential', 'redlock', ...one));
     const document = json(await ended);
@@ -99,17 +99,6 @@ describe('bench compare', { timeout: 180_000 }, () => {
     changedSingle(room, wait5Ms);
     const document = await validComparison(room, 'candidate', skip);
     expect(document).toMatchObject({ verdict: 'improvement', exitCode: 0 });
-  });
-
-  it('keeps the measurements after Ctrl-C, but has no verdict', { tags: ['slow'] }, async () => {
-    const running = bench(['compare', '--baseline', 'single', '--candidate', 'single', '--format', 'json']);
-    await running.says('part 1 of');
-    running.kill('SIGINT');
-    const ended = await running.ended;
-    expect(ended.code).toBe(130);
-    expect(json(ended)).toMatchObject({ partial: true, verdict: 'invalid' });
-    expect(json(ended).generations.length).toBeGreaterThan(0);
-    await waitUntilAllEnded(running.room);
   });
 
   it('leaves no processes behind after SIGKILL', { tags: ['slow'] }, async () => {

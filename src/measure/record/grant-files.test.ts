@@ -1,5 +1,5 @@
 /** Tests the memory use. src/judge/checks/streaming.test.ts tests the order of the rows. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { Chunk, rowsPerChunk, type Row } from './chunks.js';
 import { findPlaces } from './chunk-places.js';
 import { openGrants } from './grant-files.js';
@@ -53,7 +53,11 @@ describe('a holder that stays inside during a whole long run', () => {
 });
 
 describe('late rows beyond the limit', () => {
-  it('are left out, and the history is reported as incomplete', { tags: ['slow'] }, () => {
+  it('are left out, and the history is reported as incomplete', () => {
+    // Lowers the limit, because sorting a million rows takes seconds.
+    const { limitRows } = LateRows;
+    onTestFinished(() => void Object.assign(LateRows, { limitRows }));
+    Object.assign(LateRows, { limitRows: 2 * rowsPerChunk });
     const count = LateRows.limitRows + 3 * rowsPerChunk;
     const backwards = fileOf(count, (n) => row(1e9 - n), 0);
     const { grants, cut } = openGrants([{ name: 'a', from: backwards }], () => {}, rowsPerChunk);

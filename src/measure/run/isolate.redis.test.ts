@@ -38,13 +38,15 @@ async function waitUntilAllEnded(run: Running): Promise<void> {
 }
 
 async function result(raw: RawOptions): Promise<Result> {
-  return runBenchmark(await planOf({ workload: 'hold', ...raw }), { out });
+  return runBenchmark(await planOf({ workload: 'hold', ...raw }), { out, control: false });
 }
 
 const failed = ({ runs }: Result): string[] =>
   runs[0].verdicts.filter(({ verdict }) => verdict === 'fail').map(({ check }) => check);
 
 describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeout: 180_000 }, (isolate) => {
+  const tag = isolate === 'thread' ? 'slow' : 'long';
+
   it('counts every operation', { tags: ['slow'] }, async () => {
     const ended = await result({ strategy: 'single', isolate, duration: '800ms', warmup: '100ms' });
     expect(ended).toMatchObject({ partial: false, exitCode: 0 });
@@ -70,13 +72,13 @@ describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeo
     expect(failed(ended)).not.toContain('accounting');
   });
 
-  it('starts operations at a given rate', { tags: ['slow'] }, async () => {
+  it('starts operations at a given rate', { tags: [tag] }, async () => {
     const ended = await result({ strategy: 'single', isolate, duration: '600ms', rate: '100' });
     expect(failed(ended)).toEqual([]);
     expect(ended.runs[0].attempts).toBeGreaterThan(2);
   });
 
-  it('ends the window after the given number of grants', { tags: ['slow'] }, async () => {
+  it('ends the window after the given number of grants', { tags: [tag] }, async () => {
     const { runs } = await result({ strategy: 'single', isolate, operations: '100', think: '5ms', hold: '1ms' });
     if (isolate === 'thread') expect(runs[0].grantsInWindow).toBe(100);
     // The run can exceed the limit of 100 locks a little, because worker processes report their counts with a delay.

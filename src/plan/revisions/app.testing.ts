@@ -81,7 +81,7 @@ export class App {
     this.#run('npm', ['install', '--offline', '--no-audit', '--no-fund', `./${packed}`]);
   }
 
-  /** Makes the commit of a change, and leaves the work tree there. */
+  /** Commits the named change on a new branch, and leaves this branch checked out. */
   change(name: ChangeName): void {
     this.git('checkout', '-b', name.replaceAll(' ', '-'), 'main');
     changes[name].make(this);

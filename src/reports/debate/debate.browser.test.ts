@@ -156,7 +156,7 @@ describe('the debate', { timeout: 300_000 }, () => {
   });
 
   const commands = new Map(Object.values(stories).map(({ verdict: { command }, paid }) => [command, paid]));
-  eachCase([0, 4], [...commands], 'is shown by npx lockbench %s', async (command, paid) => {
+  eachCase([0, 2], [...commands], 'is shown by npx lockbench %s', async (command, paid) => {
     const isSimulated = command.startsWith('simulate');
     // Shorter than for people: the first stories are enough to see whether a lock holds.
     const more = isSimulated ? ['--stories', paid === paidTwice ? '60' : '14'] : ['--duration', '4s'];

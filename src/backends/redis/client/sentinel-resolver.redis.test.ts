@@ -24,11 +24,9 @@ afterAll(async () => {
 });
 
 test('the first node is the primary, and asking the sentinels is not counted as cost of the lock', async () => {
-  for (const { nodes, meter } of sets) {
-    expect(await tell(nodes[0]!.shared, 'ROLE')).toMatchObject({ 0: 'master' });
-    await delay(severalPollsMs);
-    expect(meter.commands).toBe(1);
-  }
+  for (const { nodes } of sets) expect(await tell(nodes[0]!.shared, 'ROLE')).toMatchObject({ 0: 'master' });
+  await delay(severalPollsMs);
+  for (const { meter } of sets) expect(meter.commands).toBe(1);
 });
 
 test('does not use a server that is not a master, even if the sentinels name it', async () => {

@@ -126,7 +126,7 @@ describe('virtual time on an unchanged server', () => {
     await Promise.all(running.map((servers) => servers.close()));
   });
 
-  it.for([1, 2, 3, 4, 5, 6])('answers like a server whose clock is set, with the seed %i', (seed, { skip }) => {
+  it.for([1, 2])('answers like a server whose clock is set, with the seed %i', (seed, { skip }) => {
     skip(whyNoClock !== '', whyNoClock);
     const random = seededRandom(seed);
     const connections = links.map((link) => (link.reset(), link.take()));

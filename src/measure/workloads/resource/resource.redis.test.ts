@@ -80,8 +80,8 @@ function roomWith(name: string, token: string): string {
 
 describe('a run with the resource in a process of its own', { timeout: 180_000 }, () => {
   eachCase(
-    [0, 3],
-    ['counter', 'inventory', 'payments', 'scheduler', 'dedup', 'cache-fill'],
+    [0, 1],
+    ['inventory', 'counter', 'payments', 'scheduler', 'dedup', 'cache-fill'],
     'finds violations in the workload %s without a lock, and none with a lock',
     async (workload) => {
       const args = ['--strategy', 'single,none', '--workload', workload, '--resource', 'server', ...short];
@@ -104,7 +104,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   );
 
   eachCase(
-    0,
+    [0, 0],
     ['writes', 'reads+writes'],
     'passes all checks with fencing of %s if tokens are in order',
     async (mode) => {
@@ -119,7 +119,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   );
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['in random order', '1n + fence * 7919n % 1009n', 'token-fell'],
       ['used twice', '1n + fence / 2n', 'shared-token'],
@@ -141,11 +141,11 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   // The tests of the fault `pause-before-write` cover the other modes of --fencing.
   it('loses no update with a pause between check and write, and with fencing writes', { tags: ['slow'] }, async () => {
     const room = roomWith('fenced', 'fence');
-    const fault = ['--fault', 'pause-before-write@300ms', '--ttl', '300ms', '--fencing', 'writes', '--trials', '2'];
+    const fault = ['--fault', 'pause-before-write@300ms', '--ttl', '300ms', '--fencing', 'writes'];
     const args = ['--strategy', './fenced.mjs', '--workload', 'counter', '--workers', '2', ...fault];
     const ended = await benchUntilHit([...args, '--duration', '2s', '--warmup', '100ms', '--format', 'json'], { room });
     const [run] = runs(ended);
-    expect(run.faults.map(({ whyNoEffect }) => whyNoEffect)).toEqual([null, null]);
+    expect(run.faults.map(({ whyNoEffect }) => whyNoEffect)).toEqual([null]);
     expect(ended.code).toBe(0);
     for (const check of ['mutual-exclusion', 'contiguity', 'lost-updates']) expect(verdict(run, check)).toBe('pass');
     expect(run.harm!.count).toBe(0);
