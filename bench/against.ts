@@ -1,6 +1,7 @@
 /**
- * `npm run bench:against`: gives each commit of a small app to `compare --against`, on an idle and on a busy machine, and
- * compares waiting times in virtual and in real time. Writes results/published/against.md. Ends with 1 if a verdict is wrong.
+ * `npm run bench:against`: tests `lockbench compare --against` with known changes to a small app, on an idle and on a
+ * busy machine. Also compares simulated waiting times with real ones. Writes results/published/against.md. Exits with 1
+ * if a verdict is wrong.
  */
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -66,7 +67,7 @@ async function verdictRow(name: ChangeName, runs: number): Promise<{ row: string
   return { row: `| ${[...cells, ...more].join(' | ')} |`, isRight: right === runs && exactParts.size === 1 };
 }
 
-/** Returns how many default searches take as long as the exact part. */
+/** Returns the duration of `compare --against --budget 0` divided by the duration of a default `simulate`. */
 async function searchesPerComparison(): Promise<number> {
   const cwd = appWith('a comment');
   const ratios: number[] = [];
@@ -85,7 +86,7 @@ async function waitRow(name: string): Promise<string> {
   const { out } = await lockbench(folder, '--strategy', file, ...`${load} ${more}`.split(' '));
   const { waitUs, latencyUs, thresholds } = (JSON.parse(out) as Result).runs[0]!;
   const [virtual, real] = [thresholds[0]!.observed!, waitUs.p90!];
-  // A release is one round trip.
+  // The release latency stands for the network round-trip time, because a release takes one round trip.
   const [tripMs, jobMs] = [latencyUs.release.p50! / 1000, await realLengthOf(holdMs)];
   const slowed = await virtualWaitUs(file, { clients, holdMs: jobMs, keys: 1, rateHz: 0, latencyMs: [tripMs] });
   const figures = [virtual, real].map(formatUs);
@@ -94,7 +95,7 @@ async function waitRow(name: string): Promise<string> {
   return `| ${[link, ...figures, formatPercent(real / virtual - 1, 2), ...adjusted].join(' | ')} |`;
 }
 
-/** Returns how long a job really takes that waits for a timer. */
+/** Returns the average real duration of a timer that is set to `ms`. */
 async function realLengthOf(ms: number): Promise<number> {
   const [startMs, jobs] = [nowMs(), 200];
   for (let job = 0; job < jobs; job += 1) await new Promise<void>((end) => void after(ms, end));
@@ -120,7 +121,7 @@ try {
   const harmless = names.filter((name) => changes[name].exitCode === 0);
   const rows = [];
   for (const name of names) {
-    // Pairs of an idle and a busy run, shared by the harmless commits.
+    // Each pair is one run on an idle and one on a busy machine. The harmless changes share `harmlessRuns` runs.
     const pairs = harmless.includes(name)
       ? Math.ceil((harmlessRuns / 2 - harmless.indexOf(name)) / harmless.length)
       : 1;

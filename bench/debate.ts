@@ -1,6 +1,6 @@
 /**
- * `npm run docs:debate` records the stories of the page "Charge the customer twice" on real Redis servers. It writes the page
- * to `docs/debate.html`, and a picture of it to `docs/debate.png`. The picture needs Chromium.
+ * `npm run docs:debate`: simulates the scenarios of the interactive page about Redlock's safety on real Redis servers.
+ * Writes the page to `docs/debate.html`, and a screenshot to `docs/debate.png`. The screenshot needs Chromium.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,7 @@ import { findChromium, openBrowser } from '../src/reports/html/browser.testing.j
 
 const file = new URL('../../docs/debate.html', import.meta.url);
 const picture = fileURLToPath(new URL('../../docs/debate.png', import.meta.url));
-/** The picture shows the end of the first round. */
+/** URL fragment for the screenshot. It selects the scenario in which a paused worker charges the customer twice. */
 const shown = 'round=1&lock=redlock&worker=before-charge&server=none&bank=all';
 
 const { stories, versions } = await recordDebate();

@@ -19,7 +19,7 @@ const single = new URL('../strategies/single.js', import.meta.url).href;
 const dataFile = join(root, 'results', 'false-alarms.jsonl');
 const reportFile = join(root, 'results', 'published', 'false-alarms.md');
 
-/** Each study compares two locks. The number says how much slower the second lock is: 0.05 means 5 % more CPU time. */
+/** The experiments, and how much slower the second lock is in each. 0.05 means 5 % more CPU time. */
 const studies = { 'A/A': 0, 'A/B 5 %': 0.05, 'A/B 10 %': 0.1 } as const;
 type Study = keyof typeof studies;
 
@@ -193,7 +193,7 @@ try {
   const left = (study: Study): number =>
     wanted - stored().filter((one) => one.study === study && one.budget === values.budget).length;
   const cycleUs = chosen.some((study) => left(study) > 0) ? await cycleUsOf(folder, stored()) : 0;
-  // Alternate between the studies, so that other programs on the machine affect all studies alike.
+  // Alternates between the experiments, so that background load on the machine affects all of them alike.
   while (chosen.some((study) => left(study) > 0)) {
     for (const study of chosen.filter((one) => left(one) > 0)) {
       const one = await trial(study, folder, cycleUs);

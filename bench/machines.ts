@@ -1,6 +1,6 @@
 /**
- * `npm run bench:machines`: measures what runs with several machines cost. Everything runs on this machine. `--only`
- * selects one of the measurements.
+ * `npm run bench:machines`: measures the overhead of distributed benchmarks (`--machines`), using only this machine.
+ * `--only` selects one of the measurements.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +37,7 @@ function gather(coordinating: NodeEndpoint): Promise<Machines> {
   return Machines.gather(coordinating, 1, { tested: {}, observer: silent, signal: new AbortController().signal });
 }
 
-/** All clocks are the same clock here, so the differences that are found are errors. */
+/** Measures the error of the clock synchronisation. All connections share one clock, so any offset is an error. */
 async function clocks(coordinating: NodeEndpoint): Promise<string> {
   const readings = [];
   for (let i = 0; i < connections; i += 1) {
@@ -51,7 +51,7 @@ async function clocks(coordinating: NodeEndpoint): Promise<string> {
   return `${connections} machines start within ${spreadUs.toFixed(0)} us (round trip ${roundTripUs.toFixed(0)} us)`;
 }
 
-/** Measures the same worker process by turns: started directly, and started through the coordinating server. */
+/** Compares the throughput of a local worker with that of a worker that is started through the coordinating server. */
 async function witness(coordinating: NodeEndpoint, tested: NodeEndpoint): Promise<string> {
   const plan = await planOf(
     { strategy: 'single', machines: 1, 'key-choice': 'own', hold: 0, think: 0, duration: '1s' },
@@ -82,7 +82,10 @@ async function witness(coordinating: NodeEndpoint, tested: NodeEndpoint): Promis
   return `a remote worker is ${estimate.toFixed(3)} times as fast as a local one (95 %: ${low.toFixed(3)} to ${high.toFixed(3)})`;
 }
 
-/** Runs a benchmark with a simulated machine. Returns the CPU time and the length of the measurement, and its end. */
+/**
+ * Runs a benchmark with simulated remote workers. Returns the CPU usage of the coordinating thread, and the time from
+ * the end of the measurement until the result is ready.
+ */
 async function simulated(
   coordinating: NodeEndpoint,
   workers: number,

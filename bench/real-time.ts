@@ -1,8 +1,8 @@
 /**
- * `npm run bench:real-time`: gives the test locks to the search in real time, several at once, and writes what it finds into
- * results/published/real-time.md. Ends with 1 if a correct lock is blamed, or if a lock that needs real time gets a wrong
- * verdict. Add parts of names, such as `postgres`, to try only these locks and to print their rows. Right rows are kept in
- * results/real-time.jsonl until the table is complete, so that an interrupted run can continue.
+ * `npm run bench:real-time`: checks the verdicts of `simulate --real-time` for known correct and broken locks. Writes
+ * results/published/real-time.md, and resumes from results/real-time.jsonl after an interruption. Exits with 1 if a
+ * correct lock is blamed, or if a lock that cannot run in virtual time gets a wrong verdict. Arguments such as
+ * `postgres` select locks by name and print their rows.
  */
 import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,14 +15,14 @@ import type { LockFindingName, Simulation } from '../src/contract/index.js';
 const root = join(import.meta.dirname, '..', '..');
 const keptRows = join(root, 'results', 'real-time.jsonl');
 const parts = process.argv.slice(2);
-/** A search waits for more than half of its time. */
+/** Number of locks that are tested in parallel. Two per core, because a test spends most of its time waiting. */
 const atOnce = 2 * availableParallelism();
 
 interface Lock {
   readonly name: string;
   readonly words: readonly string[];
   readonly expected: LockFindingName | null;
-  /** True if the lock can run in virtual time, too. */
+  /** True if the lock normally runs in virtual time, and this script forces it to run in real time. */
   readonly isForced: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Simulates a machine with many workers, which send plausible figures and records, but acquire no locks. */
+/** Simulates a remote machine with many workers. They send plausible results, but acquire no locks. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -56,7 +56,7 @@ const report: WorkerReport = {
   errorSamples: [],
 };
 
-/** Works for one run. Tells the parent thread when the measurement has ended. */
+/** Acts as a remote machine for one benchmark run. Notifies the parent thread when the measurement has ended. */
 export async function simulateMachine(): Promise<void> {
   const { coordinating, rowsPerWorker } = workerData as SimulatedMachine;
   const folder = mkdtempSync(join(tmpdir(), 'lockbench-simulated-'));
@@ -107,7 +107,7 @@ export async function simulateMachine(): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Returns a function that creates the next frame. Each frame contains the latencies of one second. */
+/** Returns a function that creates a worker's next progress message, with random latencies for one second. */
 function simulatedFrames({ plan, index }: ProcessTask): () => ReturnType<FrameSource['next']> {
   const shared = allocateOwn(plan, index);
   const columns = workerColumns(shared.workers[index]);
@@ -120,8 +120,8 @@ function simulatedFrames({ plan, index }: ProcessTask): () => ReturnType<FrameSo
 }
 
 /**
- * Creates the records of clients that each use a lock of their own, one grant after the other. Compresses them before
- * the measurement ends. Real machines compress in parallel, so this time must not count.
+ * Generates the compressed lock records of one worker, with a separate lock for each client. This happens before the
+ * measurement ends, because real machines compress in parallel and that time must not count.
  */
 async function createRecords(file: string, { plan, index }: ProcessTask, rows: number): Promise<readonly Uint8Array[]> {
   let atNs = nowNs();

@@ -40,8 +40,7 @@ function firstOperationMs(): number {
   try {
     const { beginMs } = node(program, ...run, '--out', out);
     const files = readdirSync(out, { recursive: true, encoding: 'utf8' }).filter(
-      // Ignore files with `control` in their name. They come from a short test without a lock, which is part of every
-      // run.
+      // Skips the records of the control run without a lock, whose files have `control` in their name.
       (name) => name.endsWith('.chunk') && !name.includes('control'),
     );
     const { grants } = openGrants(files.map((name) => ({ name, from: join(out, name) })));

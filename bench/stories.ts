@@ -1,7 +1,7 @@
 /**
- * `npm run bench:stories`: measures how long a default search for mistakes takes, and whether a story that is played again
- * is the same. Add the paths of your own lock files to measure them instead. With `--against FOLDER`, a built clone of
- * another version searches by turns with this one.
+ * `npm run bench:stories`: measures how long `lockbench simulate` takes, and checks that its test runs are
+ * deterministic. Pass paths of lock files to measure those instead of the built-in locks. `--against FOLDER` compares
+ * the speed with a built clone of another lockbench version.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ function search(folder: string, lock: string): { readonly seconds: number; reado
   return { seconds: (nowMs() - startMs) / 1000, stories: (JSON.parse(stdout) as Simulation).stories };
 }
 
-/** Plays the same random stories in a new process, and returns everything that happened. */
+/** Simulates a fixed sequence of random test runs in a new process, and returns their events and findings. */
 async function play(lock: string): Promise<readonly Telling[]> {
   const { strategy } = await planSimulation(lock, {});
   const runner = await VirtualRunner.open({ strategy, signal: new AbortController().signal });

@@ -34,7 +34,7 @@ try {
   for (let round = 0; round < 5; round += 1) {
     const tab = await browser.newPage();
     await tab.goto(`file://${file}`);
-    // The second frame begins when the first one is on the screen.
+    // Waits for two animation frames, because the second one begins only after the first is on the screen.
     const openMs = await tab.evaluate<number>(
       'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done(performance.now()))))',
     );

@@ -7,7 +7,7 @@ export const batch = 1000;
 
 /**
  * Runs several benchmarks and prints a table. Returns the median time of one operation in ns, for each benchmark.
- * `each` is the number of operations in one call of a benchmark function.
+ * @param each Number of operations in one call of a benchmark function
  */
 export async function group(
   title: string,

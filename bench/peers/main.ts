@@ -32,7 +32,9 @@ const raw = (name: string): string => fileURLToPath(new URL(`./${name}.js`, impo
 const library = (name: string, client = ''): string[] =>
   ['default', 'pipelined'].map((profile) => `${name}@${client}profile=${profile}`);
 
-/** Writes the locks of `init --like` for both Redis clients, and returns their paths. */
+/**
+ * Generates the lock of `lockbench init --like` for ioredis and node-redis. Returns the two values for `--strategy`.
+ */
 function codeOf(design: 'single' | 'redlock'): string[] {
   const folder = join(root, 'results', 'code');
   mkdirSync(folder, { recursive: true });
@@ -65,8 +67,8 @@ const groups: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Options for measuring only one case, such as `--only contended`. The word can end in the number of servers:
- * `contended-5`. By default, lockbench measures the cases `free` and `contended`.
+ * The loads that `--only` can select, such as `--only contended`. A suffix selects the number of servers, as in
+ * `contended-5`. Default: `free` and `contended`
  */
 const loads: Readonly<Record<string, RawOptions>> = {
   free: { 'key-choice': 'own', hold: '0', think: '0' },
@@ -81,7 +83,10 @@ interface Part {
   readonly load: RawOptions;
 }
 
-/** Returns what to measure. `words` are the values of `--only`: cases, and parts of the names of locks. */
+/**
+ * Returns the benchmarks to run.
+ * @param words The values of `--only`: names of loads, and parts of the names of locks
+ */
 function chooseParts(words: readonly string[]): readonly Part[] {
   const cases = words.flatMap((word) => {
     const [load, servers] = word.split('-');
@@ -108,10 +113,10 @@ const { values } = parseArgs({
   },
 });
 
-/** The word for `--only` that compares two ways to release a lock. */
+/** `--only releases` compares releasing a lock by a Lua script with releasing it by a native command. */
 const releases = 'releases';
 
-/** Measures all servers in the cache that have a command for releasing a lock. */
+/** Compares release by Lua script and by native command, on the latest Redis and Valkey if they are downloaded. */
 async function releaseParts(): Promise<readonly string[]> {
   const tables: string[] = [];
   for (const path of ['redis/bin/redis-server', 'valkey/bin/valkey-server']) {

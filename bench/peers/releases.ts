@@ -1,6 +1,6 @@
 /**
- * Compares a release by a Lua script with the commands of new servers (`DELEX`, `DELIFEQ`). Both take turns on the same
- * server, so that the ratios do not depend on the hour.
+ * Compares releasing a lock by a Lua script with the native commands of newer servers (`DELEX`, `DELIFEQ`). Both
+ * methods alternate on the same server, so that changes in machine speed affect them equally.
  */
 import { openNodes, type NodeSet } from '../../src/backends/redis/client/open.js';
 import { settings, startServer, tell } from '../../src/backends/redis/client/testing.js';
@@ -31,7 +31,7 @@ async function cpuUs(set: NodeSet): Promise<number> {
   return used.reduce((sum, [, seconds]) => sum + Number(seconds) * 1e6, 0);
 }
 
-/** Clients take and release locks of their own. Measures the time of a release while nobody else sends anything. */
+/** Measures the release latency with one client, and then the throughput with many clients on separate keys. */
 async function takeTurn(set: NodeSet, owner: OwnerCommands): Promise<Turn> {
   const [{ shared }] = set.nodes as readonly [NodeSet['nodes'][number]];
   const ask = async (command: Command): Promise<void> => {
@@ -69,7 +69,9 @@ const figures = [
   ['CPU time of the server for each of them', 'serverUsPerCycle', 'us'],
 ] as const;
 
-/** Returns a table for the server that BENCH_REDIS_SERVER names. Null if it has no command for a release. */
+/**
+ * Benchmarks the server in BENCH_REDIS_SERVER, and returns a Markdown table. Null if it has no native release command.
+ */
 export async function compareReleases(): Promise<string | null> {
   const server = await startServer();
   const set = await openNodes('pipelined', [server.endpoint], {

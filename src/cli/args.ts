@@ -12,7 +12,7 @@ export function textOption(args: RawOptions, name: string): string {
   return String(args[name] ?? runOptions[name].default);
 }
 
-/** Returns the parsed value of an option that is not part of a plan, such as `--budget`. Null if the user did not set it. */
+/** Parses and validates a single option, such as `--budget`. Returns null if the user did not set it. */
 export function parsedOption(args: RawOptions, name: string): OptionValue | null {
   const { [name]: given } = args;
   if (given === undefined) return null;

@@ -1,8 +1,8 @@
-/** Joins the files of docs/code/ into one lock that people can put into their app, and writes a test for it. */
+/** Implements `lockbench init --like`: joins the files in docs/code/ into a lock for the user's app, with a test. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 
-/** The options with which lockbench tests each design. Null for the one that is no lock. */
+/** The lockbench options that test each generated lock. Null for `unique-key`, which works without a lock. */
 const testOptions = {
   single: { env: 'REDIS_URL' },
   redlock: { env: 'REDIS_URLS', nodes: 3 },
@@ -15,14 +15,17 @@ export type Design = keyof typeof testOptions;
 export interface Code {
   readonly lock: string;
   readonly test: string;
-  /** The packages that the two files need. */
+  /** The npm packages that the generated lock and its test need. */
   readonly packages: readonly string[];
   readonly options: (typeof testOptions)[Design];
 }
 
 const read = (part: string): string => readFileSync(new URL(`../../../docs/code/${part}.ts`, import.meta.url), 'utf8');
 
-/** `installed`: the names of the packages that the project has. */
+/**
+ * Generates the source code of a lock and of its test.
+ * @param installed The npm packages of the user's project. They decide the Redis client and the test runner
+ */
 export function codeLike(design: Design, file: string, installed: ReadonlySet<string>): Code {
   const options = testOptions[design];
   const isRedis = design === 'single' || design === 'redlock';
@@ -40,7 +43,7 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
   const body = lines
     .filter((line) => !isImport(line))
     .join('\n')
-    // These exports only connect the parts.
+    // Removes the exports that are needed only while the parts are separate files.
     .replace(/^export (?=function connect|const (\w+Script|store|pool)\b)/gm, '');
   return {
     lock: `${title}${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),

@@ -1,4 +1,4 @@
-/** `compare LOCK --against REVISION`: checks the options, and gets the other version of the lock from git. */
+/** `lockbench compare LOCK --against REVISION`: compares a user's lock with its version at a git revision. */
 import { dirname, resolve } from 'node:path';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -109,7 +109,10 @@ function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonl
   return thresholds;
 }
 
-/** Divides the budget between free and contended keys. With `--keys`, only the user's choice is measured. */
+/**
+ * Returns the settings for two timed comparisons, without and with contention, which share `--budget` equally. With
+ * `--keys`, there is only one comparison. With `--budget 0`, there is none.
+ */
 async function realTimePlans(args: Args, revision: string): Promise<readonly RealTimePlan[]> {
   const budgetMs = Number(parsedOption(args, 'budget') ?? usualBudgetMs);
   const contended = { keys: 1, contenders: 4, retry: 'full-jitter:1ms-5ms' };

@@ -19,11 +19,9 @@ import { backendNames } from '../backends/registry.js';
 
 export interface Comparison {
   readonly plan: ComparePlan;
-  /** The plan of both locks. Its measurements depend on the time budget, and are chosen later. */
+  /** Benchmark settings that both locks share. The comparison sets its own durations, from `--budget`. */
   readonly benchmark: Plan;
-  /**
-   * Addresses of external servers, with their passwords. `plan` contains no passwords, because it is stored in a file.
-   */
+  /** Addresses of the user's own servers, with passwords. Kept apart from `plan`, which is written to a file. */
   readonly external: Addresses<NodeEndpoint>;
   readonly warnings: readonly string[];
   readonly inconclusiveFails: boolean;
@@ -163,8 +161,8 @@ async function atRevision(
 }
 
 /**
- * Removes options that do not fit this lock, such as --nodes for a lock with one server. Options that do not fit the
- * other lock of the comparison either are kept, because they must cause an error message.
+ * Removes the options that only the other lock of a comparison supports, such as --nodes for a single-server lock. An
+ * option that neither lock supports is kept, so that validation reports it.
  */
 async function applicable(raw: RawOptions, strategy: string, other: string): Promise<RawOptions> {
   const [ownDesign, otherDesign] = [await designOf(strategy, raw), await designOf(other, raw)];
@@ -174,7 +172,7 @@ async function applicable(raw: RawOptions, strategy: string, other: string): Pro
     client: (design) => clientsOf(design).length > 0,
     backend: ({ isModule }) => isModule === true,
     sql: ({ isModule }) => isModule === true,
-    // These addresses would also choose the backend of a user's lock.
+    // An option such as --postgres must not reach the other lock, because it could change that lock's kind of server.
     ...Object.fromEntries(
       backendNames.slice(1).map((name) => [name, ({ backend }: StrategyDescription) => backend === name]),
     ),

@@ -1,6 +1,6 @@
 /**
- * `bench compare` measures whether one lock is faster than another. `bench calibrate` measures the smallest difference
- * in speed that this machine can detect.
+ * `lockbench compare` measures whether one lock is faster than another. `lockbench calibrate` measures the smallest
+ * difference in speed that this machine can detect.
  */
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';

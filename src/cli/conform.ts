@@ -29,7 +29,7 @@ import { conformancePage } from '../reports/conformance/page.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
 
-/** The plan needs a lease time, so use one that every lock supports. The test cases set their own lease times. */
+/** A placeholder TTL that every lock accepts during option validation. The test cases set their own TTLs. */
 const planTtl = '10s';
 
 export const prepareConformance: PrepareCommand = async (args) => {
@@ -76,12 +76,12 @@ function conformanceOptions(args: Args): RawOptions {
   return given;
 }
 
-/** Returns the values of an option that was set several times as one text. */
+/** Joins the values of a repeated option with commas. */
 function listOf(value: RawOptions[string]): string {
   return [value].flat().join(',');
 }
 
-/** Returns the current names of the test cases that the user has chosen. */
+/** Parses the list in `--case`, and translates old names of test cases. Throws if a name is unknown. */
 async function caseNames(wanted: string): Promise<readonly string[]> {
   const known = [...new Set([...(await listCases()), ...lockFileCases, realJobs].map(({ name }) => name))];
   return wanted.split(',').map((name) => {
@@ -117,8 +117,8 @@ async function chosenContestants(given: RawOptions): Promise<readonly Contestant
 }
 
 /**
- * Replaces the name `peers` by all installed lock libraries, and the name `all` by these libraries and the locks of
- * lockbench.
+ * Expands two shortcuts in `--strategy`. `peers` means all installed lock libraries. `all` also includes the built-in
+ * locks.
  */
 async function expandNames(texts: readonly string[]): Promise<readonly string[]> {
   const known = await listPlugins<LockStrategy>('strategy');

@@ -9,7 +9,7 @@ import { print } from './terminal.js';
 
 const page = new URL('../../../docs/debate.html', import.meta.url);
 
-/** `bench debate`: writes the page "Charge the customer twice" to a file, or into a folder. Default: the current folder */
+/** `lockbench debate`: writes the interactive web page about Redlock's safety. Default path: the current folder */
 export async function debateCommand({ _: [, path = '.'] }: Args): Promise<number> {
   const isFolder = path.endsWith('/') || (existsSync(path) && statSync(path).isDirectory());
   const file = isFolder ? join(path, 'redlock-debate.html') : path;

@@ -30,7 +30,7 @@ interface Finding {
   readonly remedy?: string;
 }
 
-/** Starts another line in the column of the details. */
+/** A line break with the indentation of the column that shows the details. */
 const indent = `\n${' '.repeat(26)}`;
 
 export async function doctorCommand(args: Args): Promise<number> {
@@ -101,7 +101,7 @@ function pythonLocks(): Finding {
   };
 }
 
-/** Lists the newest servers, with the environment variable that chooses each of them. */
+/** Lists the latest server releases that `doctor --install` has downloaded, and the variable that selects each one. */
 function newestServers(): readonly Finding[] {
   const lines = findNewestServers().map(
     ({ name, version, variable, path }) => `${`${name} ${version}`.padEnd(18)} to use it, set ${variable}=${path}`,
@@ -150,8 +150,8 @@ function resultsFolder(): Finding {
 }
 
 /**
- * Installs the missing programs, and the newest servers beside them. If one of them cannot be installed, prints the
- * reason and continues with the next one.
+ * Installs the missing server programs and Python packages, and also the latest server releases. If a download fails,
+ * prints the reason and continues.
  */
 async function installMissing(installations: readonly Installation[]): Promise<void> {
   const python = { name: 'redis and kazoo for Python', find: findPythonPackages, unpack: unpackPythonPackages };

@@ -1,4 +1,4 @@
-/** Knows the files that a report must never replace, because they belong to the user's project or to the command. */
+/** Protects the user's source files and a command's input files from being overwritten by `--report`. */
 import { statSync, type Stats } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Args } from './args.js';
@@ -26,11 +26,11 @@ function statsOf(path: string): Stats | null {
   }
 }
 
-/** Returns why a report of this command must not replace the file. Null if it may, or if there is no such file. */
+/** Returns why `--report` must not overwrite the file at `path`. Null if overwriting is safe. */
 export function whyKept(path: string, args: Args): string | null {
   const target = statsOf(path);
   if (target === null || !target.isFile() || target.size === 0) return null;
-  // A value can be a list of locks, a lock with settings, or the command line of a program.
+  // Splits each value, because a path can be part of a list (`a.js,b.js`), of `a.js@nodes=3`, or of a shell command.
   const inputs = inputOptions
     .flatMap((name) => [args[name] ?? []].flat().map(String))
     .flatMap((text) => [text, ...text.split(/[,@]/), ...text.split(/[\s:'"]/)])

@@ -25,10 +25,7 @@ const kinds: Readonly<Record<string, PluginKind>> = {
   scenarios: 'scenario',
 };
 
-/**
- * Earlier names of the list `reporters`, when `bench compare` and `bench conform` had report formats of their own. These
- * lists leave out the formats that work only with `bench`.
- */
+/** Old aliases of `lockbench list reporters`. They omit the formats that need recorded latencies. */
 const earlierReporterLists = ['compare-reporters', 'conform-reporters'];
 
 /** `bench list metrics` prints the metrics for the option `--threshold`. */

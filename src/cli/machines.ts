@@ -1,4 +1,4 @@
-/** Connects the machines of one run: `bench --machines` gathers them, and `bench worker` makes this machine available. */
+/** Runs a benchmark on several machines. `--machines` waits for them, and each one joins with `lockbench worker`. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { setPermission } from '../backends/other-servers.js';

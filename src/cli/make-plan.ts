@@ -1,6 +1,6 @@
 /**
- * Creates the plan of a run from the command line. With `--scenario`, the run uses a set of predefined options, which
- * the user can override.
+ * Builds and validates the settings of a benchmark run from the command line. `--scenario` adds predefined options,
+ * which the user can override. `--plan` loads the settings of an earlier run.
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,9 +28,7 @@ export interface Scenario extends Named {
 
 export interface PlannedRun {
   readonly plan: Plan;
-  /**
-   * Addresses of external servers, with their passwords. `plan` contains no passwords, because it is stored in a file.
-   */
+  /** Addresses of the user's own servers, with passwords. Kept apart from `plan`, which is written to a file. */
   readonly external: Addresses<NodeEndpoint>;
   readonly warnings: readonly string[];
 }
@@ -126,7 +124,7 @@ export function givenOptions(args: Args): RawOptions {
     if (kind !== 'texts' && Array.isArray(value))
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        // A value with an @ may be an address with a password.
+        // Values that contain an @ are not printed, because they may be addresses with a password.
         `--${name} is set ${value.length} times${value.join().includes('@') ? '' : `: ${value.join(', ')}`}`,
         'Set this option only once.',
       );
@@ -155,7 +153,7 @@ export function externalServers(raw: RawOptions): {
 
 function passwordWarnings(address: string): string[] {
   if (hidePasswords(address) === address) return [];
-  // Replaces the command line in the list of processes, which all users of this machine can read.
+  // Hides the command line with its password from the process list, which all users of this machine can read.
   process.title = 'bench';
   return [
     '--postgres contains a password. Other users of this machine can read it, for example in the list of processes. ' +

@@ -1,4 +1,4 @@
-/** Refuses, asks or warns before a user's lock sends anything to a server that lockbench has not named. */
+/** Stops a user's lock from silently using servers other than the test servers, such as a production Redis. */
 import { createInterface } from 'node:readline';
 import { announcement, notAllowedError, wrongServerError, type Permission } from '../backends/other-servers.js';
 import { unseenText } from '../base/user-code/server-use.js';
@@ -12,11 +12,14 @@ import { backends } from '../backends/registry.js';
 export interface LocksOfCommand {
   /** All locks that the command runs. */
   readonly locks: readonly StrategyPlan[];
-  /** Set if the locks run only in virtual time, where they reach no real server. Default: false */
+  /** True if the locks run only in a simulation, and so cannot reach a real server. Default: false */
   readonly isVirtual?: boolean;
 }
 
-/** Returns what the locks may do in this command. Throws if one of them would use a server that it must not use. */
+/**
+ * Returns which servers the user's locks may connect to, besides the test servers. May ask the user at a terminal.
+ * Throws if a lock would connect to a server that is not allowed.
+ */
 export async function permissionFor(
   { locks, isVirtual = false }: LocksOfCommand,
   args: RawOptions,
@@ -60,7 +63,7 @@ export async function permissionFor(
 }
 
 function agrees(text: string): Promise<boolean> {
-  // Without `terminal`, Ctrl-C stays a signal.
+  // `terminal: false` lets Ctrl-C raise SIGINT as usual, instead of being handled by readline.
   const lines = createInterface({ input: process.stdin, terminal: false });
   process.stderr.write(`\r\u001b[J${printable(text)}.\nGo on? [y/N] `);
   return new Promise<boolean>((resolve) => {

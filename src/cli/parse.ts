@@ -79,7 +79,7 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
 /** Throws if a value is empty. Without this error, `--redis "$REDIS"` would test a local server if REDIS is not set. */
 function refuseEmpty(args: Args, words: readonly string[]): void {
   const empty = Object.keys(args).filter((name) => [args[name]].flat().some(isBlank));
-  // yargs takes `--quiet=` for a value that is not empty.
+  // Finds flags such as `--quiet=` in the raw arguments, because yargs does not report their value as empty.
   const switches = words.flatMap((word) => /^--([\w-]+)=$/.exec(word)?.[1] ?? []);
   if (empty.length + switches.length === 0) return;
   const names = [...new Set([...empty, ...switches])].map((name) => (name === '_' ? 'an argument' : `--${name}`));
@@ -91,8 +91,8 @@ function refuseEmpty(args: Args, words: readonly string[]): void {
 }
 
 /**
- * Commands that accept all options of `run`. `scorecard --explain` uses them. The other commands ignore them, because
- * scripts may set the same options for several commands.
+ * Commands that accept all benchmark options. Only `scorecard --explain` uses them. The other commands ignore them,
+ * because a script may pass the same options to several commands.
  */
 const acceptingRunOptions: readonly Command[] = ['scorecard', 'worker', 'check', 'report', 'list', 'init', 'doctor'];
 
@@ -104,7 +104,7 @@ function accepts(command: Command, { commands, isNeverIgnored }: Option): boolea
   return [command, ...others].some((one) => commands.includes(one));
 }
 
-/** Throws if the command does not use an option. Reports options together only if the same sentence is true for them. */
+/** Throws if the user set an option that the command does not support. Options with the same reason share a message. */
 function refuseMisplaced(args: Args, command: Command): void {
   const misplaced = Object.entries(allOptions).filter(
     ([name, option]) => args[name] !== undefined && !accepts(command, option),

@@ -148,7 +148,7 @@ function tickText(state: Tick): string {
   return `${printable(state.label)}: ${timeText(state)}, ${rateText(state)}, ${errorsText(state)}${violationsText(state.violations)}${machinesText(state)}`;
 }
 
-/** Returns text such as `; app-1 210/s p50 1.2ms, app-2 95/s p50 21ms`. Empty if there is only this machine. */
+/** Returns the speed of each machine, such as `; app-1 210/s p50 1.2ms, app-2 95/s p50 21ms`. Empty for a local run. */
 function machinesText({ machines = [] }: Tick): string {
   const texts = machines
     .slice(0, machineLimit)
@@ -170,7 +170,7 @@ function tickPieces(state: Tick, columns: number): readonly Piece[] {
   const errors = errorsText(state);
   const { recentHz = [] } = state;
   const roomBeside = (text: string): number => columns - name.length - text.length - errors.length - found.length;
-  // The curve says more than the time that has passed.
+  // If space is short, drops the elapsed time to make room for the throughput sparkline.
   const wanted =
     recentHz.length < 2 ? [long] : [long, medium].filter((text) => text === medium || roomBeside(text) > barLimit);
   const figures = wanted.find((text) => roomBeside(text) >= 0) ?? short;

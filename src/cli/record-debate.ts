@@ -1,4 +1,4 @@
-/** Records all stories of the page "Charge the customer twice". */
+/** Simulates every scenario of the interactive web page about Redlock's safety, and records what happens. */
 import {
   choiceKey,
   type DebateLock,
@@ -14,7 +14,7 @@ import { planSimulation } from './simulate-options.js';
 const workerTroubles: readonly WorkerTrouble[] = ['none', 'before-charge', 'before-answer'];
 const serverTroubles: readonly ServerTrouble[] = ['none', 'clock', 'restart', 'away'];
 
-/** The failover has no tokens, because a replica could forget the newest one. */
+/** The simulated locks, with and without fencing tokens. `failover` has no tokens, because a replica could lose one. */
 const locks: readonly (readonly [lock: DebateLock, checksTokens: boolean])[] = [
   ['redlock', false],
   ['redlock', true],

@@ -1,4 +1,4 @@
-/** Reads the load of a user's system from the options of `lockbench scorecard`. */
+/** Parses the options of `lockbench scorecard` that describe the user's expected load, such as `--rate`. */
 import { LockbenchError, type Load, type Plan } from '../contract/index.js';
 import { otherOptions, type RawOptions } from '../plan/options.js';
 import { parsedOption, type Args } from './args.js';
@@ -6,7 +6,10 @@ import { givenOptions } from './make-plan.js';
 
 const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms';
 
-/** Returns null if the user has named no load. `resolve` checks the values, as for a benchmark. */
+/**
+ * Returns the load that the user described. Null without `--rate`.
+ * @param resolve Validates the values like benchmark options
+ */
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
   const { rate, hold, keys = 1, latency } = givenOptions(args);
   const clients = parsedOption(args, 'clients') ?? otherOptions['clients']!.default;

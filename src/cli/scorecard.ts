@@ -111,7 +111,7 @@ function isOwn(strategy: RawOptions[string]): boolean {
 /** Options that describe the servers of the user's own lock. */
 const serverOptions = ['topology', 'nodes', 'replicas'];
 
-/** Throws if an option would have no effect, because each test has its own options. */
+/** Throws if the user set a benchmark option that the scorecard would ignore, because its tests set their own. */
 function refuseOthers(given: RawOptions, file: string | undefined): void {
   const own = optionsOf('scorecard');
   const others = Object.keys(given).filter(
@@ -129,21 +129,23 @@ function refuseOthers(given: RawOptions, file: string | undefined): void {
 function strategiesOf(file: string | undefined, given: RawOptions): readonly string[] | null {
   const { strategy: chosen } = given;
   const settings = serverOptions.flatMap((name) => (given[name] === undefined ? [] : `${name}=${String(given[name])}`));
-  // Only the user's own lock gets these servers. The other locks have their usual ones.
+  // --topology, --nodes and --replicas apply only to the user's lock. The other locks keep their defaults.
   const own = file === undefined || settings.length === 0 ? file : `${file}@${settings.join(',')}`;
   const others = chosen === undefined ? null : parseStrategies([chosen].flat().map(String)).map(strategyText);
   return own === undefined ? others : [own, ...(others ?? ['single', 'etcd'])];
 }
 
-/** Returns the most common locks first, because the recommendation prefers the first one of several fast locks. */
+/**
+ * Returns all installed locks. Common ones come first, because the first of several equally fast locks is recommended.
+ */
 function installedLocks({ strategies }: Catalogue): readonly string[] {
   const installed = strategies.flatMap((lock) => (lock.topology === 'none' || missingLibrary(lock) ? [] : lock.name));
   return [...usual.filter((name) => installed.includes(name)), ...installed.filter((name) => !usual.includes(name))];
 }
 
 /**
- * Returns an error code if the user's own lock has a mistake, could not be tested, or fails where `single` does not. `single` is the simplest lock: one key on
- * one Redis server.
+ * Returns the exit code of the scorecard. It is an error if the user's lock has a bug, could not be tested, or fails a
+ * test that the simplest Redis lock (`single`) passes.
  */
 function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
@@ -153,7 +155,10 @@ function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   return isCompared && isWorseThanSingle(own!, rows) ? exitCodes.violation : exitCodes.ok;
 }
 
-/** Returns whether tests are missing. This includes a lock that uses only servers of its own, because no fault reaches it. */
+/**
+ * Returns whether some tests of a lock are missing. Also true if the lock never used the test servers, because no
+ * injected fault can reach it.
+ */
 function isUntested({ missing, lockTest }: ScorecardRow): boolean {
   return missing !== undefined || (lockTest?.untested.length ?? 0) > 0 || lockTest?.usedServers?.length === 0;
 }
@@ -169,7 +174,7 @@ function prepareExplanation(
   onPhase: (text: string) => void,
 ): Promise<PreparedCommand> {
   const [strategy, name] = lockAndFault(text);
-  // The name can also be the title of a column, such as "clock-jumps".
+  // The user can name a fault, or a column of the scorecard that groups several faults, such as "clock-jumps".
   const names = situations.find(({ title }) => title.replace(' ', '-') === name)?.faults ?? [name];
   if (!catalogue.faults.some((fault) => names.includes(fault.name)))
     throw new LockbenchError(

@@ -1,4 +1,4 @@
-/** Checks the options of the command `simulate` and of the export `simulate()`. */
+/** Validates the options of `lockbench simulate` and of the API function `simulate()`. */
 import { LockbenchError, severeTroubles, type Simulation } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -21,7 +21,10 @@ export async function runSimulation(request: SimulationPlan & SimulationRequest)
   return (await import('../judge/own-lock/real-simulation.js')).simulateInRealTime(request, defaultValues);
 }
 
-/** `lock`: the path of a file, or the name of a lock of lockbench. */
+/**
+ * Validates the options of a simulation, and returns its settings.
+ * @param lock The path of a lock file, or the name of a built-in lock
+ */
 export async function planSimulation(lock: string, options: RawOptions): Promise<SimulationPlan> {
   const stories = parsedOption(options, 'stories') as number | null;
   const forMs = parsedOption(options, 'for') as number | null;
@@ -69,7 +72,7 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
   };
 }
 
-/** Returns the command that plays the same stories. */
+/** Returns the `lockbench simulate` command line for this lock, its servers and the selected faults. */
 export function simulateCommand(lock: string, given: RawOptions): string {
   const { env, backend, sql, client, nodes, topology, replicas, fault } = given;
   const time = parsedOption(given, 'real-time') === true ? ['--real-time'] : [];

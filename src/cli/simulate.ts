@@ -1,4 +1,4 @@
-/** `bench simulate`: searches for the mistakes of a lock in virtual time. */
+/** `lockbench simulate`: searches for bugs in a lock by injecting faults into simulated test runs. */
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
@@ -58,7 +58,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
 
 const progressEveryMs = 5_000;
 
-/** Returns a function that prints the progress, but not too often. */
+/** Returns a throttled version of `print`, which prints at most once per `progressEveryMs`. */
 function rarely(print: (text: string) => void): (text: () => string) => void {
   let shownMs = nowMs();
   return (text) => {

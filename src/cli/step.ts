@@ -13,13 +13,13 @@ import type { RawOptions } from '../plan/options.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
 
 export interface PreparedCommand extends LocksOfCommand {
-  /** The plan that --dry-run prints as JSON. */
+  /** The validated settings, which --dry-run prints as JSON. */
   readonly plan: unknown;
-  /** The plan that --dry-run prints with --format json-v1. Default: the same as `plan` */
+  /** The settings in the older format that --dry-run --format json-v1 prints. Default: the same as `plan` */
   readonly firstVersion?: unknown;
-  /** Warnings about the options. `run` prints them, too. Default: none */
+  /** Warnings about the options, for --dry-run. `run` must print them itself. Default: none */
   readonly warnings?: readonly string[];
-  /** Resolves with the exit code. */
+  /** Executes the command. Resolves with the exit code. */
   run(progress: Progress, interruption: Interruption): Promise<number>;
   dispose(): void;
 }
@@ -63,7 +63,7 @@ export function chooseLoading(args: RawOptions, onPhase: (text: string) => void)
   setLoading(parsedOption(args, 'load-timeout') as number | null, onPhase);
 }
 
-/** Returns which servers the user's own locks may use. */
+/** Returns which servers the user's own locks may connect to, besides the test servers. */
 export async function checkOtherServers(
   step: PreparedCommand,
   args: RawOptions,
@@ -74,11 +74,11 @@ export async function checkOtherServers(
 }
 
 /**
- * Returns the exit code of an interrupted command. Throws the error if the command was not interrupted. Ctrl-C also ends
- * child processes, such as servers that are just starting, so errors after it have no meaning.
+ * Returns the exit code of an interrupted command, or rethrows `error` if there was no interruption. Errors after
+ * Ctrl-C are ignored, because Ctrl-C also kills child processes such as starting servers.
  */
 export async function exitCodeAfter(error: unknown, { signal, exitCode }: Interruption): Promise<number> {
-  // The end of a child process can be noticed before the signal that ended it.
+  // Waits one turn of the event loop, because a child's exit can be reported before the Ctrl-C that caused it.
   await yieldTurn();
   if (!signal.aborted) throw error;
   return exitCode();

@@ -1,4 +1,4 @@
-/** Runs a study. `bench` does this if an option has several values, such as `--contenders 1,16,64`, or for `--rate max`. */
+/** Runs a series of benchmarks (a study): one per value for `--contenders 1,16,64`, or a search for `--rate max`. */
 import { createHash } from 'node:crypto';
 import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
@@ -45,7 +45,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
       `--rate max searches for the highest rate that meets a threshold, but there is no --threshold for ${free.label}`,
       "Example: --rate max --threshold 'response.p99<10ms'",
     );
-  // Rates and counts are low if clients rarely ask for locks.
+  // Rejects thresholds such as `throughput>100`. They also fail at low rates, which would mislead the search.
   const growing = thresholds.find(({ unit, operator }) => /^(hz|count)$/.test(unit) && operator.startsWith('>'));
   if (growing !== undefined)
     throw new LockbenchError(
@@ -62,13 +62,16 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
   });
 }
 
-/** Finds an interrupted study with the same options. `kind` distinguishes studies with the same plans. */
+/**
+ * Returns an ID and a seed for a series of benchmarks, and the interrupted series with the same ID if there is one.
+ * @param kind Distinguishes series that have the same settings, such as the search for `--rate max`
+ */
 function identify(
   args: Args,
   plans: readonly Plan[],
   kind = '',
 ): Pick<Study, 'id' | 'seed'> & { readonly unfinished: Study | null } {
-  // Without --seed, each start has another seed. The study must still be found again.
+  // The ID ignores a random seed, so that restarting the command finds the interrupted series again.
   const identity = args['seed'] === undefined ? plans.map((plan) => ({ ...plan, seed: null })) : plans;
   const id = createHash('sha256')
     .update(kind + JSON.stringify(identity))
@@ -78,7 +81,7 @@ function identify(
   return { id, seed: unfinished?.seed ?? plans[0].seed, unfinished };
 }
 
-/** `plan`: the content that --dry-run prints. */
+/** Returns the command that runs or resumes a series of benchmarks. `plan` is the object that --dry-run prints. */
 async function prepare(
   args: Args,
   planned: readonly PlannedRun[],

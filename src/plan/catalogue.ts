@@ -21,13 +21,13 @@ import { backendOfVariables } from '../backends/registry.js';
 interface OwnFile extends Pick<StrategyPlan, 'revision'> {
   readonly file: string;
   readonly strategy: StrategyDescription;
-  /** The backend whose protocol a lock module uses. Missing if that is unknown, or if it does not matter. */
+  /** The kind of server that the user's lock talks to, such as Redis. Missing if it is unknown or does not matter. */
   readonly speaks?: BackendName | null;
 }
 
 export interface Catalogue {
   readonly strategies: readonly LockStrategy[];
-  /** Locks from the user's own files. See `fileKey` for the key. */
+  /** Locks from the user's own files, by path. The key also has the git revision, if the user has named one. */
   readonly files: ReadonlyMap<string, OwnFile>;
   readonly workloads: readonly Workload[];
   readonly shapes: readonly LoadShape[];
@@ -85,7 +85,8 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
   const { env = [], backend } = given;
   if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
   const { lookAtLock } = await import('../judge/own-lock/first-look.js');
-  // A Redis client does not understand the address of another kind of server, and would not connect.
+  // Tries the lock with one kind of server address after the other. A Redis client, for example, would not connect to
+  // the address of a PostgreSQL server.
   for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {
     const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
     const { speaks } = await lookAtLock({ label: own.strategy.name, file: own.file, env, backend: guess, topology });
@@ -94,7 +95,10 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
   return own;
 }
 
-/** `texts`: all locks that come from the same version of a file. */
+/**
+ * Loads the description of a user's lock file, from the work tree or from a git revision.
+ * @param texts The entries of `--strategy` that name the same version of this file
+ */
 async function describe(texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
   const path = texts[0].name;
   const own = isCommand(path) ? path : resolve(path);

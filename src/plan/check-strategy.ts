@@ -13,7 +13,10 @@ const topologyKinds: readonly string[] = [
   'cluster',
 ];
 
-/** Throws if the user's own file does not export a complete strategy. `path` is its path as the user typed it. */
+/**
+ * Throws if a user's file does not export a complete and valid `LockStrategy`.
+ * @param path The path of the file as the user typed it, for the error message
+ */
 export function checkStrategy(path: string, strategy: LockStrategy): LockStrategy {
   const wrong = [
     typeof strategy.judge === 'function' ? '' : 'judge must be a function',

@@ -3,7 +3,7 @@ import { showDefault } from './read-options.js';
 
 export const allOptions: Readonly<Record<string, Option>> = { ...comparisonOptions, ...runOptions, ...otherOptions };
 
-/** Returns the options of a command, with the help texts and defaults that they have there. */
+/** Returns the options that a command accepts, with the help texts and defaults for that command. */
 export function optionsOf(command: Command): Readonly<Record<string, Option>> {
   return Object.fromEntries(
     Object.entries(allOptions)

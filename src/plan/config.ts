@@ -17,7 +17,7 @@ export function fieldsOf(section: ConfigSection): Readonly<Record<string, Option
   return Object.fromEntries(Object.entries(optionsOf(section)).filter(([, option]) => option.isInConfigFile !== false));
 }
 
-/** Returns whether the value of an option can be a list, which makes the step a study of all values. */
+/** Returns whether the configuration file may give an option a list of values. The benchmark runs once per value. */
 export function canVary(section: ConfigSection, { severalValues }: Option): boolean {
   return section === 'run' && severalValues !== undefined;
 }
@@ -112,7 +112,7 @@ function expectedOf(kind: string, value: unknown): string | null {
   return kind === 'boolean' && typeof value !== 'boolean' ? 'true or false' : null;
 }
 
-/** Adds the unit to a duration in a list, because a number in a JSON list cannot be a part of a decimal number. */
+/** Appends "ms" to a duration that is a plain number, so that a list such as `[500, "2s"]` has a unit on each value. */
 function withUnit(kind: string, value: OptionValue): OptionValue {
   return kind === 'duration' && typeof value === 'number' ? `${value}ms` : value;
 }

@@ -1,7 +1,7 @@
 /**
- * Decides what a run measures, and for how long. By default, it measures three cases: locks without contention, one
- * lock that all clients want, and clients that release their lock too late. With options such as --keys or --fault, it
- * measures only one case, which these options describe.
+ * Decides what a benchmark measures, and for how long. By default, it measures three cases: no contention, all clients
+ * on one lock, and clients that release too late. With options such as --keys or --fault, it measures only the case
+ * that the options describe.
  */
 import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs } from './threshold-time.js';
@@ -10,23 +10,23 @@ type Given = Omit<Plan, 'measurements' | 'generations'>;
 type Measured = Pick<Plan, 'measurements' | 'generations'>;
 
 /**
- * Number of times that a run starts new workers to compare locks. Five are not enough: of two equally fast locks, the
- * same one would win all five comparisons in 1 of 16 runs.
+ * Number of times that the workers are restarted and measured to compare locks. Five would be too few, because one of
+ * two equally fast locks would win all five comparisons in 1 of 16 runs.
  */
 const neededGenerations = 6;
 /**
- * Share of the total time for each measurement: locks without contention, one lock that all clients want, and late
- * releases. With thresholds, which are about the second one, that measurement takes the whole `--duration`.
+ * Share of `--duration` for each measurement: no contention (`free`), all clients on one lock (`hot`), and late
+ * releases (`late`). With `--threshold`, `hot` takes the whole `--duration`.
  */
 const shares = { free: 0.3, hot: 0.5, late: 0.2 };
 /**
- * Share of `--duration` in which each lock is measured if several locks take turns. The rest passes while workers start
- * and while clients finish, so that the run takes about `--duration` for each lock.
+ * Share of `--duration` that is measured if several locks take turns. Starting and stopping the workers takes the rest,
+ * so the run still lasts about `--duration` per lock.
  */
 const shareByTurns = 0.5;
 /**
- * Time in ms for which one lock is measured before the next lock has its turn. With short turns, a slowdown of the
- * machine affects all locks equally.
+ * Time in ms for which one lock is measured without contention before it is the next lock's turn. Turns are short, so
+ * that a slowdown of the machine affects all locks equally.
  */
 const freeWindowMs = 125;
 /**
@@ -34,24 +34,24 @@ const freeWindowMs = 125;
  * result too much.
  */
 const minHotWindowMs = 500;
-/** Minimum number of holders, one after the other, in one measurement with contention. */
+/** A measurement with contention lasts long enough for at least this many clients to hold the lock in turn. */
 const minHoldersPerWindow = 5;
 /**
  * Minimum time in ms to measure clients that release their lock too late. A shorter measurement would contain too few
  * late releases.
  */
 const minLateMs = 1000;
-/** TTL in ms while clients release their lock too late. With a short TTL, this happens more often. */
+/** TTL in ms for the test in which clients release too late. A short TTL allows more late releases per second. */
 const shortLateTtlMs = 200;
-/** Like `shortLateTtlMs`, for runs with a user's lock. Many locks need whole seconds, as `EX` in Redis does. */
+/** TTL in ms for the test of late releases if a user's lock takes part. Many such locks need whole seconds. */
 const wholeLateTtlMs = 1000;
-/** A late release comes after 1.5 TTLs. The measurement lasts at least this many TTLs, so that it contains some. */
+/** Minimum length of the test of late releases, in TTLs. One late release takes about 1.5 TTLs. */
 const minLateTtls = 3;
 const lateHoldMs = 50;
 
 export interface MeasurementChoice {
   readonly hasDefaultMeasurements: boolean;
-  /** True if the load is constant. The measurement can then be split into short parts, in which the locks take turns. */
+  /** True if the load is constant, so that several locks can take turns in short measurement intervals. */
   readonly isSteady: boolean;
   /** True if the user has set `--duration`. */
   readonly isDurationFixed: boolean;
@@ -73,7 +73,7 @@ function hotWindowMs({ holdMs }: Pick<Plan, 'holdMs'>): number {
   return Math.max(minHotWindowMs, minHoldersPerWindow * holdMs);
 }
 
-/** Returns a single measurement with the user's options. */
+/** Returns a single measurement with the user's options, instead of the three default measurements. */
 function chosenMeasurement(plan: Given, isSteady: boolean): Measured {
   const byTurns = isSteady && plan.strategies.length > 1 && plan.durationMs >= neededGenerations * hotWindowMs(plan);
   const generations = byTurns ? neededGenerations : 1;
@@ -84,8 +84,8 @@ function chosenMeasurement(plan: Given, isSteady: boolean): Measured {
 }
 
 /**
- * `thresholdMs`: total time in ms to measure one lock that all clients want, if there are thresholds for it. Otherwise
- * null.
+ * Returns the default measurements: no contention, all clients on one lock, and (in longer runs) late releases.
+ * @param thresholdMs Total time to measure all clients on one lock for `--threshold`. Null without thresholds
  */
 function defaultMeasurements(
   { durationMs, strategies, workers, contenders, holdMs }: Given,
@@ -97,7 +97,7 @@ function defaultMeasurements(
   const maxWindows = Math.floor((thresholdMs ?? durationMs * shares.hot) / leastHotWindowMs);
   const generations = Math.max(1, Math.min(maxGenerations, maxWindows));
   const measuredMs = generations === neededGenerations ? durationMs * shareByTurns : durationMs;
-  // Without --duration, clients that hold the lock for a long time still take turns.
+  // Unless the user has set --duration, the measurement is extended until several clients can hold the lock in turn.
   const leastHotMs = maxWindows === 0 && isDurationFixed ? 0 : generations * leastHotWindowMs;
   const hotMs = thresholdMs ?? Math.max(measuredMs * shares.hot, leastHotMs);
   const freeMs = (measuredMs * shares.free) / generations;

@@ -2,12 +2,14 @@
 import { parseDurationMs } from '../base/units.js';
 import { runOptions, type RawOptions } from './options.js';
 
-/** Text such as `--ttl 10` means 10 ms, but the user probably wants 10 s. */
+/**
+ * A duration without a unit is suspicious below this value. `--ttl 10` means 10 ms, but the user probably wants 10 s.
+ */
 export const minMsWithoutUnit = 100;
 
 const numberPattern = /^(\d+(\.\d+)?|\.\d+)$/;
 
-/** The rule for lists of durations, for error messages. */
+/** The expected format of a list of durations, as an error message states it. */
 export const mixedUnits = 'a unit after each value, because a comma separates several values';
 
 /** Returns whether only some durations have a unit, as in `1,5s`, which probably means 1.5 s and not 1 ms and 5 s. */
@@ -29,7 +31,7 @@ export function missingUnits(raw: RawOptions): string[] {
   });
 }
 
-/** Returns whether short durations are unusual for an option. For `--hold` and `--think`, they are the default. */
+/** Returns whether an option usually has a long duration, like `--ttl`. False for `--hold` and `--think`. */
 function usuallyLong(name: string): boolean {
   const field = runOptions[name];
   return field?.kind === 'duration' && (field.default === 0 || field.default >= minMsWithoutUnit);

@@ -6,10 +6,13 @@ import type { StrategyDescription } from './strategy-file.js';
 import { isPath, parseStrategies } from './strategy-text.js';
 import { backendNames, backendOfVariables, backends } from '../backends/registry.js';
 
-/** `spoken`: the backend whose protocol the lock has used. Null if that is unknown. */
+/**
+ * Returns the kind of server for a user's lock, such as Redis or PostgreSQL. Default: Redis
+ * @param spoken The kind of server whose protocol the lock was seen to use. Null if unknown
+ */
 export function backendOfModule(given: GivenOptions, spoken: BackendName | null = null): BackendName {
   const [addressed, ...more] = backendNames.filter((name) => Boolean(given[name]));
-  // If the run also has a lock of lockbench, an option such as --postgres can be meant for that lock.
+  // An option such as --postgres is a hint only if no built-in lock takes part, because it could be meant for that.
   const isAlone = parseStrategies(given.strategy ?? []).every(({ name }) => isPath(name));
   const named = isAlone && more.length === 0 ? addressed : undefined;
   return given.backend ?? spoken ?? backendOfVariables(given.env ?? []) ?? named ?? 'redis';

@@ -1,6 +1,6 @@
 /**
- * The table of all options. `--help`, the parser, the configuration file with its schema, and the completion of the shell
- * read it.
+ * Defines all command-line options. The parser, `--help`, the configuration file, its schema and the tab completion all
+ * read this table.
  */
 import { availableParallelism } from 'node:os';
 import type { BackendName, OptionField, OptionValue } from '../contract/index.js';
@@ -46,29 +46,29 @@ export type Command =
 type Entry = (OptionField | TextField) & {
   /** Text that the help shows as the default. Default: the default value, or `none` if that is empty */
   readonly defaultText?: string;
-  /** Commands that use this option. Default: only `run`, which is `bench` without a command */
+  /** Commands that accept this option. Default: only `run`, which is `lockbench` without a command */
   readonly commands?: readonly Command[];
-  /** Texts and defaults that are different in some commands. */
+  /** Overrides the help text or the default of this option for single commands. */
   readonly byCommand?: Readonly<
     Partial<Record<Command, { readonly help?: string; readonly default?: number; readonly defaultText?: string }>>
   >;
   /** Reasons why some commands cannot use this option, for the error message. */
   readonly whyNot?: Readonly<Partial<Record<Command, string>>>;
   /**
-   * Set if commands that measure nothing refuse this option, too. By default, they ignore the options of `run`, because
-   * scripts may set the same options for several commands.
+   * True if commands that measure nothing, such as `list`, reject this option. By default they ignore benchmark
+   * options, because a script may pass the same options to several commands.
    */
   readonly isNeverIgnored?: boolean;
   /**
-   * The way in which the user sets several values, which makes the run a study: `--ttl 200ms,2s`, or repeated, because a comma has
-   * another meaning. Missing for options that change how a run measures, and not what it measures, such as `--seed`.
+   * How the user lists several values to benchmark each of them: with commas (`--ttl 200ms,2s`), or by repeating the
+   * option. Missing if the option takes only one value, such as `--seed`.
    */
   readonly severalValues?: 'commas' | 'repeated';
-  /** A pattern for the texts that the option accepts instead of a number. */
+  /** Regular expression for the strings that a numeric option also accepts, such as `max` for `--rate`. */
   readonly otherTexts?: string;
-  /** False for options that depend on who starts the command, and who reads its output. Default: true */
+  /** False if the configuration file must not contain this option, such as `--quiet`. Default: true */
   readonly isInConfigFile?: boolean;
-  /** Set if the option can be combined with `--plan`, because it does not change what is measured. */
+  /** True if the option is allowed with `--plan` (repeat an earlier run), because it does not affect the results. */
   readonly worksWithPlan?: boolean;
   /** Set if the value is the name of a plug-in. The tab key completes these names. */
   readonly plugin?: PluginKind;
@@ -80,7 +80,9 @@ export type Option = Entry & {
   readonly commands: readonly Command[];
 };
 
-/** `const` keeps the exact types, because `RunValues` is derived from them. */
+/**
+ * Adds the title of a help section to each option. The `const` type parameter keeps the exact types for `RunValues`.
+ */
 function group<const T extends Readonly<Record<string, Entry>>>(
   name: string,
   entries: T,
@@ -545,12 +547,12 @@ type ValueOf<F> = F extends { readonly kind: 'integer' | 'number' | 'duration' }
 /** The values of all options of a run. Durations are in ms. */
 export type RunValues = { readonly [Name in keyof typeof table]: ValueOf<(typeof table)[Name]> };
 
-/** Returns the options that say how a user's own lock is set up and judged. Commands pass them on to each of their plans. */
+/** Picks the options that configure a user's own lock, so that a command can pass them to each of its runs. */
 export function ownLockOptions({ env, backend, sql, accept }: RawOptions): RawOptions {
   return { env, backend, sql, accept };
 }
 
-/** Options that describe a run. Plans and configuration files use them, too. */
+/** The options of a benchmark run, by name. */
 export const runOptions: Readonly<Record<string, Option>> = table;
 
 export const configFile = 'bench.config.json';
@@ -598,7 +600,7 @@ export const comparisonOptions: Readonly<Record<string, Option>> = group('Compar
   },
 });
 
-/** Options that are not part of the plan of a run. */
+/** Options that are not saved with the settings of a benchmark run, such as `--quiet`. */
 export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   'load-timeout': {
     ...duration,

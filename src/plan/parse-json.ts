@@ -1,9 +1,12 @@
 import { LockbenchError } from '../contract/index.js';
 
-/** The files of lockbench have less than 10 levels. Functions that call themselves for each level need a limit. */
+/** Limit for the nesting of JSON, which protects recursive functions. The files of lockbench have under 10 levels. */
 const maxLevels = 100;
 
-/** Parses a JSON file of the user. `name` is the start of the error message, such as "the plan". */
+/**
+ * Parses a user's JSON file. Throws if it is invalid or nested too deeply.
+ * @param name Names the file in error messages, such as "the plan"
+ */
 export function parseJson(text: string, name: string, hint = ''): unknown {
   let value: unknown;
   try {

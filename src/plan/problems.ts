@@ -9,8 +9,8 @@ const decimalComma = /(?:(?:^|[@+])\d+,\d+ ?[a-zµμ]+|[<>=] ?\d+,\d+.*)$/;
 export class Problems {
   readonly #list: string[] = [];
   /**
-   * Wrong values from the user, with the name of the option as key. The program continues with default values, but
-   * error messages must show the wrong values.
+   * The invalid values that the user typed, by option name. Validation continues with the defaults, but error messages
+   * must show what was typed.
    */
   readonly #replaced = new Map<string, string>();
 
@@ -27,15 +27,19 @@ export class Problems {
   }
 
   /**
-   * Reports a valid value that is not possible in this run. `reason` completes the sentence "cannot use ..., because".
-   * `strategy` is the lock that causes the problem, if the value is possible with other locks.
+   * Reports a value that is valid, but conflicts with the other options.
+   * @param reason Completes the sentence "cannot use ..., because"
+   * @param strategy The lock that does not support the value, if other locks do
    */
   refuse(option: string, received: string, reason: string, strategy?: string): void {
     const setting = settingText(option, this.#replaced.get(option) ?? received);
     this.#report(`cannot use ${setting}${strategy === undefined ? '' : ` with ${strategy}`}, because ${reason}`);
   }
 
-  /** Reports an unknown name. `missing` is the start of the sentence, such as "there is no strategy". */
+  /**
+   * Reports an unknown name, and suggests similar ones.
+   * @param missing The start of the sentence, such as "there is no strategy"
+   */
   unknown(option: string, received: string, missing: string, known: readonly string[]): void {
     const similar = nearest(received, known);
     const names = known.length > 0 ? ` Use one of ${known.join(', ')}.` : '';
@@ -65,7 +69,10 @@ export class Problems {
     if (!this.#list.includes(problem)) this.#list.push(problem);
   }
 
-  /** `hints`: more sentences that say what to do. */
+  /**
+   * Throws one error that lists all collected problems. Does nothing if there are none.
+   * @param hints Further advice for the user, one sentence each
+   */
   throwIfAny(hints: readonly string[] = []): void {
     if (this.#list.length === 0) return;
     throw new LockbenchError(

@@ -14,8 +14,8 @@ export const defaultValues = Object.fromEntries(
 ) as unknown as RunValues;
 
 /**
- * Parses the user's options. Wrong values are reported to `problems` and replaced by defaults. `nameOf` returns the
- * name of an option for error messages.
+ * Parses the user's options. A wrong value is reported to `problems` and replaced by the default.
+ * @param nameOf Returns the name of an option for error messages
  */
 export function readOptions(
   raw: RawOptions,

@@ -17,9 +17,9 @@ export function clientsOf({
 }
 
 /**
- * Returns the Redis client for a lock, or the reason why the user's choice is not possible. `requested` is the client
- * that the user chose, or null. `isOwn` is true if the user chose it only for this lock, as in
- * `redlock@client=ioredis`.
+ * Returns the Redis client library for a lock, or the reason why the lock cannot use the requested one.
+ * @param requested The client that the user chose. Null for the lock's preferred client
+ * @param isOwn True if the user chose the client only for this lock, as in `redlock@client=ioredis`
  */
 export function clientFor(
   strategy: Pick<LockStrategy, 'name' | 'backend' | 'library' | 'clients'>,

@@ -71,12 +71,12 @@ function planOf(text: string, parsed: FaultText, fault: Fault, problems: Problem
   };
 }
 
-/** Reason why lockbench cannot put a relay between clients and a Redis Cluster. */
+/** Part of an error message: why lockbench cannot inject network faults or latency into a Redis Cluster. */
 export const clusterConnects =
   'clients of a Redis Cluster connect to its servers directly, so lockbench cannot disturb these connections';
 
 interface FaultedPlan extends Pick<Plan, 'strategies' | 'persistence' | 'workers' | 'resource' | 'durationMs'> {
-  /** Options with which the user has chosen servers that lockbench does not start as processes, such as `--redis`. */
+  /** The user's options that select external servers or containers, such as `--redis`. Some faults cannot use those. */
   readonly namedServers: readonly string[];
 }
 

@@ -26,13 +26,13 @@ import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } fro
 
 const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
-/** Topologies (arrangements of servers) in which the options `nodes` and `replicas` have an effect. */
+/** The server layouts on which the options `--nodes` and `--replicas` have an effect. */
 export const topologiesByOption: Readonly<Record<'nodes' | 'replicas', readonly TopologyKind[]>> = {
   nodes: ['quorum', 'redis-cluster', 'cluster'],
   replicas: ['replicated', 'sentinel', 'redis-cluster'],
 };
 
-/** Strategies that the options `nodes` and `replicas` work with, for error messages. */
+/** Locks that support `--nodes` and `--replicas`. Error messages name them as examples. */
 const examplesByOption = { nodes: 'redlock or etcd', replicas: 'failover' } as const;
 
 /**
@@ -41,7 +41,7 @@ const examplesByOption = { nodes: 'redlock or etcd', replicas: 'failover' } as c
  */
 const clusterSizes = [1, 3, 5];
 const defaultClusterSize = 3;
-/** With fewer primaries, no majority is left to elect a replica after one of them has failed. */
+/** A Redis Cluster needs three primaries, so that a majority is left to promote a replica when one fails. */
 const minRedisClusterSize = 3;
 const defaultReplicasInRedisCluster = 1;
 
@@ -54,8 +54,7 @@ export function resolveStrategies(
   const texts = parseStrategies(given.strategy ?? defaultValues.strategy);
   if (texts.length === 0) problems.add('--strategy', '', 'at least one strategy');
   const plans = texts.flatMap((text) => resolveStrategy(text, given, catalogue, problems) ?? []);
-  // `checkUse` reports options that no lock uses. It runs only if all locks are valid, because an invalid lock might
-  // use the option.
+  // Unused options are reported only if all locks are valid, because an invalid lock might be the one that uses them.
   if (plans.length === texts.length) checkUse(given, plans, problems);
   checkAddresses(plans, external, problems);
   for (const name of given.env ?? [])
@@ -233,8 +232,8 @@ export function settingsOf(
 }
 
 /**
- * Calls the function `judge` of a lock, which returns what the lock promises. Errors are reported with the name of the
- * lock, because the function may come from the user's own file.
+ * Calls a lock's `judge` function, which returns the lock's guarantees for these options and servers. An error names
+ * the lock, because the function may come from a user's file.
  */
 export function callJudge(strategy: StrategyDescription, options: Options, topology: Topology): Judgement {
   const pluginError = (what: string): LockbenchError =>
@@ -259,8 +258,8 @@ export function callJudge(strategy: StrategyDescription, options: Options, topol
 }
 
 /**
- * Returns the options of a lock, or null if a value is wrong. `maxExtensions` is used only if `chosen` does not contain
- * this option.
+ * Returns the options of a lock, with defaults for the missing ones. Null if a value is wrong.
+ * @param maxExtensions The value of `--max-extensions`. A value in `chosen` overrides it
  */
 function strategyOptions(
   strategy: StrategyDescription,
@@ -285,8 +284,8 @@ function strategyOptions(
 }
 
 /**
- * Returns how the servers of a lock are arranged. If the lock supports several arrangements and `--nodes` is more than
- * 1, returns `quorum` (independent servers).
+ * Returns the server layout of a lock: the requested one if the lock supports it, or else the lock's default. Without
+ * `--topology`, `--nodes` above 1 selects `quorum` (independent servers) if the lock supports that.
  */
 function kindOf(
   { topology, topologies = [] }: StrategyDescription,

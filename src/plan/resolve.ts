@@ -1,6 +1,6 @@
 /**
- * Turns the options of the user into a complete plan, which can be stored as JSON. Reports all wrong options in one
- * error. Does not access servers or files.
+ * Validates the user's options and turns them into a `Plan`: the complete settings of a benchmark run. Reports all
+ * wrong options in one error. Does not access servers or files.
  */
 import {
   planSchemaVersion,
@@ -150,7 +150,7 @@ function resolveLoad(given: GivenOptions, catalogue: Catalogue, problems: Proble
   return { load, rateHz };
 }
 
-/** Refuses everything that works only on this machine. */
+/** Reports options that cannot be combined with `--machines`, because they work only on the local machine. */
 function checkMachines(
   { machines, isolate, latency }: GivenOptions,
   { strategies, external, faults }: Pick<Plan, 'strategies' | 'external'> & { readonly faults: readonly ChosenFault[] },
@@ -197,7 +197,7 @@ function resolveServers({ servers, persistence }: GivenOptions, external: Addres
   return kind;
 }
 
-/** Returns the options with which the user has chosen servers that lockbench does not start as processes. */
+/** Returns the user's options that select external servers or containers, such as `--redis`. */
 function namedServers({ servers }: GivenOptions, external: Addresses): readonly string[] {
   const kind = servers === 'external' || servers === 'container' ? [`--servers ${servers}`] : [];
   return [...kind, ...Object.keys(external).map((backend) => `--${backend}`)];
@@ -241,7 +241,7 @@ function resolveLatency(text: string, strategies: readonly StrategyPlan[], probl
   return [];
 }
 
-/** A fault that begins later needs `--duration`, so that nobody starts a run of hours by mistake (`--fault kill@2h`). */
+/** Latest start of a fault without `--duration`. Prevents a run of hours after a typo such as `--fault kill@2h`. */
 const latestDefaultStartMs = 600_000;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Reads the file plan.json of an earlier run, and checks it in the same way as options on the command line. Plans of
- * older versions do not have all of today's fields and options. A missing one has its default value.
+ * Reads the settings of an earlier run from its plan.json, and validates them like command-line options. Files from
+ * older versions of lockbench lack some fields, which get their defaults.
  */
 import {
   LockbenchError,
@@ -59,7 +59,7 @@ function fromFirstVersion({ addresses, external, strategies, ...plan }: FirstPla
   };
 }
 
-/** Checks a plan that was read from a file. Throws if the plan is invalid or was changed by hand. */
+/** Validates the benchmark settings from a plan.json. Throws if they are invalid or were edited by hand. */
 export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
   let resolved: Plan;
   let thresholds: Plan['thresholds'];
@@ -88,13 +88,13 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
   return deepFreeze(plan);
 }
 
-/** Limits for the time of all measurements of a lock together, divided by the duration in the plan. */
+/** The measurements in a plan.json are accepted if they add up to between 0.25 and 2 times its `durationMs`. */
 const leastShare = 0.25;
 const mostShare = 2;
 
 /**
- * Returns the measurements of the stored plan, because another version of lockbench may divide the same duration in
- * another way. Returns those of `resolved` if the plan has none, or if they do not fit its duration.
+ * Returns the measurement schedule from a plan.json, because another version of lockbench may have split the duration
+ * differently. Falls back to the schedule in `resolved` if the stored one is missing or does not fit the duration.
  */
 function measurementsOf(
   { measurements, generations, durationMs }: Plan,
@@ -119,12 +119,12 @@ export function storedOptions(plan: Plan): RawOptions {
     image: plan.image,
     persistence: plan.servers === 'external' ? undefined : plan.persistence,
     'key-prefix': plan.keyPrefix,
-    // If the run needs this permission, the user gave it when the run was started for the first time.
+    // If the original run needed this permission, the user has already given it.
     'allow-global-keys': true,
     machines: plan.machines,
     workers: plan.workers === undefined ? undefined : plan.workers / (plan.machines ?? 1),
     contenders: plan.contenders,
-    // Leave out these options for a run with the default measurements, because they would select another measurement.
+    // Setting --keys or --key-choice would replace the default measurements with a single one.
     ...(hasDefaultMeasurements(plan) ? {} : { keys: plan.keys, 'key-choice': plan.keyChoice }),
     workload: plan.workload,
     resource: plan.resource === 'none' ? undefined : plan.resource,
@@ -183,7 +183,7 @@ function strategyText(strategy: StrategyPlan): string {
   return settings.length === 0 ? (file ?? name) : `${file ?? name}@${settings.join(',')}`;
 }
 
-/** Leaves out what a lock design decides itself. The current version of the design may promise more or less. */
+/** Removes the fields that come from a lock's code, such as its guarantees. They may have changed since the run. */
 function withoutClaims({ strategies, measurements, ...plan }: Plan): Record<string, unknown> {
   return {
     ...plan,

@@ -21,11 +21,11 @@ import { serverUrl } from '../backends/registry.js';
 const connectWaitMs = 1000;
 
 /**
- * Loads the file without connections, because no server is running yet. A file that waits for a connection while it is
- * loaded must be a lock module, because lockbench connects all other strategies.
+ * Imports a user's lock file while its network connections are blocked, because no test server is running yet. A file
+ * that waits for a connection during import is treated as a plain lock file that brings its own client.
  */
 async function loadUnconnected(file: string, given: GivenOptions): Promise<LockStrategy> {
-  // A native add-on really connects to this address.
+  // Starts a placeholder server, because the connections of a native add-on cannot be blocked.
   const url = serverUrl(await startStandInServer(), backendOfModule(given));
   Object.assign(process.env, serverVariables(given.env ?? [], { kind: 'single' }, [url]));
   return new Promise((resolve, reject) => {
@@ -38,7 +38,7 @@ async function loadUnconnected(file: string, given: GivenOptions): Promise<LockS
       return false;
     });
     watchUnseenCode(() => void (hasUnseenCode = true));
-    // The timeout of the Redis client can be shorter than `connectWaitMs`.
+    // A connection error during the import is expected. The client's timeout can be shorter than `connectWaitMs`.
     loadPluginFile<LockStrategy>('strategy', file).then(resolve, (error: Error) =>
       (isWaiting && /timed? ?out/i.test(String(error.cause))) || (hasUnseenCode && /connect/i.test(String(error.cause)))
         ? giveUp()

@@ -24,11 +24,11 @@ export interface DescribeRequest {
 export interface DescribeAnswer {
   readonly kind: 'described';
   readonly facts: Omit<StrategyDescription, 'judge'>;
-  /** Results of the function `judge` of this lock. `of` contains the arguments of the call as JSON. */
+  /** Precomputed results of the lock's `judge` function. `of` contains the arguments of each call as JSON. */
   readonly judged: readonly { readonly of: string; readonly judgement: Judgement }[];
 }
 
-/** Time in ms for the start of the process, beside the time for loading. */
+/** Timeout in ms for starting the child process. It is added to the timeout for loading the user's file. */
 const startLimitMs = 3_000;
 
 export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>): Promise<StrategyDescription> {

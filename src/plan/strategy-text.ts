@@ -30,7 +30,7 @@ export function revisionOf({ settings }: StrategyText): string | undefined {
   return settings.find(([key]) => key === 'git')?.[1];
 }
 
-/** Returns the same text for all locks that come from the same version of a file. */
+/** Returns a key that identifies a lock file and its git revision, such as `./lock.mjs@git=main`. */
 export function fileKey(text: StrategyText): string {
   const revision = revisionOf(text);
   return revision === undefined ? text.name : `${text.name}@git=${revision}`;

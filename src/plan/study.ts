@@ -8,7 +8,7 @@ import { runOptions, type RawOptions } from './options.js';
 import { Problems } from './problems.js';
 import { parseField } from './read-options.js';
 
-/** A study of more runs would take days. */
+/** Maximum number of option combinations. Benchmarking more would take days. */
 const maxRuns = 1000;
 
 export function variedOptions(given: RawOptions): readonly VariedOption[] {

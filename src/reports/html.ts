@@ -27,7 +27,7 @@ export default {
       .flat()
       .map((line) => line.split(/(?<=\.) (?=[A-Z])/));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
-    // The answer and its reasons come first, then the charts. Everything that is folded comes last.
+    // The page shows the summary first, then the charts, and the collapsed sections last.
     const isFolded = (block: Block): boolean =>
       block.kind === 'facts' ? block.isDetail !== false : block.kind === 'table' && block.isDetail === true;
     const open = blocks.filter((block) => !isFolded(block));
@@ -127,7 +127,7 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
   );
 }
 
-/** Runs without events look alike, so only the first one is open. */
+/** Draws the timelines of runs without faults or outages. They look alike, so all but the first are collapsed. */
 function calmCharts({ overTime = [] }: Page, labels: readonly string[]): readonly Part[] {
   const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
   if (more.length === 0) return [first ?? nothing];
@@ -144,7 +144,7 @@ function chartsOf({ histograms, shares = [], trends = [] }: Page, labels: readon
   if (trends.length > 0) {
     const drawn = (of: readonly Trend[], suffix: (others: string) => string): readonly Part[] =>
       of.map((trend) => section(`${trend.title}${suffix(trend.others)}`, trendChart(trend), trend.hint));
-    // If there are many charts, show one of each kind, and fold the others.
+    // Shows the first chart with each title, and collapses the rest.
     const first = trends.filter(({ title }, at) => trends.findIndex((one) => one.title === title) === at);
     const more = trends.filter((trend) => !first.includes(trend));
     return [
@@ -218,7 +218,7 @@ function blockOf(block: Block, labels: readonly string[]): Part {
   }
 }
 
-/** Folds the notes if there is something more important. */
+/** Renders the list of findings. Plain notes are collapsed if there is a more important finding. */
 function findingsOf(findings: readonly Finding[]): Part {
   const important = findings.filter(({ level }) => level !== 'note');
   const shown = important.length > 0 ? important : findings;

@@ -72,7 +72,7 @@ export default {
   },
 } satisfies Reporter;
 
-/** Returns the parts of a report that this format prints. */
+/** Picks the fields of a report that the terminal output shows. */
 function shownIn({ answer, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
   return {
     answer,

@@ -1,4 +1,4 @@
-/** Makes a temporary copy of the user's whole app at a git revision, with its packages. It is deleted when lockbench ends. */
+/** Copies the user's app at a git revision, with its packages, into a temporary folder that is deleted on exit. */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
@@ -12,7 +12,7 @@ import { changedPackages, installationFor, linkPackages, type PackageChange, typ
 
 export interface Checkout extends Trees {
   readonly commit: string;
-  /** The folder that stands for the user's current folder. */
+  /** The folder in the temporary copy that corresponds to the user's working directory. */
   readonly current: string;
   readonly packages: readonly PackageChange[];
 }
@@ -20,14 +20,14 @@ export interface Checkout extends Trees {
 export interface CheckoutOptions {
   /** A shell command that builds the app. Default: none */
   readonly build?: string | undefined;
-  /** Default: prints to standard error */
+  /** Receives progress messages. Default: prints them to standard error */
   readonly onPhase?: (text: string) => void;
 }
 
 const keptOutputLines = 8;
 const checkouts = new Map<string, Promise<Checkout>>();
 const folders: string[] = [];
-/** The process groups of the commands that are running. */
+/** Process group IDs of the install and build commands that are still running. */
 const running = new Set<number>();
 
 export function removeCheckouts(): void {
@@ -37,7 +37,11 @@ export function removeCheckouts(): void {
   checkouts.clear();
 }
 
-/** `folder`: the folder of the lock, as an absolute path. Later calls get the same copy, whatever their options are. */
+/**
+ * Copies the user's repository at a git revision into a temporary folder. Later calls with the same folder and revision
+ * return the same copy, and ignore `options`.
+ * @param folder Absolute path of the folder that contains the user's lock
+ */
 export function checkOut(folder: string, revision: string, options: CheckoutOptions = {}): Promise<Checkout> {
   const key = JSON.stringify([folder, revision]);
   if (!checkouts.has(key)) checkouts.set(key, copy(folder, revision, options));
@@ -61,7 +65,7 @@ async function copy(folder: string, revision: string, options: CheckoutOptions):
   const current = join(trees.tree, inside.startsWith('..') ? '' : inside);
   mkdirSync(current, { recursive: true });
   symlinkSync(current, join(top, currentName));
-  // Settings belong to the machine, and not to a revision.
+  // Links the user's .env files into the copy, because they configure the machine and do not depend on the revision.
   for (const name of readdirSync('.').filter((one) => /^\.env(\.|$)/.test(one) && !existsSync(join(current, one))))
     symlinkSync(join(process.cwd(), name), join(current, name));
   const ofLock = relative(root, realPath(folder));
@@ -105,7 +109,7 @@ function run(command: string, cwd: string, failure: string): Promise<void> {
 export const buildAdvice =
   "If your app must be built first, compare it with --against REVISION --build 'npm run build'.";
 
-/** Returns the path of a file in the revision. Null if the revision does not have it. */
+/** Returns the path of a user's file in the copy of a git revision. Null if the revision does not have the file. */
 export async function fileIn({ root, tree }: Checkout, file: string): Promise<string | null> {
   const path = relative(root, realPath(file));
   if (existsSync(join(tree, path))) return join(tree, path);

@@ -11,7 +11,7 @@ import { LockbenchError } from '../../contract/index.js';
 const limitMs = 300_000;
 
 async function git(folder: string, words: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<string> {
-  // A git hook has these variables, and they would point to the user's own index.
+  // Removes the variables that git sets for a hook, because they point to the user's own index and work tree.
   const { GIT_INDEX_FILE: _, GIT_DIR: __, GIT_WORK_TREE: ___, ...env } = process.env;
   const options = {
     cwd: folder,
@@ -91,7 +91,7 @@ export async function commitOf(root: string, revision: string, onPhase: (text: s
 
 /** Writes the files of a commit into `tree`, and returns their paths. Includes the submodules that the clone has. */
 export async function copyCommit(root: string, commit: string, tree: string): Promise<readonly string[]> {
-  // `git archive` would leave out files with the attribute export-ignore.
+  // Checks the files out through a temporary index, because `git archive` skips files marked export-ignore.
   const index = { GIT_INDEX_FILE: `${tree}.index` };
   const whole = ['-c', 'core.sparseCheckout=false', '-c', 'core.splitIndex=false'];
   try {

@@ -1,8 +1,11 @@
-/** Gives the files of a revision their packages: links to those of the work tree, or their own if the lockfile differs. */
+/**
+ * Provides the npm packages for the copy of a git revision. Links the packages of the work tree, or chooses an install
+ * command if the lockfile differs.
+ */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 
-/** The commands do not run the scripts of packages. `--build` can do this. */
+/** The install command for each lockfile. Install scripts are skipped. Users can run them with `--build`. */
 const installers: Readonly<Record<string, string>> = {
   'pnpm-lock.yaml': 'pnpm install --frozen-lockfile --ignore-scripts --prefer-offline',
   'yarn.lock': 'YARN_IGNORE_SCRIPTS=true yarn install --frozen-lockfile',
@@ -14,14 +17,14 @@ const newerYarn = 'yarn install --immutable --mode=skip-build';
 const withoutLockfile = 'npm install --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline';
 
 export interface Trees {
-  /** The top folder of the work tree. */
+  /** The root folder of the user's repository. */
   readonly root: string;
-  /** The top folder of the revision. */
+  /** The root folder of the temporary copy of the git revision. */
   readonly tree: string;
 }
 
 export interface Installation {
-  /** Path from the top folder. */
+  /** The folder in which `command` runs, relative to the repository root. */
   readonly folder: string;
   readonly command: string;
 }
@@ -43,7 +46,10 @@ function upwards(folder: string): readonly string[] {
   return folder === '.' || folder === '' ? ['.'] : [folder, ...upwards(dirname(folder))];
 }
 
-/** Returns how to install the packages of a revision. Null if they are those of the work tree. `folder`: that of the lock. */
+/**
+ * Returns the command that installs the packages of a git revision. Null if the work tree has the same packages.
+ * @param folder The folder of the user's lock, relative to the repository root
+ */
 export function installationFor({ root, tree }: Trees, folder: string): Installation | null {
   for (const above of upwards(folder))
     for (const [lockfile, command] of Object.entries(installers)) {
@@ -62,7 +68,7 @@ export function installationFor({ root, tree }: Trees, folder: string): Installa
   return changed === undefined ? null : { folder: changed, command: withoutLockfile };
 }
 
-/** Returns the names in a folder node_modules, also those below a scope. */
+/** Lists the packages in a node_modules folder, including scoped ones such as `@types/node`. */
 function entriesOf(modules: string): readonly string[] {
   if (!existsSync(modules)) return [];
   return readdirSync(modules).flatMap((name) =>
@@ -71,8 +77,9 @@ function entriesOf(modules: string): readonly string[] {
 }
 
 /**
- * Links the packages of the work tree into the revision, where it has none of its own. A package of the repository
- * itself, as in a monorepo, is taken from the revision. `paths`: all files of the revision.
+ * Links the work tree's npm packages into the copy of a git revision, unless the copy has installed its own. The link
+ * for a workspace package of a monorepo points into the copy.
+ * @param paths All files of the revision
  */
 export function linkPackages({ root, tree }: Trees, paths: readonly string[], installed: Installation | null): void {
   const manifests = paths.filter((path) => basename(path) === 'package.json' && !path.includes('node_modules/'));
@@ -95,12 +102,12 @@ export function linkPackages({ root, tree }: Trees, paths: readonly string[], in
 
 export interface PackageChange {
   readonly name: string;
-  /** The installed version. Null if the package is missing. */
+  /** The version that is installed in the copy of the git revision. Null if the package is missing there. */
   readonly baseline: string | null;
   readonly candidate: string | null;
 }
 
-/** Returns the packages that a lock in `folder` gets in different versions. */
+/** Returns the npm packages visible from `folder` whose versions differ between the git revision and the work tree. */
 export function changedPackages({ root, tree }: Trees, folder: string): readonly PackageChange[] {
   const versionsIn = (top: string): ReadonlyMap<string, string> =>
     new Map(

@@ -23,13 +23,10 @@ import { isUnanswered } from '../../measure/record/counters.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;
-/**
- * If clients wait for a lock but hold it less than half of the time, the pauses between their tries limit the
- * throughput.
- */
+/** If the lock is held for less than this share of the time, the report says that it was mostly idle. */
 const busyShare = 0.5;
 
-/** Returns the main result in a few sentences. What went wrong comes first, because the README promises this. */
+/** Returns the summary of a benchmark in a few sentences. Failures come first. */
 export function answerOf(result: Result): readonly string[] {
   const { runs } = result;
   return [
@@ -55,12 +52,12 @@ function hasMistake({ lockTest }: RunResult): boolean {
   return lockTest?.findings.some(({ isMistake }) => isMistake) === true;
 }
 
-/** Returns whether the only fault of a run is that it has not reached its rate. The diagnosis says this. */
+/** Returns whether a run is invalid only because it missed the requested `--rate`. `diagnosisOf` reports that case. */
 function isOnlyTooSlow(run: RunResult): boolean {
   return !rateReached(run) && invalidity(run).length === 1;
 }
 
-/** Returns the main result without the speed of the locks, for `bench check`. */
+/** Returns a summary that covers only correctness, and says nothing about speed. */
 export function safetyAnswer({ runs }: Result): readonly string[] {
   return [...failureAnswer(runs), ...cleanAnswer(runs)];
 }
@@ -95,7 +92,7 @@ function failureOf(run: RunResult): string[] {
   if (runsWithoutLock(run))
     return [`Without a lock (${strategy}), several clients worked at the same time, as expected.`];
   const [verdict] = mostSerious.flatMap((name) => violated.find(({ check }) => check === name) ?? []);
-  // `lockNotes` says what was not tested.
+  // Skips the entries about untested behaviour, because `lockNotes` reports those.
   if (verdict?.check === 'real-jobs')
     return verdict.evidence
       .filter(({ kind }) => kind !== 'untested')
@@ -143,14 +140,14 @@ function causeOf(run: RunResult, check: string): string {
 }
 
 function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
-  // After Ctrl-C, the part to which the thresholds apply may be missing.
+  // Skips runs that ended, for example by Ctrl-C, before their thresholds were measured.
   const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
   return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met.`];
 }
 
-/** Says what the servers answered if no client got the lock, and whether the TTL may be the reason. */
+/** Explains a run in which no client got the lock: quotes the server's error, and hints at an unsupported TTL. */
 function ungrantedAnswer(run: RunResult): readonly string[] {
   const { strategy, grants, ttlMs, lockTest, nodeFailures } = run;
   if (grants > 0 || endedBeforeMetrics(run) || (run.freeKey?.grants ?? 0) > 0) return [];
@@ -174,7 +171,7 @@ function lateAnswer({ strategy, lateHolders }: RunResult): readonly string[] {
   ];
 }
 
-/** With so many conflicts between clients, a lock that depends on `--retry` must have retried at least once. */
+/** The report says that a lock ignores `--retry` if it never retried in at least this many estimated conflicts. */
 const leastConflicts = 20;
 
 function retryAnswer(run: RunResult): readonly string[] {
@@ -200,7 +197,7 @@ function freeKeyAnswer({ runs, comparisons }: Result): string[] {
   });
 }
 
-/** Says how much of the time to get a lock is spent on talking to the process in which the lock runs. */
+/** For a lock that runs in a separate process, says how much latency the communication with that process adds. */
 function processAnswer(runs: readonly RunResult[]): string[] {
   return runs.flatMap(({ strategy, clientOptions: { processRoundTripUs: us } }) =>
     typeof us === 'number'
@@ -256,8 +253,8 @@ function ratioText({ ratio }: Comparison): string {
 }
 
 /**
- * Returns a sentence about the locks that were never held by two clients at once. Also says how often this happens
- * without a lock.
+ * Returns a sentence that names the locks that were never held by two clients at once. For comparison, it says how
+ * often clients overlapped in the control run without a lock.
  */
 function cleanAnswer(runs: readonly RunResult[]): string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));

@@ -24,12 +24,9 @@ const handoffShare = 0.5;
 const herdFactor = 3;
 /** The report mentions clients that gave up waiting for the lock if this happened in at least 1 % of all attempts. */
 const refusedShare = 0.01;
-/**
- * Some locks do not report how long it took to get them. The report mentions this if it concerns more than 1 % of the
- * grants.
- */
+/** The report adds a note if the acquire latency is known for at most this share of the granted locks. */
 const knownShare = 0.99;
-/** Texts for the error codes of commands without an answer. */
+/** Descriptions of the error codes that mean that a server did not answer a command. */
 const silences: Readonly<Record<string, string>> = {
   TIMEOUT: 'without an answer in time',
   DOWN: 'not sent because there was no connection',
@@ -92,10 +89,9 @@ function gapCauses({ grants, tries, errors, commandsPerGrant, topology, nodeFail
         ? '1 client is stuck, because its call to acquire or release the lock never returned'
         : `${formatCount(hung)} clients are stuck, because their calls to acquire or release the lock never returned`,
     ];
-  // Without the number of commands, it is unknown what the lock did while its clients waited.
+  // Gives no cause if no retries were seen and commands were not counted, because the lock's behaviour is unknown.
   if (tries <= grants && !commandsPerGrant) return [];
-  // `tries` counts only attempts that have ended. A high number of commands shows that clients asked again while they
-  // waited.
+  // Detects retries from the number of commands, because `tries` counts only the attempts that have ended.
   const askedAgain = (commandsPerGrant ?? 0) > topology.nodes * 2 * commandsPerNode;
   if (tries <= grants && !askedAgain)
     return ['waiting clients did not retry, and were not notified when the lock became free'];
@@ -169,7 +165,7 @@ function failures(run: RunResult): Finding[] {
   const unanswered = groupBy(silent, ([, of]) =>
     of.map(({ code, count }) => `${formatCount(count)} ${silences[code] ?? code}`).join(', '),
   ).map(([counts, servers]) => `${inWords(servers.map(([server]) => server))} (${counts})`);
-  // `invalidityFindings` reports the others.
+  // Refused writes make the run invalid, so `invalidityFindings` reports them instead.
   const decisive: readonly NodeFailure[] = refusedWrites(run);
   return [
     ...(unanswered.length === 0

@@ -103,7 +103,7 @@ const columns: Columns = {
 };
 
 export function csvTableOf(result: Result): Page['csvTable'] {
-  // Metrics that `columns` does not name come last.
+  // Appends the metrics that have no fixed position in `columns`.
   const all = { ...columns, ...metricColumns() };
   return {
     columns: Object.keys(all),
@@ -111,7 +111,7 @@ export function csvTableOf(result: Result): Page['csvTable'] {
   };
 }
 
-/** Returns the columns of the metrics with these names in the CSV report. Default: all metrics. */
+/** Returns a CSV column for each of the named metrics, or for all metrics if no name is given. */
 function metricColumns(...wanted: readonly string[]): Columns {
   const all: Columns = Object.fromEntries(
     metrics.flatMap(({ name, field = name, of }) => (field === null ? [] : [[field, (run) => valueOf({ of }, run)]])),

@@ -7,14 +7,13 @@ import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 
 /**
- * Returns true for the strategy `none`, which works without a lock. Its violations show that the checks can find
- * errors.
+ * Returns true for the control run (`--strategy none`), which uses no lock. Its violations prove that the checks work.
  */
 export function runsWithoutLock(run: RunResult): boolean {
   return run.topology.kind === 'none' && !run.claims.exclusion;
 }
 
-/** Returns whether the results of a lock may be green. A green result would contradict a headline that reports a failure. */
+/** Returns whether a run is valid, has no violations and meets all thresholds. Only such results are shown in green. */
 export function hasPassed(run: RunResult): boolean {
   return !run.verdicts.some(isViolation) && run.thresholds.every(({ ok }) => ok) && invalidity(run).length === 0;
 }
@@ -29,14 +28,14 @@ export function libraryOf({ client, clientOptions, backend }: RunResult): string
   return client ?? (typeof library === 'string' ? library : backend);
 }
 
-/** Returns the number of grants that were checked, including those during the warm-up. */
+/** Returns the number of successful acquires that were checked for violations, including those of the warm-up. */
 export function checkedGrants({ verdicts, grants }: RunResult): number {
   return verdicts.find(({ check }) => check === 'assumptions')?.samples || grants;
 }
 
 /**
- * Returns how many grants were checked without finding two holders at the same time. Returns 0 if two holders were
- * found, or if the check had no result.
+ * Returns the number of successful acquires that passed the check for mutual exclusion. Returns 0 if the check failed
+ * or had no result.
  */
 export function cleanGrants({ verdicts }: RunResult): number {
   return Math.max(0, ...verdicts.flatMap((one) => (isExclusion(one) && one.verdict === 'pass' ? one.samples : [])));
@@ -66,7 +65,7 @@ export function timesText(count: number): string {
   return `${formatCount(count)} ${plural(count, 'time')}`;
 }
 
-/** Creates a finding. If `text` has several sentences, the last one gets a full stop as well. */
+/** Creates one entry of the report's list of findings. If `text` has several sentences, adds the final full stop. */
 export function createFinding(
   level: Level,
   about: RunResult | readonly RunResult[] | null,
@@ -79,8 +78,8 @@ export function createFinding(
 }
 
 /**
- * Returns how many violations occur without a lock, which shows how well the run can detect them. Returns null if this
- * was not measured.
+ * Returns how often clients overlapped in the control run without a lock. This shows how likely the benchmark is to
+ * catch a broken lock. Null if there was no control run.
  */
 export function detectionPowerOf(runs: readonly RunResult[]): RunResult['detectionPower'] {
   const control = runs.find((run) => runsWithoutLock(run) && run.grants > 0);

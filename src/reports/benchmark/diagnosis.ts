@@ -1,4 +1,7 @@
-/** Says what has limited a run, and when. Only this file gives advice about the load, so that two warnings cannot disagree. */
+/**
+ * Explains what limited the throughput of a run, such as an outage or a busy server, and when. Advice about the load
+ * belongs in this file, so that two warnings cannot contradict each other.
+ */
 import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
 import { median } from '../../base/statistics.js';
@@ -8,18 +11,18 @@ import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/i
 import { rateHzAt, startMs } from '../shared/timeline.js';
 import { inWords } from '../shared/text.js';
 
-/** Waiting begins to grow where it stays this many times as long as at the start of a ramp. */
+/** With a rising `--rate`, reports the point from which waiting times stay above this multiple of their first value. */
 const growthFactor = 3;
-/** A point is behind if it has less than this share of the wanted locks. */
+/** A measurement interval has fallen behind if it reached less than this share of the requested rate. */
 const keptUpShare = 0.95;
 
-/** Returns the sentences for the answer of a report. Empty if the run had no outage of a server, and has kept its rate. */
+/** Returns sentences about server outages, a missed `--rate`, and the limits that a rising rate has found. */
 export function diagnosisOf(run: RunResult): readonly string[] {
   const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText(run) : rampTexts(run))];
   return texts.map((text) => `${run.strategy}${text.startsWith('cannot') ? '' : ':'} ${text}.`);
 }
 
-/** Returns a time of a measurement, such as "14:03:21 UTC, 92.0s after the start". */
+/** Formats a time since the start of a measurement, such as "14:03:21 UTC, 92.0s after the start". */
 export function momentText({ course }: RunResult, ms: number): string {
   const since = `${formatMs(ms)} after the start`;
   return course === undefined ? since : `${timeOfDay(course.startedAt, ms)} UTC, ${since}`;
@@ -64,7 +67,7 @@ function rateText(run: RunResult): readonly string[] {
 }
 
 interface Cause {
-  /** False if the limit says nothing about the lock and its servers. */
+  /** True if the bottleneck is the lock or its servers. False if it is lockbench, the machine or too few clients. */
   readonly isOfLock: boolean;
   readonly text: string;
 }
@@ -92,14 +95,14 @@ function causeOf({ keys, keyChoice, contenders }: RunResult, limitedBy: Resource
   };
 }
 
-/** Returns the index of the point from which on clients wait much longer than at first. Null if there is none. */
+/** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */
 function growthOf(series: readonly SeriesPoint[]): { readonly at: number; readonly firstUs: number } | null {
   const waits = series.map(({ p90Us }) => p90Us ?? null);
   const known = waits.filter((us) => us !== null);
   if (known.length === 0) return null;
   const firstUs = median(known.slice(0, Math.ceil(known.length / 10)));
   const at = waits.findLastIndex((us) => us !== null && us <= growthFactor * firstUs) + 1;
-  // The last point alone can be a disturbance.
+  // A rise in only the last interval is ignored, because it can be noise.
   return at < series.length - 1 ? { at, firstUs } : null;
 }
 
@@ -125,7 +128,7 @@ function rampTexts(run: RunResult): readonly string[] {
   const causes = behind.map(({ limitedBy = 'unknown' }) => limitedBy);
   const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
   const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!);
-  // Requests that wait for their next attempt make a run fall behind before it has reached its highest rate.
+  // Names the first requested rate that is clearly above the reached one. Retry delays can make a run lag earlier.
   const wanted = rate((behind.find(({ wantedHz }) => keptUpShare * wantedHz! > reachedHz) ?? last).wantedHz);
   const result = cause.isOfLock ? `cannot carry ${wanted}` : `the run fell behind at ${wanted}`;
   return [...limits, waiting, `${result}; it reached ${formatNumber(reachedHz)}. ${cause.text}`];

@@ -1,7 +1,7 @@
 /**
- * Explains differences between the locks of one run. Reports a difference only if one value is at least 1.5 times the
- * other, and if the values of repeated measurements do not overlap. `src/measure/run/ranking.ts` decides which lock is faster,
- * so the findings do not mention speeds that were compared there.
+ * Explains differences between the locks of one run. A difference is reported only if one value is at least 1.5 times
+ * the other, and repeated measurements do not overlap. Speeds that `src/measure/run/ranking.ts` has already compared
+ * are left out.
  */
 import type { Result, RetryPlan, RunResult } from '../../contract/index.js';
 import { formatFigure, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';

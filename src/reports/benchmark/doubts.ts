@@ -17,9 +17,9 @@ const sendDelayShare = 0.25;
 
 export function doubtFindings(result: Result): Finding[] {
   const { runs } = result;
-  // `invalidityFindings` reports these reasons.
+  // Warnings that repeat why a run is invalid are skipped, because `invalidityFindings` reports those reasons.
   const known = runs.flatMap((run) => invalidity(run).map(sentence));
-  // The diagnosis has already named the limit of the other runs.
+  // Skips runs with a missed or rising `--rate`, because `diagnosisOf` already names their bottleneck.
   const open = runs.filter((run) => rateReached(run) && run.load.rampToHz === undefined);
   const warnings = result.warnings.filter((text) => !known.some((reason) => text.includes(reason)));
   return [

@@ -42,7 +42,9 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
   ];
 }
 
-/** Names the TTLs of the parts of a run that do not use `--ttl`. */
+/**
+ * Returns a line for each additional test that uses its own TTL instead of `--ttl`, such as the test of late releases.
+ */
 function otherTtls(runs: readonly RunResult[]): readonly string[] {
   const parts = [
     ['the test with real jobs', ({ lockTest }: RunResult) => lockTest?.ttlMs],
@@ -150,7 +152,7 @@ export function checkFacts({ runs }: Result): readonly Fact[] {
     const titles = { fail: 'FAILED', undecided: 'Checks without a result' } as const;
     const parts = (['fail', 'undecided'] as const).flatMap((kind) => {
       const found = verdicts.filter(({ verdict }) => verdict === kind);
-      // Two checks look for the same problem. If both find it, the name of one is enough.
+      // Mutual exclusion is checked twice. If both checks have this result, only the first is listed.
       const second = found.filter(isExclusion).at(1);
       const shown = found.filter((verdict) => verdict !== second);
       return shown.length === 0 ? [] : `${titles[kind]}: ${shown.map(checkText).join(', ')}`;

@@ -18,10 +18,7 @@ const stuckMs = 500;
 
 type Repeated = readonly [FaultRecord, ...FaultRecord[]];
 
-/**
- * Returns a list for each fault of the plan. The list contains the records of this fault from all repetitions of the
- * run.
- */
+/** Groups the records of injected faults: one list per `--fault`, with one record per repetition of the run. */
 function repeatedFaults({ faults }: RunResult): readonly Repeated[] {
   const rounds = new Map<number, FaultRecord[]>();
   for (const fault of faults) rounds.set(fault.round, [...(rounds.get(fault.round) ?? []), fault]);
@@ -79,7 +76,7 @@ function afterTexts(fault: FaultRecord, run: RunResult): readonly string[] {
   const wasHealed = healedMs !== null && healedMs < windowMs(run);
   const since = healedMs !== null && healedMs - startedMs! < 1 ? 'the fault' : 'the end of the fault';
   const isStuck = longestGap !== null && longestGap.untilMs === null && longestGap.ms > gapMs;
-  // While lockbench lets a client continue, the others must wait, so this time does not count.
+  // lockbench can keep a holder inside the lock on purpose. The outage is then counted from the end of that time.
   const isAfterHolder = keptInside !== null && (longestGap?.untilMs ?? Infinity) > keptInside.untilMs;
   return [
     ...(keptInside === null
@@ -177,8 +174,8 @@ function inRounds(found: readonly FaultRecord[], all: Repeated, run: RunResult):
 }
 
 /**
- * Returns when a lock failed, in ms since the start of the measurement. `untilMs` is later than `fromMs` if the failure
- * is a time in which no client got the lock.
+ * Returns when a check failed, in ms since the start of the measurement. For a period in which no client got the lock,
+ * `fromMs` and `untilMs` are its start and end. Otherwise they are equal.
  */
 export function timeOfFailure(
   { verdicts, series }: RunResult,

@@ -8,7 +8,7 @@ import { outageColumns } from './overview.js';
 
 type Measure = Omit<Column, 'cells'> & { cell(run: RunResult): Cell };
 
-/** Short texts for a narrow column of the table. The full texts are printed below the table. */
+/** Abbreviations for the narrow durability column. The report's details have the full description. */
 const shortDurability: Readonly<Record<string, string>> = {
   'fsync every second': '1s',
   'quorum fsync': 'quorum',
@@ -60,7 +60,7 @@ function serverColumn(name: string, title: string, textOf: (run: RunResult) => s
   return { title, group: 'servers', head: ['', name], cell };
 }
 
-/** The titles of the columns say that a value is a rate, so its cell shows only the number. */
+/** Returns the table cell for a metric. Rates and ratios are plain numbers, because the column title explains them. */
 function metricCell(metric: Metric, run: RunResult): Cell {
   const { unit } = metric;
   const shownUnit = unit === 'hz' || unit === 'ratio' ? 'number' : unit;

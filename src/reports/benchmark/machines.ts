@@ -3,8 +3,8 @@ import { formatMs, formatNumber, formatUs } from '../../base/units.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
 
 /**
- * Returns a table of all machines. The round trips to the servers tell whether a machine gets the lock less often
- * because of its network path or because of the lock.
+ * Returns a table with the results of each machine of a distributed run. Its round-trip times show whether the network
+ * is the reason why a machine gets the lock less often.
  */
 export function machinesOf(runs: readonly RunResult[]): readonly Table[] {
   const rows = runs.flatMap(({ strategy, machines = [] }) =>

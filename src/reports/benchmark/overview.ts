@@ -45,7 +45,7 @@ export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   return [{ title: 'longest outage', head: ['longest', 'outage'], cells }];
 }
 
-/** Returns the damage to the protected data. Null if there was none, or if only work was done twice. */
+/** Returns the damage to the protected data, such as lost updates. Null if there was none, or only duplicate work. */
 export function damageOf({ harm }: RunResult): RunResult['harm'] {
   return harm === null || harm.count === 0 || harm.costOnly ? null : harm;
 }
@@ -57,7 +57,7 @@ function damageCell(run: RunResult): Cell {
     : { text: formatCount(damage.count), level: 'violation' };
 }
 
-/** Returns null if the rate is unknown, because the measurement was too short or lockbench was stopped during it. */
+/** Returns the locks per second without contention. Null if the measurement was missing, too short or suspended. */
 function freeRateHz(run: RunResult): number | null {
   const { freeKey } = run;
   return freeKey === null || hasNoFreeRate(run) || freeKey.standstillMs !== undefined ? null : freeKey.throughputHz;

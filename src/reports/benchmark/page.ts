@@ -87,7 +87,10 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   return { ...runPage(result, histograms), answer: safetyAnswer(result), blocks: [checks, ...findingsBlock(findings)] };
 }
 
-/** Returns the stories in which a user's lock broke. The summary has one only if no command can play it again. */
+/**
+ * Returns the event logs of the test runs in which a user's lock broke. The short report shows only the first log, and
+ * only if no command can replay it.
+ */
 function storiesOf({ strategy, lockTest }: RunResult): readonly Block[] {
   return (lockTest?.findings ?? []).flatMap(({ name, isMistake, story, lockWords }, at) =>
     isMistake && story?.events !== undefined
@@ -96,7 +99,7 @@ function storiesOf({ strategy, lockTest }: RunResult): readonly Block[] {
   );
 }
 
-/** The timeline of such a run is in all formats. */
+/** Returns whether a run had faults, outages or a rising rate. Only such runs get a timeline in the text reports. */
 function isEventful({ faults, course, load }: RunResult): boolean {
   return faults.length > 0 || (course?.outages.length ?? 0) > 0 || load.rampToHz !== undefined;
 }
@@ -145,10 +148,7 @@ function blocksOf(result: Result): readonly Block[] {
   ];
 }
 
-/**
- * Returns what is remarkable about a run, the most serious findings first. No finding says that a lock is safe, because
- * a test cannot prove this.
- */
+/** Returns the report section "What stands out", with the most serious findings first. */
 function findingsOf(result: Result): Block[] {
   const all = [
     ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({ ...one, isInAnswer: true })),
@@ -224,7 +224,7 @@ function figuresText(run: RunResult): string {
   return `${formatNumber(throughputOf(run))} grants per second, acquire latency p50 ${formatUs(p50)} and p99 ${formatUs(p99)}, ${exclusion}`;
 }
 
-/** Charts of the formats for github-action-benchmark. Their names must stay, because they identify the stored values. */
+/** The metrics that are exported to github-action-benchmark. Do not rename them: the names identify stored values. */
 const charts: readonly (readonly [metric: string, better: ChartPoint['better'], name: string, unit: string])[] = [
   ['acquire.p50', 'smaller', 'acquire p50', 'us'],
   ['acquire.p99', 'smaller', 'acquire p99', 'us'],

@@ -1,4 +1,4 @@
-/** Reports a late read or write that the storage refused. It shows how fencing tokens protect the data. */
+/** Reports the late reads and writes that the storage refused because of an old fencing token or a unique key. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
 import { hasHarmlessOverlaps, isViolation } from '../../judge/checks/shared/run-checks.js';
@@ -7,7 +7,7 @@ import type { Finding } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { createFinding } from './contestant.js';
 
-/** Returns the answer for each lock whose fencing tokens protected the data during a fault. */
+/** Returns a summary sentence if fencing tokens protected the data during a fault. */
 export function refusalAnswer(run: RunResult): readonly string[] {
   const [refusal] = refusalsOf(run);
   if (refusal === undefined || isDamaged(run) || !run.faults.some(({ effective }) => effective)) return [];
@@ -20,7 +20,7 @@ export function refusalAnswer(run: RunResult): readonly string[] {
   ];
 }
 
-/** Returns the answer for each run in which a unique key has prevented all damage. */
+/** Returns summary sentences for a run in which a unique key in the storage prevented duplicate work. */
 export function uniqueKeyAnswer(run: RunResult): readonly string[] {
   const { strategy, fencing, harm, refusedOperations: count } = run;
   const overlaps = hasHarmlessOverlaps(run)
@@ -40,14 +40,14 @@ export function refusalFindings(runs: readonly RunResult[]): readonly Finding[] 
       if (evidence.length === 0) return [];
       const count = run.refusedOperations;
       const text = `the storage refused ${formatCount(count)} late ${plural(count, wordOf(evidence[0]!), 'reads and writes')}, because ${plural(count, 'its fencing token was', 'their fencing tokens were')} too old`;
-      // The diagram says everything that the sentences of the evidence say.
+      // Keeps only the diagrams, because the sentences in the evidence would repeat them.
       const diagrams = evidenceItemsOf({ ...verdict, evidence }).filter((item) => typeof item !== 'string');
       return createFinding(isDamaged(run) ? 'note' : 'protected', run, text, diagrams);
     }),
   );
 }
 
-/** Some storage accepts other late operations, for example if it checks only the tokens of writes. */
+/** Returns whether the run had a violation. Data can be damaged even if the storage refused some late operations. */
 function isDamaged({ verdicts }: RunResult): boolean {
   return verdicts.some(isViolation);
 }
@@ -60,7 +60,7 @@ function wordOf({ what }: Refusal): string {
   return what === 'refused-read' ? 'read' : 'write';
 }
 
-/** Returns whether the lease of the refused client had ended. Otherwise, the lock was lost, for example on the server. */
+/** Returns whether the client's lease had expired when the storage refused its operation. */
 function leaseHadEnded({ operation, diagram }: Refusal): boolean {
   const late = diagram?.contenders.indexOf(operation.contender);
   return (

@@ -35,7 +35,7 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
     case 'contiguity':
       return `a client read or wrote the protected data after the next holder had begun to use it (${times})`;
     case 'fencing-order':
-      // The lock is responsible for the tokens, but not for what the storage accepts.
+      // If the lock guarantees increasing tokens (`claimed`), the failure is the lock's. Otherwise it is the storage's.
       return claimed
         ? 'the fencing tokens did not grow with every new holder'
         : `the storage accepted a write with an old fencing token (${times})`;
@@ -71,7 +71,7 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
   }
 }
 
-/** The reason why jobs run twice although the lock extends its lease until the job ends. */
+/** Explains a duplicate job with a self-renewing lock: a blocked event loop prevented the renewal. */
 export const blockedRenewalText =
   'a job ran twice, because its client blocked the event loop for longer than the TTL. The lock could not be extended during this time, so it expired, and the next client got it';
 
@@ -204,7 +204,7 @@ function harmOf(run: RunResult): Finding[] {
   return found;
 }
 
-/** Says how much a run without violations proves. The summary says what the same test finds without a lock. */
+/** Returns a note for the locks without violations, which says how many samples support that result. */
 export function cleanFindings({ runs }: Result): Finding[] {
   const clean = runs.filter((run) => !runsWithoutLock(run) && violationsOrUndecided(run) === 0);
   if (clean.length === 0) return [];
@@ -235,7 +235,7 @@ function cleanText(run: RunResult): string {
     const count = faults.filter(({ effective }) => effective).length;
     return `${ofRun} with ${formatCount(count)} ${plural(count, 'fault')}`;
   }
-  // Print a limit for the violation rate only for runs without faults. With a fault, most locks are granted before or
+  // Gives a confidence bound per acquire only for runs without faults. With a fault, most acquires happen before or
   // after it, so they prove little.
   if (trials === null)
     return samples === 0
@@ -247,7 +247,7 @@ function cleanText(run: RunResult): string {
   return `${grants} and ${formatCount(trials.count)} trials of ${strategy} (with 95 % confidence, violations happen in less than ${below} of all trials)`;
 }
 
-/** Leaves out checks that have no result because the run is not valid. `invalidityFindings` gives the reason. */
+/** Lists the checks that have no result, with the reason. Skips reasons that `invalidityFindings` already reports. */
 export function undecidedFindings({ runs }: Result): Finding[] {
   const reasons = runs.flatMap((run) => {
     const known = invalidity(run).map(sentence);

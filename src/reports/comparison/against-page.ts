@@ -1,4 +1,4 @@
-/** The report of `compare --against`: the verdict with its cause, and one table with both versions. */
+/** Builds the report of `lockbench compare --against`: the verdict, its cause, and a table of both lock versions. */
 import { withFullStop } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
 import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
@@ -28,7 +28,7 @@ import { storyBlock } from '../simulation/page.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
 import { figureText, gatedWords } from './words.js';
 
-/** The costs that make clients wait. The others are a waste. */
+/** Metrics that make clients wait. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
   'cost.roundTrips',
   'cost.releaseRoundTrips',
@@ -36,9 +36,9 @@ const slowing: readonly CostName[] = [
   'cost.wait',
   'cost.handOver',
 ];
-/** The costs that are told first, because they usually cause the others. */
+/** Regressions in these metrics are reported first, because they usually cause the other regressions. */
 const roots: readonly CostName[] = ['cost.leaks', 'cost.connections'];
-/** These rows are shown only if they have changed. */
+/** Metrics that the table shows only if they have changed. */
 const minor: readonly CostName[] = ['cost.acquire', 'cost.connections'];
 const shownPackages = 6;
 
@@ -268,7 +268,7 @@ function placeOf(change: CostChange, document: AgainstDocument): string {
 
 function versionSentences({ revision, workTree, packages }: AgainstDocument): readonly string[] {
   const now = `${workTree.commit?.slice(0, 8) ?? 'no commit'}${workTree.hasChanges ? ' with uncommitted changes' : ''}`;
-  // A new version says more about a change than a package that was added or removed.
+  // Lists updated packages before added and removed ones, because an update is more likely to explain a change.
   const isUpdated = ({ baseline, candidate }: (typeof packages)[number]): number =>
     Number(baseline !== null && candidate !== null);
   const changes = packages

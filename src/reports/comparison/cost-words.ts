@@ -1,4 +1,6 @@
-/** Says how a cost has changed, and why. A cause is named only if the runs show it. */
+/**
+ * Describes how a lock's costs, such as round trips, changed between two versions. Names a cause only with evidence.
+ */
 import { formatFigure, formatNumber, formatSettingMs } from '../../base/units.js';
 import { costKinds, type CostName, type Costs, type JobCommand, type Origin } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
@@ -7,7 +9,7 @@ import { leftText, originText } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
 
 export interface Cause {
-  /** Such as "lock.mjs:14 sends EXISTS". */
+  /** The cause as part of a sentence, such as "lock.mjs:14 sends EXISTS". */
   readonly text: string;
   readonly origin: Origin | null;
 }
@@ -43,7 +45,7 @@ export function changeText({ name, baseline, candidate }: CostChange, { exact }:
   return texts[name];
 }
 
-/** Returns the cause of a cost that has become worse. Null if it is unknown. */
+/** Returns why a metric is worse in the new version of a lock, such as an added command. Null if unknown. */
 export function causeOf({ name }: CostChange, { exact, packages }: AgainstDocument): Cause | null {
   const [before, now] = [exact.baseline!.costs!, exact.candidate.costs!];
   const cause = (origin: Origin | null, verb: string): Cause => {
@@ -96,7 +98,7 @@ function pauseText(ms: number): string {
   return formatSettingMs(Number(ms.toPrecision(2)));
 }
 
-/** Returns the commands that remain after each old command was paired with a new one of the same kind. */
+/** Returns the commands that the new version of a lock sends in addition to those of the old version. */
 function addedCommands(old: readonly JobCommand[], current: readonly JobCommand[]): readonly JobCommand[] {
   const kindOf = ({ name }: JobCommand): string => name.replace(/^EVALSHA/, 'EVAL');
   const unpaired = old.map(kindOf);

@@ -95,7 +95,7 @@ function titleOf(document: CompareDocument): string {
   return `${labelOf(document, 'candidate')} against ${labelOf(document, 'baseline')}`;
 }
 
-/** Returns the metrics and checks as test cases for CI servers. A test case fails only if `bench compare` also fails. */
+/** Returns the metrics and checks as test cases for CI servers. A test case fails only if the command also fails. */
 function casesOf(document: CompareDocument): readonly TestCase[] {
   const { invalid, partial, exact, metrics } = document;
   const { violations, checked } = exact.candidate;
@@ -136,8 +136,8 @@ function isProven({ verdict, confirmation }: CompareDocument, { name, gated, ver
 }
 
 /**
- * Returns whether a metric fails because the comparison had no clear result. This needs `--inconclusive fail`. An
- * unclear p99 never fails, because p99 varies too much.
+ * Returns whether a metric counts as failed because the result is inconclusive and `--inconclusive fail` is set. An
+ * inconclusive p99 never fails, because p99 varies too much.
  */
 function isOpenAndFails(
   { verdict, inconclusiveFails }: CompareDocument,
@@ -147,16 +147,16 @@ function isOpenAndFails(
   return own === 'regression' || (own === 'inconclusive' && !name.endsWith('P99'));
 }
 
-/**
- * Returns the values for charts: the median latency of both locks, and their ratio. The ratio is more reliable, because
- * a slow machine affects both locks.
- */
-/** Stored charts find their lines by these names, so they must not change. */
+/** Names of the exported chart lines. Do not change them, because github-action-benchmark stores values by name. */
 const chartTitles: Readonly<Partial<Record<Metric['name'], string>>> = {
   acquireP50: 'acquire p50',
   cycleP50: 'cycle p50',
 };
 
+/**
+ * Returns the values for charts: the median latency of both locks, and their ratio. The ratio is more reliable, because
+ * a slow machine affects both locks.
+ */
 function pointsOf(document: CompareDocument): readonly ChartPoint[] {
   const { generations, design, seed, metrics } = document;
   const extra = `each lock was measured ${generations.length * design.slices} times for ${design.sliceMs} ms, random seed ${seed}`;

@@ -116,7 +116,7 @@ function matrix(results: readonly ContestantResult[]): Matrix {
   };
 }
 
-/** Says why the table leaves out test cases. Empty if it has them all. */
+/** Returns a remark with the number of test cases that are hidden because they do not apply to a user's lock file. */
 function leftOutText({ cases }: ContestantResult): string {
   const count = cases.filter(({ evidence }) => evidence === needsCompleteStrategy).length;
   return count === 0 ? '' : ` (${count} of them are not listed, because they need a complete strategy)`;
@@ -166,7 +166,7 @@ function summaryOf(results: readonly ContestantResult[]): string {
     : `${broken.length} of ${results.length} locks failed at least one test.`;
 }
 
-/** Returns the mistakes of a user's lock in words. If there are none, returns its limits. */
+/** Returns a sentence for each bug in a user's lock. Without bugs, describes the lock's limitations instead. */
 function lockFileAnswer(result: ContestantResult): string[] {
   const textsOf = (cases: readonly CaseResult[]): string[] => [
     ...new Set(cases.flatMap(({ evidence }) => (evidence === '' ? [] : evidence.split('\n')))),
@@ -197,7 +197,7 @@ function answerOf(result: ContestantResult): string[] {
 function cellOf(one: CaseResult | undefined): MatrixCell {
   if (one === undefined) return { text: '', note: '' };
   const note = reasonText(one);
-  // A lock that passes can have limits that its user should know.
+  // A passed test is highlighted if it has a note, because the note describes a limitation of the lock.
   const { text, level = one.verdict === 'pass' && note !== '' ? 'note' : undefined } = marks[one.verdict];
   return { text, ...(level === undefined ? {} : { level }), note };
 }
@@ -225,7 +225,10 @@ function count({ cases }: ContestantResult, verdict: CaseVerdict): number {
   return cases.filter((one) => one.verdict === verdict).length;
 }
 
-/** `remark`: text after the number of tests that are not applicable. */
+/**
+ * Returns the number of tests for each result, such as "12 pass, 1 fail, ...".
+ * @param remark Text to append to the number of tests that are not applicable
+ */
 function countsText(result: ContestantResult, remark = ''): string {
   const errors = count(result, 'error');
   const undecided = count(result, 'undecided');
@@ -248,12 +251,12 @@ function reasonText(one: CaseResult): string {
 
 /** Returns a unique name, such as `redlock on ioredis, 5 masters`. */
 function contestantName(result: ContestantResult): string {
-  // lockbench does not know which client a lock file uses.
+  // The name omits the Redis client for a user's lock file, because lockbench does not know which one it uses.
   if (isLockFile(result)) return `${result.strategy}, ${topologyText(result.topology)}`;
   return `${result.strategy} on ${platformName(result)}, ${topologyText(result.topology)}`;
 }
 
-/** Only locks from small lock files are tested with real jobs. */
+/** Returns whether the result belongs to a user's lock file. Only those locks run the test case `realJobsName`. */
 function isLockFile({ cases }: ContestantResult): boolean {
   return cases.some((one) => one.case === realJobsName && one.verdict !== 'not-applicable');
 }

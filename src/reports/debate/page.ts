@@ -1,4 +1,4 @@
-/** Builds the page "Charge the customer twice", a single file that needs no network. */
+/** Builds the interactive web page about Redlock's safety ("Charge the customer twice") as one offline HTML file. */
 import type { DebateStories } from '../../contract/index.js';
 import { browserScript, policyFor } from '../html/browser-script.js';
 import { html, Markup } from '../html/markup.js';
@@ -35,11 +35,14 @@ label input:focus-visible+span{outline:3px solid var(--blue);outline-offset:2px}
 @media screen and (max-width:620px){main{padding-top:18px}#task{font-size:16px}.say{font-size:17px;min-height:4.2em}legend{float:none;width:auto;padding:0 0 4px}fieldset div{margin:0}label span{padding:6px 12px;font-size:15px}#bill{float:none;display:flex;justify-content:space-between;align-items:center;margin:0 0 10px}#bill b{font-size:24px}header p{font-size:15px}nav button{padding:5px 8px}}
 `;
 
-/** `versions`: the software with which the stories were recorded, such as "Redis 8.6.3". */
+/**
+ * Returns the HTML of the page, with the recorded scenarios embedded as JSON.
+ * @param versions The software that recorded the scenarios, such as "Redis 8.6.3"
+ */
 export function debatePage(stories: DebateStories, versions: string): string {
   const script = browserScript('debate');
   const data = JSON.stringify(stories);
-  // The content of a script element ends at the first "</", also in a text.
+  // Escapes "<", because a "</script>" inside a JSON string would end the script element.
   const embedded = data.replaceAll('<', '\\u003c');
   const { text } = html`<!doctype html>
     <html lang="en">

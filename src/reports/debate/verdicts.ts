@@ -1,4 +1,4 @@
-/** Chooses the explanation for the end of each story of the debate, and the command that shows the same. */
+/** Explains the outcome of each scenario on the web page about Redlock's safety, with a command that reproduces it. */
 import { billDollars, type DebateChoice, type DebateVerdict, type PaymentStory } from '../../contract/index.js';
 
 const kleppmann = 'https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html';
@@ -16,7 +16,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
   const { lock, worker, server, checksTokens } = choice;
   const { paid, hasRefusal } = story;
   const strategy = `${lock}${checksTokens ? '-fenced' : ''}`;
-  // The rounds are about Redlock. Its command takes longer, but also charges invoices.
+  // For Redlock, the page's main subject, suggests a real benchmark. It is slower than `simulate`, but makes payments.
   const late =
     lock === 'redlock'
       ? `--strategy ${strategy} --fault pause-before-write --workload payments${checksTokens ? ' --fencing reads+writes' : ''}`
@@ -106,7 +106,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
   };
 }
 
-/** Returns whether both workers had the lock at the same time, although none of their locks had expired. */
+/** Returns whether two workers held the lock at the same time, both with a valid lease. */
 function haveBothTheLock({ scene }: PaymentStory): boolean {
   const holders = scene.bars.filter(({ kind }) => kind === 'holds');
   return holders.some((one) =>

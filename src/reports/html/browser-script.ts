@@ -1,8 +1,11 @@
-/** Puts the compiled files of `src/reports/player` into one script for a web page that loads nothing from the network. */
+/** Bundles the compiled files of `src/reports/player` into one inline script, so that the web page works offline. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
-/** `name`: the file with which the script begins. All names in the files must be different. */
+/**
+ * Concatenates a browser module and its imports. They share one scope, so their top-level names must be unique.
+ * @param name The entry module in `src/reports/player`
+ */
 export function browserScript(name: 'debate' | 'stories'): string {
   const texts = new Map<string, string>();
   const add = (file: URL): void => {
@@ -11,7 +14,7 @@ export function browserScript(name: 'debate' | 'stories'): string {
     const code = readFileSync(file, 'utf8').replace(/^\/\/# sourceMappingURL=.*$/gm, '');
     for (const [, path] of code.matchAll(/^import .* from '(\..+)';$/gm)) add(new URL(path!, file));
     texts.delete(file.href);
-    // A file comes after the files that it imports.
+    // Inserts the file again after its imports, so that they run first.
     texts.set(file.href, code.replace(/^import .*$/gm, '').replace(/^export /gm, ''));
   };
   add(new URL(`../player/${name}.js`, import.meta.url));

@@ -6,7 +6,7 @@ import { forBothLayouts, shortened } from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
-/** With more clients than this, the chart shows an even selection of them. */
+/** Maximum number of bars per chart. With more clients, the chart shows an evenly spaced sample. */
 const clientLimit = 200;
 
 /**

@@ -8,7 +8,7 @@ import { forBothLayouts, labelHeight, pathOf, shortened, type Layout, type Point
 import { html, nothing, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
-/** Space for the names beside the curves. On phones, the names are below the chart. */
+/** Width reserved for the labels to the right of the curves. On phones, the labels are below the chart. */
 const nameWidth = 216;
 
 interface Curve {
@@ -17,7 +17,7 @@ interface Curve {
   readonly detail?: string;
   readonly colour: string;
   readonly points: readonly Point[];
-  /** A second, thin line without a name. */
+  /** Points of an additional thin line without a label, such as the median. */
   readonly thin?: readonly Point[];
   /** A point that gets a ring around it. */
   readonly marked?: Point;
@@ -28,7 +28,7 @@ interface Axes {
   /** Labels of the x-axis. `x` is 0 at the left end and 1 at the right end, as in the points of the curves. */
   readonly labels: readonly { readonly x: number; readonly text: string }[];
   readonly format: (y: number) => string;
-  /** True to mark each point, because there is nothing between the points. */
+  /** True to draw a dot at every data point. False draws a dot only at the end of each curve. */
   readonly hasMarks: boolean;
 }
 
@@ -83,7 +83,7 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
       label,
       detail,
       colour: colourOf(index),
-      // A logarithmic axis has no zero.
+      // Drops zero values, because a logarithmic axis cannot show them.
       points: values.filter(([, value]) => value > 0),
       thin: points.flatMap(({ x, median = 0 }): Point[] => (median > 0 ? [[shareOf(x), median]] : [])),
       ...(bend === undefined ? {} : { marked: values[bend] }),

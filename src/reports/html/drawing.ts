@@ -4,7 +4,7 @@
  */
 import { html, type Markup } from './markup.js';
 
-/** Horizontal measures of a drawing. The plot is between `left` and `right`. */
+/** Horizontal dimensions of a chart, in SVG units. The data is drawn between `left` and `right`. */
 export interface Layout {
   readonly name: 'wide' | 'narrow';
   readonly width: number;
@@ -16,7 +16,7 @@ const wide: Layout = { name: 'wide', width: 860, left: 64, right: 840 };
 const narrow: Layout = { name: 'narrow', width: 360, left: 58, right: 350 };
 /** Height of a line of text. */
 export const labelHeight = 18;
-/** Average width of a bold letter. A label that would not fit to the right of its line is drawn to the left of it. */
+/** Average width of a bold letter, for estimating whether a label fits. */
 export const letterWidth = 8;
 
 export type Point = readonly [x: number, y: number];

@@ -1,7 +1,7 @@
 /**
- * Draws what clients and servers did, as SVG. Time runs downwards, and each client and each server has a column. A bar
- * marks a client that holds the lock. A red area marks a time in which several clients hold it. On phones, only clients
- * have columns, and the answers of the servers are part of the text.
+ * Draws a sequence diagram of clients and servers as SVG. Time runs downwards. A bar marks a client that holds the
+ * lock, and a red area marks a time with several holders. On phones, the servers have no columns, and their replies are
+ * part of the text.
  */
 import type { Diagram, Moment } from '../../contract/index.js';
 import { commonPrefix, momentText } from '../shared/diagram.js';
@@ -12,13 +12,13 @@ import { html, nothing, type Markup } from './markup.js';
 
 const [firstLane, widestStep, lastLane, rowHeight, firstRow] = [130, 98, 500, 30, 52];
 const serverLimit = 6;
-/** Maximum number of letters of an answer. */
+/** Server replies are cut to this many characters. */
 const answerLimit = 7;
 /** Average width of a letter, for breaking long lines. */
 const letterWidth = 8.2;
-/** Columns that are narrower than this have no space for "client w0.1", and not for "master 1" beside "master 2". */
+/** Minimum column width for full headings such as "client w0.1". Narrower columns get abbreviated headings. */
 const leastStep = 92;
-/** Measures of the drawing for phones. */
+/** Dimensions of the diagram on phones, in SVG units. */
 const phone = { firstLane: 18, step: 42, lineHeight: 17, gap: 10, letterWidth: 7, boldLetterWidth: 8 };
 
 /** Keeps a number and its unit in the same line. */
@@ -134,9 +134,10 @@ function drawForPhones({ diagram, caption, isGood }: DiagramItem, { width }: Lay
 }
 
 /**
- * Draws a line for each client and server, and a bar while a client holds the lock. `rows`: vertical position of each
- * event. `area`: left and right end of the red areas in which several clients hold the lock. Null if there are none.
- * `lanes`: horizontal position of each line.
+ * Draws a vertical line for each client and server, and a bar while a client holds the lock.
+ * @param rows Vertical position of each event
+ * @param area Left and right edge of the red areas that mark several holders. Null to draw no such areas
+ * @param lanes Horizontal position of each line
  */
 function barsOf(
   { moments, holders }: Diagram,
@@ -187,7 +188,7 @@ function textLines(lines: readonly string[], x: number, y: number, lineHeight: n
   >`;
 }
 
-/** Shows milliseconds instead of microseconds, because the order of the events matters here. */
+/** Shortens the times in a text to whole milliseconds, and keeps each number on the same line as its unit. */
 function inShort(text: string): string {
   return text
     .replace(/\+?(\d+\.\d{3})\d{3} s\b/g, '$1 s')
@@ -207,7 +208,7 @@ function isFault({ event }: Moment): boolean {
   return event === 'fault' || event === 'healed';
 }
 
-/** Returns "none" if the server did not answer. */
+/** Shortens a server's reply for the diagram. Returns "none" if the server did not reply. */
 function shortAnswer(answer: string | null): string {
   return answer === null || ['TIMEOUT', 'DOWN', 'RESET'].includes(answer) ? 'none' : answer.slice(0, answerLimit);
 }

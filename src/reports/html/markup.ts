@@ -14,7 +14,7 @@ export function html(parts: TemplateStringsArray, ...values: readonly Value[]): 
 
 export const nothing = html``;
 
-/** Returns text in which names of options, such as `--key-choice`, are not broken into two lines. */
+/** Converts text to HTML in which option names, such as `--key-choice`, never wrap at a hyphen. */
 export function prose(text: string): Markup {
   const parts = text.split(/(--[a-z][a-z-]*)/);
   return html`${parts.map((part, at) => (at % 2 === 1 ? html`<span class="option">${part}</span>` : html`${part}`))}`;

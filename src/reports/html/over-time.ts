@@ -11,9 +11,9 @@ import { html, nothing, type Markup } from './markup.js';
 type Contestant = Timeline['contestants'][number];
 
 interface Line {
-  /** Empty if the title of the panel names it. */
+  /** The line's name in the legend. Empty if the chart's title already describes the line. */
   readonly name: string;
-  /** Class in the styles. */
+  /** The CSS class of the line. */
   readonly look: 'curve' | 'thin' | 'dotted' | 'wanted' | 'errors';
   readonly values: readonly (number | null)[];
 }
@@ -23,17 +23,17 @@ interface Panel {
   readonly height: number;
   readonly lines: readonly Line[];
   readonly ticks: readonly number[];
-  /** Returns 0 for the bottom of the panel, and 1 for its top. */
+  /** Converts a value to its vertical position: 0 at the bottom of the chart, and 1 at the top. */
   shareOf(value: number): number;
   format(value: number): string;
 }
 
-/** A time that is shaded in all panels. */
+/** A period that is shaded in the timeline charts: an injected fault or an outage. */
 interface Band {
   readonly fromMs: number;
   readonly untilMs: number;
   readonly look: 'fault' | 'both';
-  /** Null if it gets no label. */
+  /** The label of the shaded period. Null for no label. */
   readonly text: string | null;
 }
 
@@ -97,7 +97,7 @@ function drawTimeline(
   return {
     height: floor + (hasClock ? 48 : 30),
     content: [
-      // An outage lies behind its fault.
+      // Draws the shaded periods in reverse order, so that a fault is painted over the outage that it causes.
       ...bands
         .toReversed()
         .map(
@@ -184,7 +184,7 @@ function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
   return shown.length > 0 ? [linearPanel('errors per second', 44, shown)] : [];
 }
 
-/** The axis is logarithmic, because an outage makes clients wait a thousand times as long. */
+/** Returns the chart of waiting times. Its axis is logarithmic, because an outage can multiply them by a thousand. */
 function waitPanel(series: readonly SeriesPoint[]): readonly Panel[] {
   const lines = (
     [
@@ -213,7 +213,7 @@ function waitPanel(series: readonly SeriesPoint[]): readonly Panel[] {
   ];
 }
 
-/** Each value is for a time interval, so it is a horizontal line. */
+/** Draws one chart of the timeline. Its lines are steps, because each value covers a time interval. */
 function drawPanel(
   panel: Panel,
   series: readonly SeriesPoint[],

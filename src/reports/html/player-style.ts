@@ -1,4 +1,4 @@
-/** Styles of the player for stories. The colours come from the page. */
+/** CSS for the animated replay of a test run. The colour variables come from the surrounding page. */
 export const playerStyle = `
 .say{background:none;min-height:2.8em;font-size:19px;line-height:1.4;font-weight:600;margin:0 0 8px;max-width:none;color:var(--ink)}
 .player .say.good,.player li{background:none}.say.trouble{color:var(--amber)}.say.bad{color:var(--red)}.say.good{color:var(--green)}

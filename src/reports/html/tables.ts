@@ -1,17 +1,17 @@
-/** The tables of the HTML report: the results, the verdicts, and everything that was measured. */
+/** Renders the tables of the HTML report. */
 import type { Block, Cell, Column, Field, Matrix, Page, Table } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
-/** Long tables come after the charts, and have a filter. */
+/** A table with more rows than this gets a filter, and is placed after the charts. */
 const longTable = 15;
 
 export function isLong(block: Block): boolean {
   return block.kind === 'table' && block.rows.length > longTable;
 }
 
-/** A study can have hundreds of results. A table with so many columns is slow to open, and nobody could read it. */
+/** The table of all CSV figures has a column per result. With more results than this, it is left out as unreadable. */
 export const mostColumns = 24;
 
 /** Returns a table with all figures of the CSV report: a row for each figure, and a column for each lock. */
@@ -47,7 +47,7 @@ export function everyFigure({ csvTable: { columns, rows } }: Page, labels: reado
   </details>`;
 }
 
-/** Created only once, because this takes longer than formatting a number. */
+/** Shared number formatter. Creating one takes longer than formatting a number. */
 const figures = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 6, useGrouping: false });
 
 /** Returns an input that filters the rows of the table in the same card. It is hidden if scripts are off. */
@@ -60,7 +60,7 @@ function fieldText(field: Field): string {
   return field === null ? '' : String(field);
 }
 
-/** Tables with more columns get more room, and a block for each row on a phone. */
+/** A table with more columns than this gets a wider layout. On narrow screens, each of its rows becomes a block. */
 const usualColumns = 8;
 
 export function tableOf({ label, rows, columns }: Table, labels: readonly string[]): Markup {
@@ -110,7 +110,7 @@ function tableCell({ title, cells, hasBars }: Column, row: number, colour: strin
   return html`<td data-title="${title}" data-value="${String(cell.value)}">${cellOf(cell)}${bar}</td>`;
 }
 
-/** The browser shows and hides this box by itself, also without scripts. */
+/** Renders the details of a table cell as an HTML popover, which works without JavaScript. */
 function detailOf({ title, texts, story = [], command = '' }: NonNullable<Cell['detail']>, id: string): Markup {
   return html`<div popover id="${id}">
     <h3>${title}</h3>

@@ -1,5 +1,5 @@
 /// <reference lib="dom" />
-/** The page "Charge the customer twice": five rounds, and then everything is free to combine. */
+/** Browser code of the interactive page about Redlock's safety. It has five guided rounds, followed by free play. */
 import { choiceKey, type DebateChoice, type DebateStories, type DebateStory } from '../../contract/debate.js';
 import { create, createButton } from './dom.js';
 import { ScenePlayer } from './player.js';
@@ -10,7 +10,7 @@ type State = Readonly<Record<Lever, string>>;
 interface LeverTexts {
   readonly title: string;
   readonly options: Readonly<Record<string, string>>;
-  /** The reason why an option of this lever may be disabled. */
+  /** Shown next to a disabled radio button, to explain why it is not available. */
   readonly missing?: string;
 }
 
@@ -48,7 +48,9 @@ const levers: Readonly<Record<Lever, LeverTexts>> = {
 interface Round {
   readonly task: string;
   readonly lever: Lever;
-  /** The story before, and the one that this round is about. */
+  /**
+   * The two values that the user can choose in this round: the initial one, and the one that the round demonstrates.
+   */
   readonly options: readonly [string, string];
   readonly state: Partial<State>;
 }
@@ -94,7 +96,7 @@ const end = find('#end');
 
 /** The options that the user has selected. Some of them may not exist with the selected lock. */
 let wanted = first;
-/** Index of the round. After the last one, everything is free. */
+/** Index of the current guided round. `rounds.length` means free play. */
 let round = 0;
 
 function find(selector: string): HTMLElement {
@@ -105,7 +107,7 @@ function storyOf({ lock, worker, server, bank }: State): DebateStory | undefined
   return stories[choiceKey({ lock, worker, server, checksTokens: bank === 'tokens' } as DebateChoice)];
 }
 
-/** Returns what people have chosen, without what does not exist with this lock, such as a replica. */
+/** Returns the user's selection, with defaults for the options that the selected lock does not support. */
 function currentState(): State {
   const candidates = [wanted, { ...wanted, bank: 'all' }, { ...wanted, server: 'none' }];
   return candidates.find((one) => storyOf(one) !== undefined) ?? { ...wanted, server: 'none', bank: 'all' };
@@ -115,7 +117,7 @@ function choose(lever: Lever, value: string): void {
   wanted = { ...wanted, [lever]: value };
   if (lever === 'lock') drawTask();
   play(null);
-  // On phones, the choices and the drawing do not fit on one screen.
+  // Scrolls to the animation, because it does not fit on a phone's screen together with the radio buttons.
   find('.stage').scrollIntoView({ block: 'nearest' });
 }
 
@@ -162,13 +164,16 @@ function begin(next: number): void {
   play(round === 0 ? null : Infinity);
 }
 
-/** `step`: the sentence at which the story stands still. Null to play it. */
+/**
+ * Shows the animation for the selected options.
+ * @param step Index of the event to pause at. Null plays from the start
+ */
 function play(step: number | null): void {
   stage.show(storyOf(currentState())!.scene, step);
   remember();
 }
 
-/** Keeps the story in the address, so that people can share it. */
+/** Stores the selected options and the position of the animation in the URL, so that users can share a link. */
 function remember(): void {
   const place = new URLSearchParams({ round: String(round + 1), ...currentState() });
   if (!stage.isPlaying && !stage.hasEnded) place.set('at', String(stage.step + 1));
@@ -191,7 +196,7 @@ function showMoment(player: ScenePlayer): void {
 
 function showEnd(story: DebateStory): void {
   const key = JSON.stringify([round, currentState()]);
-  // Otherwise a screen reader would read it again.
+  // Leaves an unchanged result alone, because a screen reader would announce it again.
   if (end.dataset['key'] === key) return;
   end.dataset['key'] = key;
   const result = `The customer pays ${story.paid > 20 ? 'twice' : 'once'}.`;
@@ -224,14 +229,14 @@ function verdictOf({ verdict: { reason, source, command } }: DebateStory): reado
   if (source !== null)
     text.append(Object.assign(document.createElement('a'), { href: source.url, textContent: source.name }));
   const repeat = create('p', 'See it on real servers, in a terminal: ');
-  // A line ends only between two words, so that people can read and copy the options.
+  // Wraps each word in a span, so that a line never breaks inside an option such as --fault.
   const code = create('code');
   for (const word of `npx lockbench ${command}`.split(' ')) code.append(create('span', word, 'option'), ' ');
   repeat.append(code);
   return [text, repeat];
 }
 
-/** Opens the story that the address names, or the first round. */
+/** Restores the round and the options from the URL. Starts the first round if the URL names none. */
 function open(): void {
   const asked = new URLSearchParams(location.hash.slice(1));
   const named = { ...first, ...Object.fromEntries([...asked].filter(([name]) => name in levers)) };

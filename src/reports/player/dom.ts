@@ -4,7 +4,10 @@ export function create(name: string, text = '', kind = ''): HTMLElement {
   return Object.assign(document.createElement(name), { textContent: text, className: kind });
 }
 
-/** `label`: what screen readers say. Default: the text */
+/**
+ * Creates a button.
+ * @param label The name for screen readers. Default: `text`
+ */
 export function createButton(text: string, onClick: () => void, label = text): HTMLButtonElement {
   const button = Object.assign(document.createElement('button'), { type: 'button', textContent: text });
   if (label !== text) button.setAttribute('aria-label', label);

@@ -1,7 +1,7 @@
 /// <reference lib="dom" />
 /**
- * Draws a story until a moment: a line for each client, each server and the storage, with bars and marks. Runs in the
- * browser. On wide screens, time runs to the right. On phones, it runs downwards, because there is more space.
+ * Draws one frame of an animated test run as SVG, in the browser. Each client, each server and the storage has a lane.
+ * Time runs to the right on wide screens, and downwards on phones.
  */
 import type { Scene, SceneBar, SceneMark } from '../../contract/index.js';
 
@@ -12,14 +12,14 @@ interface Place {
 
 const namespace = 'http://www.w3.org/2000/svg';
 const thickness = { holds: 26, late: 26, pause: 26, stored: 13, asks: 4 } as const;
-/** Wide: space for each kind of lane. Tall: width of its column. */
+/** Size of each kind of lane: its height on wide screens (`wideSpace`), and its width on phones (`tallSpace`). */
 const wideSpace = { client: 48, server: 25, storage: 58 } as const;
 const tallSpace = { client: 62, server: 29, storage: 62 } as const;
 const wide = { width: 900, before: 112, after: 24, first: 16, last: 30 } as const;
 const tall = { width: 350, before: 34, after: 12, first: 44, length: 430 } as const;
-/** Space for two words in a bar. */
+/** Minimum length of a bar that gets a label, such as "has the lock". */
 const labelLength = 84;
-/** Circles show amounts of money and refusals, and other marks have their text beside them. */
+/** Radius of the circles that mark an operation on the storage, such as a payment. */
 const radius = 14;
 
 export function drawScene(svg: SVGSVGElement, scene: Scene, nowMs: number, isTall: boolean): void {
@@ -31,7 +31,7 @@ export function drawScene(svg: SVGSVGElement, scene: Scene, nowMs: number, isTal
 class Drawing {
   readonly width: number;
   readonly height: number;
-  /** Position of each lane, across the direction of time. */
+  /** Position of each lane: its y on wide screens, and its x on phones. */
   readonly #lanes: readonly number[];
   readonly #end: number;
 
@@ -46,7 +46,7 @@ class Drawing {
       next += space[kind];
       return next - space[kind] / 2;
     });
-    // Few lanes leave more space on a phone.
+    // On phones, spreads the lanes over the full width.
     const stretch = isTall ? (tall.width - tall.before) / (next - tall.before) : 1;
     if (isTall) this.#lanes = this.#lanes.map((at) => tall.before + (at - tall.before) * stretch);
     this.#end = next;
@@ -79,7 +79,7 @@ class Drawing {
     return Math.max(0, firstMs - (endMs - firstMs) / 20);
   }
 
-  /** Distance from the beginning, along the direction of time. */
+  /** Converts a time to a coordinate: x on wide screens, and y on phones. */
   #along(atMs: number): number {
     const firstMs = this.#firstMs;
     const share = (Math.min(Math.max(atMs, firstMs), this.scene.endMs) - firstMs) / (this.scene.endMs - firstMs);
@@ -108,7 +108,7 @@ class Drawing {
     const { name, kind } = lanes[lane]!;
     const isClient = kind === 'client';
     const text = isClient || kind === 'storage' ? `name ${isClient ? `c${lane}` : ''}` : 'soft';
-    // Columns have no space for long names, such as "worker A" or "server 1".
+    // Narrow columns show only the last word of a name, such as "A" for "worker A".
     const label = this.isTall ? name.replace(/^.* /, '') : name;
     return [
       this.#line('grid', { lane, atMs: 0 }, { lane, atMs: endMs }),
@@ -118,7 +118,7 @@ class Drawing {
     ];
   }
 
-  /** Names each group of columns. */
+  /** Returns the headings above the groups of columns on phones, such as "workers" and "servers". */
   #titles(): readonly Element[] {
     return (['client', 'server'] as const).flatMap((kind) => {
       const group = this.scene.lanes.flatMap(({ name, kind: other }, lane) =>
@@ -178,7 +178,7 @@ class Drawing {
   /** Returns a short text inside a bar, if there is enough space. */
   #label({ kind, lane, of, fromMs, untilMs }: SceneBar): readonly Element[] {
     const text = { holds: 'has the lock', late: 'lock expired', pause: 'stands still', asks: '', stored: '' }[kind];
-    // A pause covers a part of the other bars.
+    // The label must end before the client's next pause, because the pause is drawn over this bar.
     const pauses = this.scene.bars.filter((one) => one.kind === 'pause' && one.lane === lane && kind !== 'pause');
     const endMs = Math.min(untilMs, this.nowMs, ...pauses.map((one) => (one.untilMs > fromMs ? one.fromMs : Infinity)));
     const [from, until] = [this.#along(fromMs), this.#along(endMs)];

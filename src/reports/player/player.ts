@@ -1,13 +1,13 @@
 /// <reference lib="dom" />
 /**
- * Plays a story like a film, in the browser: one sentence at a time, above a drawing that grows. People can stop it, go from
- * one event to the next, and drag the time.
+ * Replays a recorded test run as an animation in the browser, with one caption per event. Users can pause it, step
+ * through the events, and drag a time slider.
  */
 import type { Scene, SceneStep } from '../../contract/index.js';
 import { create, createButton } from './dom.js';
 import { drawScene } from './drawing.js';
 
-/** People need this time to read a sentence. */
+/** Display time of a caption: a fixed minimum, plus some time for each letter. */
 const [leastReadingMs, msPerLetter] = [900, 32];
 const phoneWidth = 620;
 
@@ -18,13 +18,13 @@ export class ScenePlayer {
   readonly #play: HTMLButtonElement;
   readonly #list: HTMLElement;
   #scene: Scene | null = null;
-  /** Time in ms after which each sentence begins. The last entry is the length of the film. */
+  /** Playback time in ms at which each caption appears. The last entry is the length of the animation. */
   #begins: readonly number[] = [0];
   #positionMs = 0;
   #isPlaying = false;
   #frameMs = 0;
 
-  /** `onMove` is called after each change of the position. */
+  /** @param onMove Called whenever the player has drawn a frame */
   constructor(
     root: HTMLElement,
     private readonly onMove: (player: ScenePlayer) => void = () => {},
@@ -57,7 +57,7 @@ export class ScenePlayer {
     return this.#scene;
   }
 
-  /** Number of the sentence that is shown. The first one is 0. */
+  /** Index of the event whose caption is shown. */
   get step(): number {
     return Math.max(
       0,
@@ -77,14 +77,17 @@ export class ScenePlayer {
     return this.#begins.at(-1)!;
   }
 
-  /** Shows a story, and plays it from the beginning. With `step`, it stands still at this sentence. */
+  /**
+   * Loads an animation and plays it from the start.
+   * @param step If set, pauses at the event with this index instead of playing
+   */
   show(scene: Scene, step: number | null = null): void {
     this.#scene = scene;
     let ms = 0;
     this.#begins = [0, ...scene.steps.map(({ text }) => (ms += leastReadingMs + msPerLetter * text.length))];
     this.#list.replaceChildren(...scene.steps.map((one) => listItem(one)));
     if (step !== null) return this.#moveTo(this.#begins[Math.min(step, scene.steps.length)]!, false);
-    // A film that begins by itself is not for everybody.
+    // Skips to the end if the user has asked the system for reduced motion.
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return this.end();
     this.#moveTo(0, true);
   }
@@ -123,14 +126,14 @@ export class ScenePlayer {
 
   #frame(nowMs: number): void {
     if (!this.#isPlaying) return;
-    // A page in the background gets no frames. It continues where it was.
+    // Limits the step to 100 ms, so that the animation does not jump ahead after the tab was in the background.
     const passedMs = this.#frameMs === 0 ? 0 : Math.min(100, nowMs - this.#frameMs);
     this.#frameMs = nowMs;
     this.#moveTo(this.#positionMs + passedMs, true);
     requestAnimationFrame((now) => this.#frame(now));
   }
 
-  /** Moment of the story that is shown. It moves to the next event while people read about the last one. */
+  /** Converts the playback position to the time in the recorded run, by interpolating between two events. */
   #storyMs({ steps, endMs }: Scene): number {
     if (this.hasEnded) return endMs;
     const { step } = this;
@@ -144,7 +147,7 @@ export class ScenePlayer {
     const scene = this.#scene;
     if (scene === null) return;
     const { text, tone } = scene.steps[this.step]!;
-    // Screen readers would read the same text again.
+    // Sets the caption only if it has changed, because screen readers announce every update.
     if (this.#say.textContent !== text) this.#say.textContent = text;
     this.#say.className = `say ${tone}`;
     drawScene(this.#drawing, scene, this.#storyMs(scene), this.#drawing.clientWidth < phoneWidth);

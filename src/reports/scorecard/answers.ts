@@ -1,4 +1,4 @@
-/** The three questions of a scorecard, with their answers. */
+/** Recommends a solution for each of three needs: avoiding duplicate work, protecting shared data, and payments. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../judge/scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../judge/scorecard/row.js';
@@ -9,10 +9,10 @@ import { inWords } from '../shared/text.js';
 import { faultOfCase, libraries } from './libraries.js';
 import { backends } from '../../backends/registry.js';
 
-/** People want to choose between a few locks. The simplest ones come first. */
+/** Maximum number of locks in one recommendation. */
 const mostNamed = 3;
 
-/** Returns what a lock is, in a few words. */
+/** Returns a short description of a lock, such as "5 independent Redis servers". */
 export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
   const product = backends[backend].product;
   const onPostgres = endsWithSession === true ? 'an advisory lock of PostgreSQL' : 'a row in a PostgreSQL table';
@@ -28,7 +28,7 @@ export function aboutLock({ backend, topology, servers, hasTokens, endsWithSessi
   return hasTokens && backend === 'redis' ? `${where}, with tokens` : where;
 }
 
-/** Names a recommended lock, with what it is and what was not tested. */
+/** Returns the name of a recommended lock, followed in brackets by its description and any untested faults. */
 function named(row: ScorecardRow): string {
   const untested = untestedOf(row);
   const parts = [
@@ -49,7 +49,7 @@ function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly s
   return texts.length === 0 ? [] : [`Libraries like ${strategy}: ${texts.join(', ')}.`];
 }
 
-/** Returns a sentence about the servers on which users can keep their own lock. A lock on one server can still fail when a replica takes over. */
+/** Returns advice on whether users can keep their own lock, and which server layouts they should also test. */
 function keepText(row: ScorecardRow, recommended: ScorecardRow): string {
   const { strategy, backend, topology, servers } = row;
   if (servers > 1 && cellOf(row, situations[0]!)?.outcome === 'no lock')
@@ -122,7 +122,7 @@ export function questionsOf(rows: readonly ScorecardRow[]): readonly Question[] 
   return [duplicateWork(choice), sharedData(choice), payments()];
 }
 
-/** Returns sentences about locks that are broken without any fault. Each is told once, and has no row in the table. */
+/** Returns a sentence for each bug in a user's lock. The scorecard's table has no row for such a lock. */
 export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
   const mistakes = rows.flatMap(({ strategy, lockTest }) =>
     mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),

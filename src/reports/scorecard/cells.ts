@@ -1,4 +1,4 @@
-/** The words in the cells of a scorecard, and what each cell says on a click. */
+/** Builds the cells of the scorecard, a table of locks and faults. A click on a cell shows its explanation. */
 import { formatCount, noFigure } from '../../base/units.js';
 import type { FaultOutcome } from '../../contract/index.js';
 import type { ScorecardCell } from '../../judge/scorecard/cell.js';
@@ -8,7 +8,7 @@ import type { Situation } from '../../judge/scorecard/tests.js';
 import type { Cell } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 
-/** For each result in the JSON document: its word in reports, and its meaning. From the worst to the best. */
+/** The label and the explanation that reports show for each test outcome. Sorted from worst to best, then undecided. */
 export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [word: string, meaning: string]>> = {
   BROKEN: ['BROKEN', 'Two clients had the lock at the same time, or a client got it after its lease had ended.'],
   'late write': [
@@ -28,12 +28,12 @@ export function isGood({ outcome }: ScorecardCell): boolean {
 
 export function isUnexpected(cell: ScorecardCell): boolean {
   const { outcome, prediction, simulated } = cell;
-  // Stories in virtual time show only whether the lock is safe.
+  // A simulation checks only safety, so its pass does not contradict a prediction that the lock is unavailable.
   if (simulated === true && outcome === 'held' && prediction?.outcome === 'no lock') return false;
   return prediction !== null && !isOpen(cell) && prediction.outcome !== outcome;
 }
 
-/** With several trials, the text says how many of them had an error. */
+/** Returns the text and colour of a test outcome. A failure in repeated trials has a count, such as "BROKEN 2 of 5". */
 export function wordsOf(cell: ScorecardCell, trials: number): Cell {
   const { outcome, outcomes, trials: decided } = cell;
   const [word] = outcomeTexts[outcome];

@@ -1,7 +1,9 @@
-/** Published libraries that do the same as a recommended lock, with the faults that `lockbench conform` finds in them. */
+/**
+ * Published npm libraries that are similar to a recommended lock, and the bugs that `lockbench conform` finds in them.
+ */
 import type { TopologyKind } from '../../contract/index.js';
 
-/** Describes the fault of a library that fails each of these test cases. */
+/** For each conformance test, describes the bug of a library that fails it. */
 export const faultOfCase = {
   'does-not-grant-after-late-answers': 'can return an expired lock',
   'lease-ends-before-key-expires': 'trusts its lease a little too long',
@@ -11,10 +13,10 @@ export const faultOfCase = {
 } as const;
 
 export interface Library {
-  /** Name of its strategy. */
+  /** The library's name for `--strategy`. */
   readonly name: string;
   readonly topology: TopologyKind;
-  /** The most important test cases that it fails. A test compares them with results/published/libraries.md. */
+  /** The most important conformance tests that the library fails. Must match results/published/libraries.md. */
   readonly fails: readonly (keyof typeof faultOfCase)[];
 }
 

@@ -1,4 +1,4 @@
-/** Writes the sentences and the table about the load of a user's system. */
+/** Builds the part of the scorecard that says whether each lock can handle the user's load (`--rate`, `--hold`). */
 import { formatCount, formatNumber, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import type { Load } from '../../contract/index.js';
 import { assumedPauseMs, shortagesOf } from '../../judge/scorecard/load-limits.js';
@@ -16,7 +16,7 @@ export function loadText({ rateHz, holdMs, keys, clients, latencyMs }: Load): st
   return `${rateHz.toLocaleString('en-US')} jobs of ${formatSettingMs(holdMs)} per second on ${counted(keys, 'key')} with ${counted(clients, 'client')}${away}`;
 }
 
-/** Returns why no lock can carry the load. Empty if arithmetic does not rule it out. */
+/** Returns an explanation if the load has too few keys or clients for any lock to reach its rate. Otherwise empty. */
 export function impossibleTexts(load: Load): readonly string[] {
   const shortages = shortagesOf(load);
   if (shortages.length === 0) return [];
@@ -35,7 +35,10 @@ function roomOf({ mostHz }: LoadResult, { rateHz }: Load): number | null {
   return mostHz === null ? null : mostHz / rateHz;
 }
 
-/** Returns the first sentence of a scorecard for a load. `row`: the recommended lock. */
+/**
+ * Returns a sentence that says whether the recommended lock can handle the user's load.
+ * @param row The recommended lock. Undefined if none can be recommended
+ */
 export function carryText(load: Load, row: ScorecardRow | undefined, rows: readonly ScorecardRow[]): string {
   if (row?.underLoad?.carries === true) {
     const room = roomOf(row.underLoad, load);

@@ -1,4 +1,4 @@
-/** The report of `lockbench scorecard`: three answers, and a table with a row for each lock and a column for each fault. */
+/** Builds the report of `lockbench scorecard`: recommendations, and a table of how each lock handles each fault. */
 import { exitCodes } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -137,12 +137,12 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
   };
 }
 
-/** The plan does not say whether a user's own lock has fencing tokens. */
+/** Returns the cell that says whether a lock has fencing tokens. For a user's own lock, this can be unknown. */
 function tokensCell({ hasTokens, lockTest }: ScorecardRow): Cell {
   return { text: hasTokens ? 'yes' : lockTest === undefined ? 'no' : noFigure };
 }
 
-/** Lists the results of all faults, grouped by result. A table with so many columns would not fit. */
+/** Lists a lock's faults, grouped by test outcome. There are too many faults for one table column each. */
 function allFaults({ strategy, cells }: ScorecardRow): readonly Fact[] {
   return Object.entries(outcomeTexts).flatMap(([outcome, [word]]) => {
     const faults = cells.flatMap((cell) => (cell.outcome === outcome ? cell.fault : []));
@@ -157,7 +157,7 @@ function disagreements({ strategy, cells }: ScorecardRow): readonly Fact[] {
   }));
 }
 
-/** Several faults can have the same reason, for example that a server program is missing. It is told once. */
+/** Lists a lock's tests that have no result, grouped by the reason, such as a missing server program. */
 function reasons({ strategy, cells }: ScorecardRow): readonly Fact[] {
   return groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcome}. Reason: ${why}`).map(([text, of]) => ({
     labels: [strategy],

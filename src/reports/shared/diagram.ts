@@ -1,6 +1,6 @@
 /**
- * Draws a diagram of lock operations as text. Time runs downwards, and each contender and each server has a column. `|`
- * means that a contender holds the lock, and `:` that it still works after its lock has expired.
+ * Draws a sequence diagram of lock operations as text. Time runs downwards, and each client and server has a column.
+ * `|` means that a client holds the lock. `:` means that it is still working after its lease has expired.
  */
 import type { Diagram, Moment } from '../../contract/index.js';
 import { formatMoment, formatExactMs } from './evidence.js';
@@ -51,7 +51,7 @@ function draw(diagram: Diagram, caption: string | null): string[] {
   ];
 }
 
-/** Returns a short text for one event, such as `w0.1 gets the lock` if contender 1 of worker 0 got the lock. */
+/** Returns a short text for one event, such as `w0.1 gets the lock`. `w0.1` is client 1 of worker 0. */
 export function momentText({ contenders, holders }: Diagram, { event, contender, atMs, text }: Moment): string {
   if (event === 'fault') return `FAULT ${text}`;
   if (event === 'healed') return `fault ${text} ends`;
@@ -68,7 +68,7 @@ export function momentText({ contenders, holders }: Diagram, { event, contender,
 }
 
 /**
- * Returns `|` if the contender holds the lock, `:` if it still works after its lock has expired, and a space otherwise.
+ * Returns `|` if the client holds the lock, `:` if it is still working after its lease has expired, or else a space.
  */
 function lifeline({ holders }: Diagram, contender: number, atMs: number): string {
   const holder = holders.find((one) => one.contender === contender && one.fromMs <= atMs && one.untilMs > atMs);
@@ -123,10 +123,7 @@ function isOf(at: number): (answer: Moment['answers'][number]) => boolean {
   return ({ server }) => server === at;
 }
 
-/**
- * Returns whether this server granted the lock to several contenders. If so, this explains how two contenders could
- * hold the lock at once.
- */
+/** Returns whether a server granted the lock to several clients, which can explain why two held it at once. */
 function grantedSeveral(moments: readonly Moment[], server: number): boolean {
   const granted = moments.filter(({ answers }) => answers.some((one) => one.server === server && one.answer === 'OK'));
   return new Set(granted.map(({ contender }) => contender)).size > 1;

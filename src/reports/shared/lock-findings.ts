@@ -1,4 +1,4 @@
-/** Puts the findings about a lock into words. A sentence gives a cure only if the cause is certain. */
+/** Turns the bugs and notes about a lock into sentences. A sentence suggests a fix only if the cause is certain. */
 import { basename } from 'node:path';
 import type {
   Coverage,
@@ -35,13 +35,13 @@ export function leakText(leak: Leak): string {
   return `1,000 jobs leave ${leftText(leak)} behind${leak.origin === null ? '' : ` (${originText(leak.origin)})`}`;
 }
 
-/** Returns what was found, without the name of the lock. */
+/** Describes one bug or note about a lock. The text does not contain the name of the lock. */
 export function lockFindingText(finding: LockFinding): string {
   const { ms, command, place, error, story, reason, server = 'Redis' } = finding;
   const forRedis = (cure: string): string => (server === 'Redis' ? `. ${cure}` : '');
   const time = formatMs(ms ?? 0);
   const sent = [place, command].filter((one) => one !== undefined).join(': ');
-  /** The command that has caused the finding, in brackets. */
+  /** The source line and the server command that caused the problem, in brackets. Empty if both are unknown. */
   const by = sent === '' ? '' : ` (${sent})`;
   const thrown = error === undefined ? '' : `: ${error}${place === undefined ? '' : ` (${place})`}`;
   const long = ms === undefined ? 'minutes' : time;
@@ -135,7 +135,7 @@ function likelyCauses({ answer, hints = [] }: LockFinding): readonly string[] {
   ];
 }
 
-/** Returns the command that plays the story of a finding again. Null if there is none. */
+/** Returns the `lockbench simulate` command that reproduces a finding. Null if there is none. */
 export function replayOf({ story, lockWords }: LockFinding): string | null {
   if (story === undefined || lockWords === undefined) return null;
   return commandLine(
@@ -143,14 +143,14 @@ export function replayOf({ story, lockWords }: LockFinding): string | null {
   );
 }
 
-/** Returns a mistake with its name, and with the way to its story. */
+/** Describes a bug in a lock, followed by its name in brackets and the command that reproduces it. */
 export function mistakeText(finding: LockFinding): string {
   const replay = replayOf(finding);
   const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
   return replay === null ? text : `${text}. To see what happens: ${replay}`;
 }
 
-/** Returns the way to a correct lock on the same servers. Empty if lockbench has no code for them. */
+/** Returns the `lockbench init` command that generates a correct lock for these servers. Empty if there is none. */
 export function codeHint(backend: BackendName, topology: TopologyKind): readonly string[] {
   const design = backend === 'postgres' ? 'postgres-lease' : topology === 'quorum' ? 'redlock' : 'single';
   const hasCode =
@@ -180,7 +180,7 @@ const topologies: Readonly<Record<string, string>> = {
   'redis-cluster': 'a Redis Cluster (--topology redis-cluster)',
 };
 
-/** Returns what a search has tried, and what it has not. */
+/** Describes which faults the search for bugs has tried, and which it has left out. */
 export function coverageText(coverage: Coverage, hasMistake: boolean): string {
   const { steps, faults, singles, pairs, randomStories, undecided, time } = coverage;
   const leftOut = coverage.leftOut.filter((name) => !(name in topologies));
@@ -207,7 +207,10 @@ export function coverageText(coverage: Coverage, hasMistake: boolean): string {
   ].join('. ');
 }
 
-/** Returns one line for each note. With every lease, the lock of a dead client stays until its TTL ends, so that is no note. */
+/**
+ * Returns a line for each finding that is not a bug. Omits that a dead client's lock stays for up to two TTLs, because
+ * that is normal for a lease.
+ */
 export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly string[] {
   return findings
     .filter(({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > 2 * ttlMs))
@@ -216,7 +219,7 @@ export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlM
     );
 }
 
-/** Returns the mistakes of a lock. If there are none, returns what was tried, its notes, and what could not be tested. */
+/** Returns a sentence for each bug in a lock. Without bugs, returns the test coverage and the notes instead. */
 export function lockTestSentences(test: LockTest): readonly string[] {
   const { findings, untested, coverage } = test;
   const mistakes = findings.filter(({ isMistake }) => isMistake);
@@ -228,7 +231,7 @@ export function lockTestSentences(test: LockTest): readonly string[] {
   ];
 }
 
-/** Returns what users should know about their own lock besides its mistakes. */
+/** Returns the report's notes about a user's lock, such as the test coverage. Does not include its bugs. */
 export function lockNotes(strategy: string, test: LockTest): readonly string[] {
   const hasMistake = test.findings.some(({ isMistake }) => isMistake);
   const texts = hasMistake ? test.findings.flatMap((one) => serverUseText(one) ?? []) : lockTestSentences(test);

@@ -19,7 +19,10 @@ export interface Page {
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
-  /** The web page shows these lines of `answer` side by side. `headline` is null if the first line of `answer` is the headline. */
+  /**
+   * Groups lines of `answer` into cards that the HTML report shows side by side. If `headline` is null, the first line
+   * of `answer` is the page's headline.
+   */
   readonly questions?: { readonly headline: string | null; readonly all: readonly Question[] };
   readonly intro: readonly string[];
   readonly blocks: readonly Block[];
@@ -38,7 +41,7 @@ export interface Page {
   readonly htmlFile?: string;
 
   readonly document: unknown;
-  /** Returns the document in schema version 1. Missing if it has no such version, or has not changed since. */
+  /** Returns the JSON result in schema version 1. Missing if the format has only one version. */
   readonly firstVersion?: () => unknown;
   readonly suites: readonly TestSuite[];
   readonly csvTable: { readonly columns: readonly string[]; readonly rows: readonly (readonly Field[])[] };
@@ -47,42 +50,44 @@ export interface Page {
   readonly histograms?: () => readonly StoredHistograms[];
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
-  /** Charts over time that only the web page shows. */
+  /** Timelines of runs without faults or outages. Only the HTML report shows them. */
   readonly overTime?: Timeline['contestants'];
   /** Charts that show how an option changes a result. Missing if the command does not vary an option. */
   readonly trends?: readonly Trend[];
 }
 
 export interface Question {
-  /** The user's need, as a condition. The first of `lines` begins with it and a comma. */
+  /** A use case, such as "If the lock only prevents duplicate work". `lines[0]` begins with this text and a comma. */
   readonly question: string;
-  /** The answer in a few words. */
+  /** The recommendation in a few words, such as the name of a lock. */
   readonly answer: string;
-  /** The answer with its reasons, in sentences that need no heading. */
+  /** The recommendation and its reasons as complete sentences, which also make sense without a heading. */
   readonly lines: readonly string[];
 }
 
-/** A chart of a study: measured values for each value of an option, or for each load. */
+/** A chart that shows how a result changes with the value of an option, or with the load. */
 export interface Trend {
   readonly title: string;
   /** Explains how to read the chart. */
   readonly hint: string;
-  /** The other options of these runs, as on the command line. Empty if all runs are in the same charts. */
+  /**
+   * The options that are fixed in this chart, such as "--ttl 2s". Empty if the runs were not split into several charts.
+   */
   readonly others: string;
   /** Unit of the measured values. */
   readonly unit: MetricUnit;
-  /** The values of the option, with equal distances. Or the unit of a logarithmic axis, such as "locks per second". */
+  /** Either evenly spaced labels, or the unit of a logarithmic axis, such as "locks per second". */
   readonly xAxis: readonly string[] | string;
   readonly curves: readonly TrendCurve[];
 }
 
 export interface TrendCurve {
   readonly label: string;
-  /** The other options of these runs, such as "full-jitter:5ms-100ms". Empty if all curves have the same. */
+  /** The option values that distinguish this curve, such as "full-jitter:5ms-100ms". Empty if there are none. */
   readonly detail: string;
-  /** `x`: index of the value of the option, or a number on the logarithmic axis. */
+  /** The data points. `x` is an index into the labels of the x-axis, or a value on a logarithmic x-axis. */
   readonly points: readonly { readonly x: number; readonly value: number; readonly median?: number }[];
-  /** Index of the point from which on clients wait much longer. Missing if there is no such point. */
+  /** Index of the point at which waiting times begin to rise sharply. Missing if they never do. */
   readonly bend?: number;
 }
 
@@ -93,19 +98,23 @@ export interface TrendCurve {
 export interface ClientShares {
   readonly label: string;
   readonly grantsOf: readonly number[];
-  /** Average waiting time in us, in the same order. Null if unknown. Empty in results of older versions. */
+  /** Average waiting time of each client in us, ordered like `grantsOf`. Null if unknown. Empty in older results. */
   readonly waitUsOf: readonly (number | null)[];
 }
 
 export type Block = Table | Matrix | Timeline | Facts | Findings;
 
 interface AnyBlock {
-  /** True if the short report leaves this block out. Default: false. The HTML report folds facts unless this is false. */
+  /**
+   * True if the short report omits this section. Default: false. The HTML report collapses a `Facts` section unless
+   * this is explicitly false.
+   */
   readonly isDetail?: boolean;
 }
 
 /**
- * - violation: a lock broke a promise.
+ * Severity of a finding in a report:
+ * - violation: a lock broke one of its guarantees.
  * - protected: something went wrong, but the data was protected.
  * - warning: a result is doubtful.
  * - note: useful information.
@@ -134,9 +143,7 @@ export interface Column {
   readonly group?: string;
   /** A shorter title in two lines, for terminals. */
   readonly head?: readonly [top: string, bottom: string];
-  /**
-   * If the table is too wide, columns with the smallest `rank` are left out first. Columns without a rank are always shown.
-   */
+  /** If the table is too wide, the columns with the lowest rank are dropped first. Default: never dropped */
   readonly rank?: number;
   /** True if the HTML report draws a bar below each number. Default: false */
   readonly hasBars?: boolean;
@@ -184,7 +191,7 @@ export interface Timeline extends AnyBlock {
     readonly faults: readonly FaultRecord[];
     readonly outages?: readonly Outage[];
     readonly limits?: readonly RampLimit[];
-    /** Time of day at the start, in ISO 8601. Missing if it is unknown, or if the series has several rounds. */
+    /** Start of the measurement, in ISO 8601. Missing if unknown, or if the timeline joins several measurements. */
     readonly startedAt?: string;
     readonly isJoined?: true;
   }[];
@@ -194,7 +201,7 @@ export interface Facts extends AnyBlock {
   readonly kind: 'facts';
   readonly title: string;
   readonly facts: readonly Fact[];
-  /** The same facts as a story that the HTML report can play. */
+  /** An animation of the listed events, which the HTML report can play. */
   readonly scene?: Scene;
 }
 
@@ -266,7 +273,7 @@ export interface ReportStyle {
   readonly brief?: boolean;
 }
 
-/** A report format, such as CSV or HTML. Each file in `src/reports/` exports one. */
+/** An output format for reports, such as CSV or HTML. Each file directly in `src/reports/` exports one. */
 export interface Reporter {
   readonly name: string;
   /** Description for `bench list reporters`, in one line. */

@@ -1,4 +1,4 @@
-/** The report of `lockbench simulate`: the verdict, what was tried, and the stories in which the lock broke. */
+/** Builds the report of `lockbench simulate`: the verdict, the test coverage, and an event log for each bug. */
 import {
   exitCodes,
   type LockFinding,
@@ -22,7 +22,7 @@ function refusedNote(strategy: string, writes: number): string {
   return `${strategy}: the storage refused ${count}, so the data was protected. ${plural(writes, 'Its fencing token was', 'Their fencing tokens were')} too old. No lock can prevent late writes.`;
 }
 
-/** Returns the story as a drawing that plays. The last event is the mistake, if there is one. */
+/** Converts a simulated test run into an animation. If the lock broke, the last event is highlighted as the failure. */
 function sceneOf({ drawing, mistake, events }: Story): { readonly scene?: Scene } {
   if (drawing === undefined) return {};
   const tones: Partial<Readonly<Record<StoryEvent['kind'], SceneTone>>> = { trouble: 'trouble', refusal: 'good' };
@@ -49,7 +49,10 @@ function storyOf({ story }: LockFinding): Story {
   return story as Story;
 }
 
-/** Returns the result in a few sentences. `command`: the command that plays these stories. */
+/**
+ * Summarises a simulation in a few sentences.
+ * @param command The command line that repeats the simulation
+ */
 function answerOf(simulation: Simulation, command: string): readonly string[] {
   const { strategy, stories, coverage, findings, isDecided, refusedWrites = 0 } = simulation;
   const mistakes = mistakesOf(simulation);
@@ -71,7 +74,10 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   ];
 }
 
-/** Returns the result as text, for the message of a test. `command`: the command that plays these stories. */
+/**
+ * Returns the result of a simulation as plain text, for the assertion message of a user's test.
+ * @param command The command line that repeats the simulation
+ */
 export function simulationText(simulation: Simulation, command: string): string {
   const [first, ...rest] = answerOf(simulation, command);
   const [mistake] = mistakesOf(simulation);

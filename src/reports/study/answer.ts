@@ -1,4 +1,4 @@
-/** Writes the first sentences of the report of a study. */
+/** Writes the summary for a series of benchmarks with different option values (a study). */
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { median } from '../../base/statistics.js';
@@ -12,18 +12,18 @@ import { isValid, measuredLocks, resultsOf, without, type Measured } from './mea
 import { loadAnswer, searchAnswer } from './rate-answer.js';
 
 /**
- * The runs of a study are separate, so the machine can be slower in some of them. Smaller differences than this factor
- * can be chance.
+ * Minimum factor between two waiting times that counts as a clear difference. Smaller ones can be noise, because the
+ * runs happen at different times.
  */
 const clearFactor = 2;
-/** The work inside the lock limits the locks per second only if the lock is held for at least this share of the time. */
+/** The report names `--hold` as the limit of the throughput only if the lock is held for this share of the time. */
 const busyShare = 0.5;
 
 export function studyAnswer(study: Study): readonly string[] {
   const { options } = study;
   const locks = [...measuredLocks(study).values()].filter(([{ run }]) => !runsWithoutLock(run));
   const measured = locks.flat();
-  // With several options, one example for each is enough. The table shows the others.
+  // If several options vary, the summary gives one example per option instead of one per lock.
   const isRateVaried = options.some(({ name }) => name === 'rate');
   const compared = options.length === 1 || measured.length === 0 ? locks : [measured];
   const rates = study.thresholds !== undefined ? searchAnswer(study) : isRateVaried ? loadAnswer(study) : [];
@@ -38,7 +38,10 @@ export function studyAnswer(study: Study): readonly string[] {
   ];
 }
 
-/** `hasRateAnswer`: whether the report has sentences that say which rates are too high. */
+/**
+ * Returns a sentence for each kind of failed run: violations, invalid results and missed thresholds.
+ * @param hasRateAnswer True if the summary already says which rates are too high. Runs at those rates are skipped
+ */
 function failures(study: Study, hasRateAnswer: boolean): readonly string[] {
   const results = resultsOf(study);
   return (
@@ -61,7 +64,9 @@ function failures(study: Study, hasRateAnswer: boolean): readonly string[] {
   });
 }
 
-/** Returns whether the sentences about the rate already explain why this run failed. */
+/**
+ * Returns whether a run failed only because its `--rate` was too high. Always true in a search for the highest rate.
+ */
 function isRateTooHigh({ thresholds }: Study, { runs }: Result): boolean {
   if (thresholds !== undefined) return true;
   return !runs.every(rateReached) && runs.every((run) => invalidity(run).length === (rateReached(run) ? 0 : 1));
@@ -71,8 +76,8 @@ function isRateTooHigh({ thresholds }: Study, { runs }: Result): boolean {
 type Comparable = readonly Measured[];
 
 /**
- * Says how an option changes the time that clients wait. Does not use the median, because it is also short if a few
- * clients get the lock again and again, and all others wait.
+ * Describes how an option changes the p90 waiting time. The median would hide unfairness, because it stays low if a few
+ * clients get the lock repeatedly while the rest wait.
  */
 function waitAnswer(option: string, measured: readonly Measured[]): string {
   const valid = measured.filter(({ run }) => isValid(run));
@@ -112,8 +117,8 @@ function highWaitUs({ run }: Measured): number {
 }
 
 /**
- * Says how many locks per second are possible if each client holds the lock for some time. Returns nothing if the
- * clients ask for fewer locks than that, or if something else, such as the retry delay, limits them more.
+ * Returns a sentence if `--hold` limits the throughput. For example, holding for 10 ms allows 100 locks per second.
+ * Empty if the demand is lower, or if something else, such as the retry delay, is the limit.
  */
 function limitAnswer(runs: readonly RunResult[]): readonly string[] {
   const limited = runs.filter((run) => {

@@ -1,4 +1,4 @@
-/** Builds the charts of a study, which have one of the varied options on the x-axis. */
+/** Builds the charts for a series of benchmarks. Each chart has one of the varied options on the x-axis. */
 import type { RunResult } from '../../contract/index.js';
 import { settingsText, type Study } from '../../measure/studies/study.js';
 import { throughputOf } from '../benchmark/contestant.js';
@@ -15,7 +15,7 @@ const medianLimit = 4;
 /** The results of one lock with different values of one option. All other options are the same. */
 export interface StudyCurve {
   readonly strategy: string;
-  /** The other options, as on the command line. Empty if there are none. */
+  /** The options that are fixed for this curve, such as "--ttl 2s". Empty if only one option varies. */
   readonly text: string;
   readonly others: readonly string[];
   /** One result for each value of the option. Null if it was not measured. */
@@ -35,18 +35,18 @@ export function curvesOf(study: Study, option: string): readonly StudyCurve[] {
 }
 
 /**
- * Returns charts with the option that has the most values on the x-axis, and charts with the load on the x-axis. The
- * other options make separate curves, or separate charts if there are too many curves.
+ * Returns the charts for a series of benchmarks. The x-axis shows the load, or the option with the most values. Each
+ * combination of the remaining options gets its own curve, or its own chart if there are too many curves.
  */
 export function trendsOf(study: Study): readonly Trend[] {
   const names = study.options.map(({ name }) => name);
   const [{ name, values }] = [...study.options].sort((a, b) => b.values.length - a.values.length);
-  // More clients make more load, but not always more locks. With further options, such curves would cross too often.
+  // --contenders counts as the load only if no other option varies, because the curves would cross too often.
   const load = names.includes('rate') ? 'rate' : names.join() === 'contenders' ? 'contenders' : undefined;
   const percentile = highPercentile(study);
   const lines = `The thick line is the ${percentile}, and the thin line is the median.`;
   return [
-    // With --rate, the chart of the load already shows these values.
+    // --rate needs no charts of its own, because the chart of waiting time by load already shows it.
     ...(name === 'rate'
       ? []
       : chartsOf(study, name, (curves) => [
@@ -111,7 +111,7 @@ function chartsOf(
   );
 }
 
-/** Shows how the waiting time depends on the load, and marks where the curve bends. */
+/** Returns the chart of waiting time by load. It marks the point at which waiting times begin to rise sharply. */
 function loadTrend(
   curves: readonly LabelledCurve[],
   option: string,

@@ -1,12 +1,10 @@
-/**
- * Finds the load at which clients begin to wait much longer. In a chart of the waiting time, the curve bends there.
- */
+/** Finds the load at which waiting times begin to rise sharply. The code calls this point the bend of the curve. */
 import type { RunResult } from '../../contract/index.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import type { Study } from '../../measure/studies/study.js';
 import { isValid, resultsOf } from './measured.js';
 
-/** The curve bends where clients wait more than this many times as long as with the lowest load. */
+/** A waiting time counts as sharply higher if it exceeds this multiple of the waiting time at the lowest load. */
 export const bendFactor = 3;
 
 /** Returns the highest percentile that all runs of the study have. A p99 needs at least 1,000 requests. */
@@ -16,8 +14,8 @@ export function highPercentile(study: Study): 'p99' | 'p90' {
 }
 
 /**
- * Leaves out runs whose load was not measured, that have too few requests for the percentile, or that are not valid. A
- * run that did not reach its rate stays, because it shows the limit of the lock.
+ * Returns the valid runs that have a measured load and enough samples for the percentile. Also keeps runs that missed
+ * their `--rate`, because they show the limit of the lock.
  */
 export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult | null)[]): readonly RunResult[] {
   return found
@@ -25,15 +23,16 @@ export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult |
     .filter((run) => loadHz(run) !== null && run.waitUs[percentile] !== null && (isValid(run) || !rateReached(run)));
 }
 
-/** Returns the number of requests per second that clients really made. Without `--rate`, returns the locks per second. */
+/** Returns the requests per second that clients really made. Without `--rate`, returns the locks per second. */
 export function loadHz({ load, throughputHz }: RunResult): number | null {
   return load.achievedHz ?? throughputHz;
 }
 
 /**
- * Returns the first run from which on clients wait more than `bendFactor` times as long as in the first run, or cannot
- * make all planned requests. Returns null if there is no such run. `runs`: sorted by load. A single slow run between
- * fast ones does not count, because a disturbance of the machine can cause it.
+ * Returns the first run of the final stretch of slow runs, or null if the last run is not slow. A run is slow if it
+ * missed its rate, or if clients wait more than `bendFactor` times as long as in the first run. A slow run between fast
+ * ones is ignored as noise.
+ * @param runs Sorted by rising load
  */
 export function bendOf(runs: readonly RunResult[], percentile: 'p99' | 'p90'): RunResult | null {
   const isSlow = (run: RunResult): boolean =>

@@ -2,7 +2,7 @@ import type { Result, RunResult, Settings } from '../../contract/index.js';
 import { invalidity } from '../../measure/metrics/run-validity.js';
 import type { Study } from '../../measure/studies/study.js';
 
-/** The result of one lock in one run of a study. */
+/** The result of one lock with one combination of option values. */
 export interface Measured {
   readonly settings: Settings;
   readonly run: RunResult;
@@ -14,7 +14,7 @@ export function resultsOf({
   return runs.flatMap(({ settings, result }) => (result === null ? [] : { settings, result }));
 }
 
-/** Returns the results of each lock. */
+/** Groups the results of a series of benchmarks by lock name. */
 export function measuredLocks(study: Pick<Study, 'runs'>): ReadonlyMap<string, readonly Measured[]> {
   const locks = new Map<string, Measured[]>();
   for (const { settings, result } of resultsOf(study))
@@ -26,7 +26,6 @@ export function isValid(run: RunResult): boolean {
   return invalidity(run).length === 0;
 }
 
-/** Returns the settings without one of the options. */
 export function without(settings: Settings, option: string): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => name !== option));
 }

@@ -1,6 +1,5 @@
 /**
- * Builds the report of a study: a table with a row for each combination of option values, and charts with one option on
- * the x-axis.
+ * Builds the report for a series of benchmarks (a study). Its table has a row for each combination of option values.
  */
 import type { Result, RunResult, Settings } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
@@ -27,7 +26,7 @@ export function studyPage(study: Study): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = study;
   const results = resultsOf(study);
   const finished = runs.filter((run) => run.exitCode !== null).length;
-  // The names of the locks contain the options, because the same lock is in several runs.
+  // Appends the option values to each lock's name, because the same lock appears in several runs.
   const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
   const csvTables = results.map(({ result }) => csvTableOf(result));
   const isDecided = results.every(({ result }) =>
@@ -144,13 +143,15 @@ function tablesOf(study: Study): readonly Table[] {
   });
 }
 
-/** `--contenders` is not the number of all clients, which readers would expect. */
+/** Returns a table footnote that explains that `--contenders` counts the clients per worker, not in total. */
 function contendersRemark(study: Study): string {
   const workers = new Set(resultsOf(study).flatMap(({ result }) => result.runs.map((run) => run.workers)));
   return `contenders: number of clients in each worker. There ${workers.size === 1 && workers.has(1) ? 'is' : 'are'} ${[...workers].join(' or ')} ${workers.size === 1 && workers.has(1) ? 'worker' : 'workers'}.`;
 }
 
-/** Returns one cell for several locks. If only some of them are not valid, the cell contains their names. */
+/**
+ * Returns the table cell that says whether the runs of a row are valid. If only some are invalid, names their locks.
+ */
 function validCell(runs: readonly RunResult[]): Cell {
   if (runs.length === 0) return { text: noFigure };
   const invalid = runs.filter((run) => !isValid(run)).map(({ strategy }) => strategy);
@@ -158,7 +159,7 @@ function validCell(runs: readonly RunResult[]): Cell {
   return { text: invalid.length === runs.length ? 'NO' : `NO: ${invalid.join(', ')}`, level: 'warning' };
 }
 
-/** Returns one cell for several locks. If a lock is broken, the cell contains its name. */
+/** Returns the table cell that says whether any lock in a row had two holders at once. Names the broken locks. */
 function heldTwiceCell(runs: readonly RunResult[]): Cell {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const broken = locks.filter((run) => heldTwice(run) === 'BROKEN').map(({ strategy }) => strategy);
