@@ -11,7 +11,7 @@ import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.
 afterAll(removeTempFolders);
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const lock = (name: string): string => join(root, 'src', 'stories', 'locks', `${name}.mjs`);
+const lock = (name: string): string => join(root, 'test-data', 'locks', `${name}.mjs`);
 const env = 'REDIS_URL';
 
 /** Writes a correct lock that runs `code` in line 7, after its attempt. */
@@ -48,15 +48,15 @@ describe('the code of an app', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    0,
+    [0, 2],
     [
+      ['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks'],
+      ['the leader of a process', lock('loading/leader-of-a-process'), 'Both callers share a process'],
       [
         'a truthy result for a busy lock',
         lockWith('return { acquired: !!ok, key, token };'),
         'acquire returned { acquired: false }',
       ],
-      ['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks'],
-      ['the leader of a process', lock('loading/leader-of-a-process'), 'Both callers share a process'],
     ] as const,
     'gets the likely cause of two holders first: %s',
     async (_, path, cause) => {
@@ -83,12 +83,12 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     expect(readFileSync(join(runFolders(room)[0]!, 'lock.log'), 'utf8')).toContain('APPLOG\nPINO\n');
   });
 
-  it('finds idle connections in CLIENT LIST', { tags: ['slow'] }, async () => {
+  it('finds idle connections in CLIENT LIST', { tags: ['long'] }, async () => {
     const story = 'ttl=1000,p1@0+50,p2@0+50,p3@0+50';
     expect(await simulateLock(lock('loading/client-list-hostname'), { story })).toMatchObject({ isBroken: false });
   });
 
-  it('loses an element on the replica, too, if BLPOP has taken it', { tags: ['slow'] }, async () => {
+  it('loses an element on the replica, too, if BLPOP has taken it', { tags: ['long'] }, async () => {
     const story = 'ttl=1000,p1@0+400,p2@rival,promote-current@p1.3';
     const { findings, message } = await simulateLock(lock('loading/blpop-token'), { topology: 'replicated', story });
     expect(
@@ -118,7 +118,7 @@ describe('the recipes of docs/recipes.md', { timeout: 180_000 }, () => {
       export class LockModule {} Module({ providers: [LockService] })(LockModule);`,
     'package.json': '{ "type": "module" }',
   };
-  eachCase(0, files, '%s passes', async (name, code) => {
+  eachCase([0, 1], files, '%s passes', async (name, code) => {
     const room = makeTempFolder();
     mkdirSync(join(room, 'dist', 'locks'), { recursive: true });
     symlinkSync(join(root, 'node_modules'), join(room, 'node_modules'));

@@ -74,7 +74,7 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
     }
   });
 
-  it('passes conformance tests, which connect each client separately', { tags: ['slow'] }, async () => {
+  it('passes conformance tests, which connect each client separately', { tags: ['long'] }, async () => {
     const room = folderWith({ 'lock.mjs': app('process.env.REDIS_URL'), 'our-lock.mjs': ownLock });
     const cases = 'real-jobs,never-has-two-holders';
     const { code, out } = await run(room, `conform --strategy ./our-lock.mjs --env REDIS_URL --case ${cases}`);
@@ -83,7 +83,7 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['an ES module', '{"type":"module"}'],
       ['a CommonJS module', '{}'],

@@ -1,7 +1,7 @@
 import { invalidity } from '../measure/metrics/run-validity.js';
 import { exitCodes, type Result, type RunResult } from '../contract/index.js';
 
-/** Share of the time for which workers must have waited for a CPU core, so that the machine counts as overloaded. */
+/** The machine counts as overloaded if workers wait for a CPU core for at least this share of the time. */
 const overloadedShare = 0.1;
 
 function isOverloaded({ resources }: RunResult): boolean {
@@ -9,8 +9,8 @@ function isOverloaded({ resources }: RunResult): boolean {
 }
 
 /**
- * Returns the reason if a run is not valid only because the machine was overloaded, so that no client got a lock within
- * a short measurement. Returns null for all other results.
+ * Returns a message if an overloaded machine made the measurement too short, and the run is invalid for no other
+ * reason. Returns null for all other results.
  */
 export function whyTooBusy({ exitCode, partial, runs }: Result): string | null {
   const invalid = runs.filter((run) => invalidity(run).length > 0);

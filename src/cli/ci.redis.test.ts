@@ -37,27 +37,6 @@ describe('a threshold', { timeout: 180_000 }, () => {
     });
   });
 
-  it('that is missed does not hide a violation, which causes exit code 5', { tags: ['slow'] }, async () => {
-    const args = [
-      '--strategy',
-      'single-del',
-      '--holder',
-      'naive',
-      '--ttl',
-      '50ms',
-      '--hold',
-      '80ms',
-      '--duration',
-      '1s',
-    ];
-    expect((await run([...args, ...texts('acquire.mean<1us')]).ended).code).toBe(5);
-  });
-
-  it('that is missed does not hide an invalid run, which causes exit code 6', { tags: ['slow'] }, async () => {
-    const args = ['--strategy', 'single', '--rate', '2000', '--keys', '1', '--hold', '20ms', ...short];
-    expect((await run([...args, ...texts('acquire.mean<1us')]).ended).code).toBe(6);
-  });
-
   it('with an unknown metric is refused before anything starts', async () => {
     const { room, ended } = run(texts('acquire.p101<5'));
     const { code, err, out } = await ended;
@@ -80,7 +59,7 @@ describe('a threshold', { timeout: 180_000 }, () => {
     expect(err).toContain('the run ended early');
   });
 
-  it('for violations can end a round early', { tags: ['slow'] }, async () => {
+  it('for violations can end a round early', { tags: ['long'] }, async () => {
     const args = ['--strategy', 'none', '--keys', '1', '--duration', '60s', '--abort-on-fail', '--format', 'json'];
     const ended = await run([...args, ...texts('none:violations==0')]).ended;
     expect(ended.code).toBe(5);
@@ -120,18 +99,6 @@ describe('--report', { timeout: 180_000 }, () => {
     expect(again.out).toContain('#[Tag=single/acquire, unit=us]');
   });
 
-  it('keeps the exit code of a missed threshold if a file cannot be written', { tags: ['slow'] }, async () => {
-    const args = [
-      '--strategy',
-      'single',
-      ...texts('acquire.mean<1us'),
-      '--report',
-      'csv=/dev/null/nowhere/no.csv',
-      ...short,
-    ];
-    expect((await run(args).ended).code).toBe(4);
-  });
-
   it.each([
     ['junti=out.xml', 'Did you mean junit?'],
     ['junit', 'expected FORMAT=PATH'],
@@ -163,7 +130,8 @@ describe('in GitHub Actions', { timeout: 180_000 }, () => {
       writeFileSync(summary, 'before\n');
       const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
       const args = ['--strategy', 'single', ...short, '--format', 'json', ...texts('acquire.mean<1us')];
-      const ended = await bench(args, { room, env }).ended;
+      // A report that cannot be written must not hide the exit code of the missed threshold.
+      const ended = await bench([...args, '--report', 'csv=/dev/null/nowhere/no.csv'], { room, env }).ended;
       expect(ended.code).toBe(4);
       expect(json(ended).runs).toHaveLength(1);
       expect(ended.err).toMatch(/^::error title=single%3A acquire\.mean<1us::/m);

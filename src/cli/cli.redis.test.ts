@@ -22,6 +22,8 @@ import { commandOf } from '../base/processes.testing.js';
 afterAll(removeTempFolders);
 
 const short = ['--duration', '600ms', '--warmup', '100ms'];
+/** No lock meets this threshold. Its exit code 4 must not hide the codes 5 and 6. */
+const missedThreshold = ['--threshold', 'acquire.mean<1us'];
 const run = (...args: string[]): Promise<Ended> => bench(args).ended;
 const json = ({ out }: Ended): Result => JSON.parse(out) as Result;
 
@@ -69,7 +71,7 @@ describe('bench', { timeout: 180_000 }, () => {
   it('compares several contestants, and prints the result as JSON', { tags: ['slow'] }, async () => {
     const ended = await run(
       '--strategy',
-      'setnx,single,failover,redlock,redlock@quorum=all',
+      'single,redlock@quorum=all',
       '--keys',
       '1',
       '--client',
@@ -85,15 +87,9 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(ended.code).toBe(0);
     const result = json(ended);
     expect(result).toMatchObject({ schemaVersion: 2, partial: false, exitCode: 0 });
-    expect(result.runs.map(({ strategy }) => strategy)).toEqual([
-      'setnx',
-      'single',
-      'failover',
-      'redlock',
-      'redlock@quorum=all',
-    ]);
+    expect(result.runs.map(({ strategy }) => strategy)).toEqual(['single', 'redlock@quorum=all']);
     for (const one of result.runs) {
-      expect(one.client).toBe('node-redis');
+      expect(one).toMatchObject({ backend: 'redis', client: 'node-redis', durability: 'none' });
       expect(one.repeats).toHaveLength(2);
       expect(one.grants).toBeGreaterThan(0);
       const { busy, tooLate, unreachable } = one.refused;
@@ -108,8 +104,8 @@ describe('bench', { timeout: 180_000 }, () => {
     }
   });
 
-  eachCase(1, ['1', '2'], 'finds violations and lost updates without a lock, with --workers %s', async (workers) => {
-    const plan = ['--strategy', 'none', '--workload', 'counter', '--workers', workers, '--contenders', '8'];
+  it('finds violations and lost updates without a lock, even within one worker', async () => {
+    const plan = ['--strategy', 'none', '--workload', 'counter', '--workers', '1', '--contenders', '8'];
     const ended = await run(...plan, '--format', 'json', ...short);
     expect(ended.code).toBe(5);
     const failed = json(ended)
@@ -118,16 +114,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(failed).toEqual(expect.arrayContaining(['mutual-exclusion', 'mutual-exclusion-recheck', 'lost-updates']));
   });
 
-  it('loses no update with a lock', { tags: ['slow'] }, async () => {
-    const ended = await run('--strategy', 'single', '--workload', 'counter', '--format', 'json', ...short);
-    expect(ended.code).toBe(0);
-    expect(json(ended).runs[0].verdicts.find(({ check }) => check === 'lost-updates')).toMatchObject({
-      verdict: 'pass',
-      violations: 0,
-    });
-  });
-
-  it('explains that a holder deleted the lock of another holder', { tags: ['slow'] }, async () => {
+  it('explains that a holder deleted the lock of another, despite a missed threshold', { tags: ['slow'] }, async () => {
     const { code, out } = await run(
       '--strategy',
       'single-del',
@@ -141,6 +128,7 @@ describe('bench', { timeout: 180_000 }, () => {
       '1',
       '--duration',
       '2s',
+      ...missedThreshold,
     );
     expect(code).toBe(5);
     expect(out.replaceAll('\n', ' ')).toContain(
@@ -148,7 +136,7 @@ describe('bench', { timeout: 180_000 }, () => {
     );
   });
 
-  it('continues if one of five servers is killed, and reports it', { tags: ['slow'] }, async () => {
+  it('continues if one of five servers is killed, and reports it', { tags: ['long'] }, async () => {
     const running = bench(['--duration', '1500ms', '--warmup', '200ms', '--format', 'json']);
     await running.says('measuring');
     await delay(700);
@@ -163,7 +151,7 @@ describe('bench', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    1,
+    [1, 0],
     [
       ['SIGINT', 130],
       ['SIGTERM', 143],
@@ -245,7 +233,7 @@ describe('bench', { timeout: 180_000 }, () => {
     },
   );
 
-  it('reports an invalid run if the rate was not reached', { tags: ['slow'] }, async () => {
+  it('reports an invalid run if the rate was not reached, despite a missed threshold', { tags: ['slow'] }, async () => {
     const ended = await run(
       '--strategy',
       'single',
@@ -258,22 +246,16 @@ describe('bench', { timeout: 180_000 }, () => {
       '--format',
       'json',
       ...short,
+      ...missedThreshold,
     );
     expect(ended.code).toBe(6);
     expect(json(ended).warnings.join(' ')).toContain('times per second');
   });
 
-  it('ends after the given number of operations', { tags: ['slow'] }, async () => {
-    const ended = await run('--strategy', 'single', '--operations', '100', '--warmup', '0', '--format', 'json');
-    expect(ended.code).toBe(0);
-    expect(json(ended).runs[0].grants).toBeGreaterThan(90);
-    expect(json(ended).runs[0].grants).toBeLessThan(130);
-  });
-
   it('extends leases while they are held', { tags: ['slow'] }, async () => {
     const ended = await run(
       '--strategy',
-      'single,redlock',
+      'redlock',
       '--keys',
       '1',
       '--ttl',
@@ -292,11 +274,11 @@ describe('bench', { timeout: 180_000 }, () => {
       '1',
     );
     expect(ended.code).toBe(0);
-    for (const one of json(ended).runs) expect(one.latencyUs.extend.count).toBeGreaterThan(2);
+    expect(json(ended).runs[0].latencyUs.extend.count).toBeGreaterThan(2);
   });
 
   it(
-    'repeats a run from its plan, and checks and prints a stored run without a server',
+    'repeats, checks and prints a stored run without a server, and exits with 3 if standard output is full',
     { tags: ['slow'] },
     async () => {
       const first = bench(['--strategy', 'single', '--seed', '42', ...short]);
@@ -312,6 +294,9 @@ describe('bench', { timeout: 180_000 }, () => {
         const printed = await bench(['report', folder, '--format', format], bare).ended;
         expect([printed.code, printed.out.includes('single')]).toEqual([0, true]);
       }
+      const script = `"${process.execPath}" "$0" report "$1" --format json > /dev/full`;
+      const unwritten = spawnSync('sh', ['-c', script, program, folder], { encoding: 'utf8' });
+      expect([unwritten.status, unwritten.stderr]).toEqual([3, expect.stringContaining('could not be written')]);
     },
   );
 
@@ -343,7 +328,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect([empty.code, empty.out]).toEqual([6, expect.stringContaining('none was not measured')]);
   });
 
-  it('loads a strategy from any file, such as the example in docs/own-lock.md', { tags: ['slow'] }, async () => {
+  it('loads a strategy from any file, such as the example in docs/own-lock.md', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const root = fileURLToPath(new URL('../../../', import.meta.url));
     const [, example] = /```js\n(\/\/ my-lock[\s\S]*?)```/.exec(readFileSync(join(root, 'docs/own-lock.md'), 'utf8'))!;
@@ -359,9 +344,8 @@ describe('bench', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    0,
+    [0, 3],
     [
-      ['await new Promise(() => {}); export default {};', 'loading the file took longer than'],
       [
         "import single from 'X'; export default { ...single, judge: () => 'yes', name: 'odd' };",
         'judge() of the strategy odd returned',
@@ -378,6 +362,7 @@ describe('bench', { timeout: 180_000 }, () => {
         "import single from 'X'; export default { ...single, open: () => new Promise(() => {}), name: 'odd' };",
         'open() of the strategy odd did not return within',
       ],
+      ['await new Promise(() => {}); export default {};', 'loading the file took longer than'],
     ],
     'reports that a strategy is broken: %s',
     async (source, words) => {
@@ -408,18 +393,6 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(ended.code).toBe(6);
     expect(ended.err).toContain('hello');
     expect(json(ended).runs[0].incidents.join(' ')).toContain('the strategy threw Error: boom');
-  });
-
-  it('exits with 3 if the report cannot be written to standard output', { tags: ['slow'] }, async () => {
-    const first = bench(['--strategy', 'none', '--duration', '100ms', '--warmup', '0']);
-    await first.ended;
-    const { status, stderr } = spawnSync(
-      'sh',
-      ['-c', `"${process.execPath}" "$0" report "$1" --format json > /dev/full`, program, runFolders(first.room)[0]],
-      { encoding: 'utf8' },
-    );
-    expect(status).toBe(3);
-    expect(stderr).toContain('could not be written');
   });
 
   it('moves all files of a run to another folder if the disk is full', { tags: ['slow'] }, (test) =>

@@ -32,7 +32,7 @@ function expectSchema(document: AgainstDocument): void {
 
 describe('compare --against', { timeout: 360_000 }, () => {
   eachCase(
-    [0, 1],
+    [0, 0],
     ['a retry after 200 ms', 'a connection for each lock'] as const,
     'names the cause of %s',
     async (name) => {
@@ -59,7 +59,17 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(firstSentence(again.out)).toBe(firstSentence(out));
   });
 
-  it('passes one more random number, and counts the same again', { tags: ['slow'] }, async () => {
+  it('passes one more random number in virtual and in real time', { tags: ['slow'] }, async () => {
+    const options = ['--keys', '1', '--budget', '9s', '--threshold', 'cost.roundTrips<2', '--format', 'json'];
+    const { code, out, err } = await compare(appWith('one more random number'), ...options);
+    expect(code, out + err).toBe(0);
+    const document = JSON.parse(out) as AgainstDocument;
+    expectSchema(document);
+    expect(document.realTime.map(({ keys }) => keys)).toEqual(['contended']);
+    expect(document.exact.thresholds).toMatchObject([{ observed: 1, ok: true }]);
+  });
+
+  it('measures free and contended keys, and counts the same costs again', { tags: ['long'] }, async () => {
     const app = appWith('one more random number');
     const first = await compare(app, '--format', 'json', '--budget', '18s');
     const document = JSON.parse(first.out) as AgainstDocument;
@@ -86,7 +96,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     );
   });
 
-  it('tests a lock that main does not have yet', { tags: ['slow'] }, async () => {
+  it('tests a lock that main does not have yet', { tags: ['long'] }, async () => {
     const app = appWith();
     app.git('rm', '--cached', 'our-lock.mjs');
     app.git('commit', '--message', 'No lock file');
@@ -95,23 +105,21 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(out).toContain('Nothing was compared, because main does not have ./our-lock.mjs yet.');
   });
 
-  eachCase(
-    1,
-    [
+  it('refuses wrong arguments', { tags: ['slow'] }, async () => {
+    const { folder: room } = appWith();
+    for (const [words, message] of [
       ['compare ./our-lock.mjs --against mian', /has no git revision mian[^]*Did you mean main\?/],
       ['compare ./our-lock.mjs', /the git revision is missing/],
       ['compare redlock --against main', /--baseline redlock@git=main/],
       ['compare ./our-lock.mjs --against main --threshold errors==0', /has only these metrics: cost\./],
-    ] as const,
-    'refuses %s',
-    async (words, message) => {
-      const { code, err } = await bench(words.split(' '), { room: appWith().folder }).ended;
-      expect([code, err]).toEqual([2, expect.stringMatching(message)]);
-    },
-  );
+    ] as const) {
+      const { code, err } = await bench(words.split(' '), { room }).ended;
+      expect([code, err], words).toEqual([2, expect.stringMatching(message)]);
+    }
+  });
 });
 
-it('FILE@git=REVISION is a lock of a run, whose plan can be repeated', { tags: ['slow'] }, async () => {
+it('FILE@git=REVISION is a lock of a run, whose plan can be repeated', { tags: ['long'] }, async () => {
   const { folder: room } = appWith('one more round trip');
   const words = '--strategy ./our-lock.mjs@git=main --env REDIS_URL --keys 1000 --duration 300ms --warmup 100ms';
   const more = ['--threshold', 'cost.commands==2', '--format', 'json'];

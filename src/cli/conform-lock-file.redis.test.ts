@@ -108,7 +108,7 @@ describe('bench conform with a lock file', () => {
     ]);
   });
 
-  it('does not run tests for lock files with a strategy of lockbench', { tags: ['slow'] }, async () => {
+  it('does not run tests for lock files with a strategy of lockbench', { tags: ['long'] }, async () => {
     const args = ['conform', '--strategy', 'single', '--client', 'ioredis', '--case', 'real-jobs'];
     const { code, out } = await bench(args).ended;
     expect(code).toBe(0);
@@ -139,7 +139,7 @@ describe('bench conform with a lock file', () => {
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
       'two clients worked at the same time, because the clocks of the app servers differ',
     ],
-  ])('fails if the lock %s', { tags: ['slow'] }, async (_, source, mistake) => {
+  ])('fails if the lock %s', { tags: ['long'] }, async (_, source, mistake) => {
     const { code, out, err } = await conform(source);
     expect(code, out + err).toBe(5);
     expect(out.replaceAll('\n', ' ')).toContain(`mine: ${mistake}`);

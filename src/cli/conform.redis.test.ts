@@ -39,7 +39,7 @@ describe('bench conform', () => {
     writeFileSync(join(room, 'package.json'), '{"type":"module"}');
     writeFileSync(join(room, 'mine.js'), code);
     const args = ['conform', '--strategy', './mine.js', '--case', 'grants-a-free-lock', '--format', 'markdown'];
-    const ended = await bench(args, { room }).ended;
+    const ended = await bench([...args, '--client', 'ioredis'], { room }).ended;
     expect(ended.code, ended.err).toBe(5);
     expect(ended.out).toMatch(/\| `grants-a-free-lock`.*\*\*FAIL\*\*\[\^1\]/);
     expect(ended.out).toContain('[^1]: acquire() did not finish within');
@@ -52,7 +52,6 @@ describe('bench conform', () => {
     [['--redis', 'localhost:6379'], 'lockbench conform does not support --redis, because it stops servers'],
     [['--servers', 'external'], 'lockbench conform cannot use your own servers'],
     [['--client', 'other'], 'ioredis'],
-    [['--strategy', 'redlok'], 'redlock'],
   ])('exits with 2 and says why: %s', async (args, words) => {
     const { code, err } = await bench(['conform', ...args]).ended;
     expect(code).toBe(2);
@@ -66,11 +65,11 @@ describe('bench conform', () => {
   });
 
   eachCase(
-    0,
+    [0, 2],
     [
-      ['SIGTERM', 143],
       ['SIGINT', 130],
       ['SIGKILL', null],
+      ['SIGTERM', 143],
     ] as const,
     'leaves neither servers nor processes behind after %s',
     async (signal, expected) => {

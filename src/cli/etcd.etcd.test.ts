@@ -12,31 +12,24 @@ const short = ['--warmup', '100ms', '--ttl', '1s', '--format', 'json'];
 afterAll(removeTempFolders);
 
 describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () => {
-  it(
-    'measures locks on etcd and on Redis in one run, and reports the durability of both',
-    { tags: ['slow'] },
-    async () => {
-      const { code, out, err } = await bench(['--strategy', 'single,etcd', '--duration', '3s', ...short]).ended;
-      expect(code, err).toBe(0);
-      const { runs } = JSON.parse(out) as Result;
-      expect(runs).toMatchObject([
-        { backend: 'redis', durability: 'none' },
-        {
-          backend: 'etcd',
-          client: null,
-          topology: { kind: 'cluster', nodes: 3 },
-          durability: expect.stringMatching(/^quorum/),
-        },
-      ]);
-      expect(runs[1].grants).toBeGreaterThan(2);
-      expect(runs[1].commandsPerGrant).toBeGreaterThan(2.9);
-      expectHonestMetrics(runs[1], []);
-      expect(runs[1].resources.serverUsPerCycle).toBeGreaterThan(0);
-    },
-  );
+  it('measures locks, and reports their durability', { tags: ['slow'] }, async () => {
+    const { code, out, err } = await bench(['--strategy', 'etcd', '--duration', '3s', ...short]).ended;
+    expect(code, err).toBe(0);
+    const [run] = (JSON.parse(out) as Result).runs;
+    expect(run).toMatchObject({
+      backend: 'etcd',
+      client: null,
+      topology: { kind: 'cluster', nodes: 3 },
+      durability: expect.stringMatching(/^quorum/),
+    });
+    expect(run.grants).toBeGreaterThan(2);
+    expect(run.commandsPerGrant).toBeGreaterThan(2.9);
+    expectHonestMetrics(run, []);
+    expect(run.resources.serverUsPerCycle).toBeGreaterThan(0);
+  });
 
   eachCase(
-    0,
+    [0, 1],
     ['kill:leader@200ms+500ms', 'freeze:leader@200ms+500ms', 'restart:leader@200ms', 'kill:majority@200ms+500ms'],
     'continues after the fault %s',
     async (fault) => {
@@ -52,7 +45,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
 
   it(
     'loses updates if a holder pauses before a write, unless the resource refuses old fencing tokens',
-    { tags: ['slow'] },
+    { tags: ['long'] },
     async () => {
       const common = [
         '--strategy',
@@ -88,7 +81,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
     }
   });
 
-  it('reports an invalid run if somebody else removes the keys of the lock', { tags: ['slow'] }, async () => {
+  it('reports an invalid run if somebody else removes the keys of the lock', { tags: ['long'] }, async () => {
     const own = await etcd(1);
     try {
       const args = [

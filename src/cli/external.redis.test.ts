@@ -54,7 +54,7 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['OOM command not allowed', ['CONFIG', 'SET', 'maxmemory', '1000'], ['CONFIG', 'SET', 'maxmemory', '0']],
       ["READONLY You can't write", ['REPLICAOF', '127.0.0.1', '1'], ['REPLICAOF', 'NO', 'ONE']],
@@ -75,7 +75,7 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    1,
+    [1, 0],
     [
       ['removes all keys', ['EVAL', "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('DEL', key) end", 0]],
       ['empties the server', ['FLUSHALL']],

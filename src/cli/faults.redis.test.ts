@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
+import { eachCase } from '../base/slow.testing.js';
 import { delay } from '../base/clock.js';
 import { bench, processesIn, removeTempFolders, type Running } from './testing.js';
 import { runningProcesses } from '../base/processes.testing.js';
@@ -28,38 +29,35 @@ async function startAndWaitForFault(fault: string, ...more: string[]): Promise<R
   return running;
 }
 
-describe.each(['freeze:2@300ms', 'kill:2@300ms', 'cut:2@300ms', 'pause-holder+5s', 'clock-drift@300ms'])(
-  'during the fault %s',
-  { timeout: 180_000 },
-  (fault) => {
-    const processes = ['--duration', '60s', '--isolate', 'process', '--workload', 'counter'];
+describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
+  const processes = ['--duration', '60s', '--isolate', 'process', '--workload', 'counter'];
 
-    it(
-      'Ctrl-C keeps the results, and neither Ctrl-C nor SIGKILL leaves processes behind',
-      { tags: ['slow'] },
-      async () => {
-        const [stopped, killed] = await Promise.all([
-          startAndWaitForFault(fault, ...processes),
-          startAndWaitForFault(fault, ...processes),
-        ]);
-        expect(processesOf(killed).length).toBeGreaterThanOrEqual(7);
-        stopped.kill('SIGINT');
-        killed.kill('SIGKILL');
-        await expectNothingLeft(killed);
-        const { code, out } = await stopped.ended;
-        expect(code).toBe(130);
-        const { partial, runs } = JSON.parse(out) as Result;
-        expect(partial).toBe(true);
-        expect(runs[0].grants).toBeGreaterThan(0);
-        expect(runs[0].faults).toHaveLength(1);
-        await expectNothingLeft(stopped);
-      },
-    );
-  },
-);
+  eachCase(
+    [0, 1],
+    ['freeze:2@300ms', 'kill:2@300ms', 'cut:2@300ms', 'pause-holder+5s', 'clock-drift@300ms'],
+    'keeps its results after Ctrl-C, and leaves no process behind even after SIGKILL: %s',
+    async (fault) => {
+      const [stopped, killed] = await Promise.all([
+        startAndWaitForFault(fault, ...processes),
+        startAndWaitForFault(fault, ...processes),
+      ]);
+      expect(processesOf(killed).length).toBeGreaterThanOrEqual(7);
+      stopped.kill('SIGINT');
+      killed.kill('SIGKILL');
+      await expectNothingLeft(killed);
+      const { code, out } = await stopped.ended;
+      expect(code).toBe(130);
+      const { partial, runs } = JSON.parse(out) as Result;
+      expect(partial).toBe(true);
+      expect(runs[0].grants).toBeGreaterThan(0);
+      expect(runs[0].faults).toHaveLength(1);
+      await expectNothingLeft(stopped);
+    },
+  );
+});
 
 describe('a run whose main process was paused', { timeout: 180_000 }, () => {
-  it('is not valid if all processes stood still while free locks were measured', { tags: ['slow'] }, async () => {
+  it('is not valid if all processes stood still while free locks were measured', { tags: ['long'] }, async () => {
     const running = bench(['--strategy', 'single', '--duration', '20s', '--format', 'json']);
     await running.says('measuring');
     // On a busy machine, it can take three seconds until the measurement begins. It lasts for six seconds.

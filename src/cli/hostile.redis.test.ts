@@ -54,16 +54,33 @@ function roomWith(source: string): string {
 
 afterAll(removeTempFolders);
 
-describe.each(Object.entries(files))('a strategy file that %s', { timeout: 180_000 }, (when, source) => {
-  const atOnce = when.includes('import') || when.includes('judge');
+describe('a strategy file', { timeout: 180_000 }, () => {
   eachCase(
-    when === 'ends at import' ? 1 : 0,
-    Object.entries(commands).filter(([name]) => atOnce || name !== 'ci'),
-    'makes %s fail',
-    async (_, args) => {
-      const { code, err } = await bench(args, { room: roomWith(source) }).ended;
+    [1, 6],
+    [
+      ['ends at import', 'run'],
+      ['ends at import', 'ci'],
+      ['ends in judge()', 'compare'],
+      ['ends in judge()', 'conform'],
+      ['ends in acquire()', 'run'],
+      ['ends in acquire()', 'conform'],
+      ['blocks for ever in acquire()', 'run'],
+      ['ends from a timer', 'run'],
+      ['ends from a timer', 'run in processes'],
+      ['ends from a timer', 'compare'],
+      ['ends from a timer', 'conform'],
+      ['ends in acquire()', 'run in processes'],
+      ['ends in acquire()', 'compare'],
+      ['blocks for ever in acquire()', 'run in processes'],
+      ['blocks for ever in acquire()', 'compare'],
+      ['blocks for ever in acquire()', 'conform'],
+    ] as const,
+    'that %s makes %s fail',
+    async (when, command) => {
+      const atOnce = when.includes('import') || when.includes('judge');
+      const { code, err } = await bench(commands[command], { room: roomWith(files[when]) }).ended;
       expect(err).not.toContain('please report it');
-      expect(code).toBe(atOnce ? 2 : args[0] === 'conform' ? 5 : 6);
+      expect(code).toBe(atOnce ? 2 : command === 'conform' ? 5 : 6);
       if (atOnce)
         expect(err).toContain('the strategy ./hostile.mjs cannot be loaded: the process ended with exit code 0');
     },

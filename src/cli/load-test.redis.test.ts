@@ -12,7 +12,7 @@ afterAll(removeTempFolders);
 const single = ['--strategy', 'single', '--warmup', '0'];
 const stored = (room: string, name: string): string => readFileSync(join(runFolders(room)[0]!, name), 'utf8');
 
-eachCase(1, [['100..5000'], ['100 - 5000'], ['100...5000']], 'the rate %s is a ramp', async (rate) => {
+eachCase([1, 0], [['100..5000'], ['100 - 5000'], ['100...5000']], 'the rate %s is a ramp', async (rate) => {
   const { out, err } = await bench([...single, '--rate', rate, '--dry-run']).ended;
   expect(JSON.parse(out || '{}') as Plan, err).toMatchObject({ rateHz: 100, rampToHz: 5000, durationMs: 60_000 });
 });

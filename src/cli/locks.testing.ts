@@ -1,4 +1,7 @@
-/** The lock files in `test-data/locks/`. Their first lines say what is right or wrong with them. These labels were made by a model. */
+/**
+ * Lists the lock files in `test-data/locks/` with their expected findings. The first line of each file says what is
+ * right or wrong with it. A language model wrote these labels.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { LockFinding, LockFindingName } from '../contract/index.js';
@@ -8,10 +11,10 @@ import { simulate } from '../judge/virtual-time/simulate.js';
 import { planSimulation } from './simulate-options.js';
 
 export interface LockFile {
-  /** Such as `broken/fails-open`. */
+  /** Folder and file name without the extension, such as `broken/fails-open`. */
   readonly name: string;
   readonly path: string;
-  /** The mistake or the note that names what is wrong. Null if a search on one server must find no mistake. */
+  /** The finding that lockbench must report. Null if it must find no mistake on a single server. */
   readonly expected: LockFindingName | null;
   readonly options: { readonly env?: string; readonly nodes?: string };
 }
@@ -58,7 +61,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'watchdog-30s': 'renewal-stops',
 };
 
-/** The locks that need real time, with the mistake of each. */
+/** Locks that cannot run with a simulated clock, each with its expected finding and its command-line options. */
 export const realTimeLocks: readonly (readonly [
   lock: string,
   expected: LockFindingName | null,
@@ -88,7 +91,7 @@ export const realTimeLocks: readonly (readonly [
 ];
 
 const folder = new URL('../../../test-data/locks/', import.meta.url);
-/** The paths in `realTimeLocks` begin here. */
+/** Absolute path of `test-data/locks/`. The paths in `realTimeLocks` are relative to it. */
 export const locksFolder = fileURLToPath(folder);
 
 export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
@@ -106,7 +109,7 @@ export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
   });
 }
 
-/** Searches until the first mistake, which takes much less time than a whole search. */
+/** Simulates a lock under faults, and returns its first mistake. Stopping there is much faster than a full search. */
 export async function firstMistake(
   lock: string,
   options: RawOptions,

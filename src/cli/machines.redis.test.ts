@@ -71,7 +71,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    0,
+    [0, 1],
     [
       ['SIGTERM', 'lockbench worker was stopped there', '2s'],
       ['SIGKILL', 'it sent nothing for 5 s', '10s'],
@@ -91,7 +91,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     },
   );
 
-  it('ends within seconds if the coordinating server is gone, and keeps results', { tags: ['slow'] }, async () => {
+  it('ends within seconds if the coordinating server is gone, and keeps results', { tags: ['long'] }, async () => {
     const server = await startRedis({ dir, name: 'fragile' });
     const machine = bench(['worker', '--join', addressOf(server), '--once']);
     const running = run('--strategy single --machines 1 --duration 10m --warmup 0', server);

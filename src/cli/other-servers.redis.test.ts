@@ -51,16 +51,16 @@ const shortRun = '--strategy ./lock.mjs --env REDIS_URL --keys 1 --duration 300m
 
 describe('a lock that connects to another Redis, although --env is set', () => {
   eachCase(
-    1,
+    [1, 3],
     [
       [shortRun, 'redis'],
+      ['conform --strategy ./lock.mjs --env REDIS_URL', 'redis'],
+      ['scorecard ./lock.mjs --env REDIS_URL', 'redis'],
+      ['ci', 'redis'],
       [shortRun, 'rediss'],
       [`${shortRun} --contenders 1,2`, 'redis'],
       ['compare --baseline single --candidate ./lock.mjs --env REDIS_URL', 'redis'],
-      ['conform --strategy ./lock.mjs --env REDIS_URL', 'redis'],
-      ['scorecard ./lock.mjs --env REDIS_URL', 'redis'],
       ['simulate ./lock.mjs --env REDIS_URL', 'redis'],
-      ['ci', 'redis'],
     ],
     'is refused before the first byte: %s (%s)',
     async (args, scheme) => {
@@ -90,7 +90,7 @@ describe('a lock that connects to another Redis, although --env is set', () => {
 });
 
 describe('a lock that connects to another kind of server', () => {
-  it('runs without a terminal, after a message', { tags: ['slow'] }, async () => {
+  it('runs to its end without a terminal, after one message', { tags: ['long'] }, async () => {
     const running = bench([...shortRun.split(' '), '--quiet'], { room: otherProtocol() });
     await running.says(`connects to ${address}`);
     expect(received).toBe(0);
@@ -99,7 +99,7 @@ describe('a lock that connects to another kind of server', () => {
     expect(err.split(`connects to ${address}`)).toHaveLength(2);
   });
 
-  eachCase(0, [['n'], ['y']], 'runs in a terminal only if the user agrees: %s', async (answer) => {
+  eachCase([0, 1], [['n'], ['y']], 'runs in a terminal only if the user agrees: %s', async (answer) => {
     expect(spawnSync('script', ['--version']).status, 'this test needs the program script').toBe(0);
     const command = `'${process.execPath}' '${program}' ${shortRun}`;
     const terminal = spawn('script', ['-qec', command, '/dev/null'], { cwd: otherProtocol() });
@@ -117,6 +117,15 @@ describe('a lock that connects to another kind of server', () => {
     expect([code, received], err).toEqual([2, 0]);
     expect(err).toContain('--env REDIS_URL');
     expect(err).not.toContain('--strategy');
+  });
+
+  it('connects without a terminal, but only after a message', { tags: ['slow'] }, async () => {
+    const running = bench([...shortRun.split(' '), '--quiet'], { room: otherProtocol() });
+    await running.says(`connects to ${address}`);
+    expect(received).toBe(0);
+    await expect.poll(() => received, { timeout: 60_000 }).toBeGreaterThan(0);
+    running.kill('SIGINT');
+    await running.ended;
   });
 });
 

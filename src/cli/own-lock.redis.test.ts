@@ -59,7 +59,7 @@ function run(source: string, ...more: string[]): Promise<Ended> {
 }
 
 describe('a lock module', { timeout: 180_000 }, () => {
-  it('passes with withLock', { tags: ['slow'] }, async () => {
+  it('passes with withLock', { tags: ['long'] }, async () => {
     const { code, out, err } = await run(job, '--duration', '2s', '--format', 'json');
     expect(code, err).toBe(0);
     const [{ grants }] = (JSON.parse(out) as Result).runs;
@@ -79,7 +79,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     expect(verdicts).toContainEqual(expect.objectContaining({ check: 'mutual-exclusion', verdict: 'pass' }));
   });
 
-  it('is not judged by results which its functions do not return', { tags: ['slow'] }, async () => {
+  it('is not judged by results which its functions do not return', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'our-lock.mjs'), correct.replace('urls[0]', 'urls[0], { commandTimeout: 500 }'));
     const cases = 'release-after-expiry-returns-lost,release-without-answer-returns-unknown';
@@ -88,13 +88,13 @@ describe('a lock module', { timeout: 180_000 }, () => {
     expect(out).toContain('2 not applicable');
   });
 
-  it('is refused with the line of its error', { tags: ['slow'] }, async () => {
+  it('is refused with the line of its error', { tags: ['long'] }, async () => {
     const { code, err } = await run(correct.replace('const token', "throw new Error('oops'); const token"));
     expect([code, err]).toEqual([2, expect.stringMatching(/our-lock\.mjs:\d+: the lock threw an error: Error: oops/)]);
   });
 
   eachCase(
-    1,
+    [1, 0],
     [
       [
         'seconds instead of milliseconds',
@@ -126,7 +126,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
 
 describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () => {
   eachCase(
-    1,
+    [1, 0],
     [
       [['--strategy', './own.mjs'], 'looking for mistakes', 'before anything was measured'],
       [['conform', '--strategy', './own.mjs'], 'running', 'The run was interrupted'],
@@ -147,7 +147,7 @@ describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () =
   );
 });
 
-it('prints no stack traces of ioredis while a server is dead', { tags: ['slow'] }, async () => {
+it('prints no stack traces of ioredis while a server is dead', { tags: ['long'] }, async () => {
   const { err } = await run(correct, '--fault', 'kill@100ms+700ms', '--duration', '1s', '--workers', '1');
   expect(err.match(/^the ioredis client of your lock reports: .*E[A-Z]+/gm), err).toHaveLength(1);
   expect(err).not.toMatch(/^ +at /m);

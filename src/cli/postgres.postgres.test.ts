@@ -43,7 +43,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
   );
 
   eachCase(
-    0,
+    [0, 1],
     ['kill@100ms+200ms', 'freeze@100ms+200ms', 'cut:1/all@100ms+200ms', 'crash-holder@granted'],
     'continues after the fault %s',
     async (fault) => {
@@ -56,7 +56,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     },
   );
 
-  it('counts a restart as a hit, although the holder notices it at once', { tags: ['slow'] }, async () => {
+  it('counts a restart as a hit, although the holder notices it at once', { tags: ['long'] }, async () => {
     const restarts = ['--fault', 'restart@200ms', '--persistence', 'always', '--trials', '3', '--duration', '2s'];
     const { out, err } = await bench(['--strategy', 'postgres', ...restarts, '--warmup', '0', '--format', 'json'])
       .ended;
@@ -86,7 +86,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     }
   });
 
-  it('reports no violation of the lock if an administrator ends its sessions', { tags: ['slow'] }, async () => {
+  it('reports no violation of the lock if an administrator ends its sessions', { tags: ['long'] }, async () => {
     const own = await postgres();
     try {
       const { port } = own.servers.endpoints[0];
@@ -107,7 +107,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     }
   });
 
-  it('leaves no server behind after SIGKILL', { tags: ['slow'] }, async () => {
+  it('leaves no server behind after SIGKILL', { tags: ['long'] }, async () => {
     const running = bench(['--strategy', 'postgres', '--duration', '30s', '--warmup', '100ms']);
     await running.says('measuring');
     expect(processesIn(running.room).length).toBeGreaterThan(3);

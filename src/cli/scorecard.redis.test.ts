@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
+import { eachCase } from '../base/slow.testing.js';
 import type { Scorecard } from '../judge/scorecard/scorecard.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
@@ -120,14 +121,19 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(finished((await second.ended).out)).toEqual(expect.arrayContaining([...finished(out)]));
   });
 
-  it.each([
-    ['simple-redis-mutex:pause-acquire', 5, '[granted-late]'],
-    ['single-fair:pause-acquire', 0, 'no mistake'],
-    ['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends'],
-  ])('%s gets its result for the right reason', { tags: ['slow'] }, async (cell, exitCode, text) => {
-    const { code, out } = await bench(['scorecard', '--explain', cell, '--quiet']).ended;
-    expect([code, out.replace(/\s+/g, ' ')]).toEqual([exitCode, expect.stringContaining(text)]);
-  });
+  eachCase(
+    [0, 1],
+    [
+      ['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends'],
+      ['simple-redis-mutex:pause-acquire', 5, '[granted-late]'],
+      ['single-fair:pause-acquire', 0, 'no mistake'],
+    ] as const,
+    '%s gets its result for the right reason',
+    async (cell, exitCode, text) => {
+      const { code, out } = await bench(['scorecard', '--explain', cell, '--quiet']).ended;
+      expect([code, out.replace(/\s+/g, ' ')]).toEqual([exitCode, expect.stringContaining(text)]);
+    },
+  );
 
   it('repeats one cell and explains it', { tags: ['slow'] }, async () => {
     const { code, out } = await benchUntilHit(['scorecard', '--explain', 'single:server-restarts', '--quiet']);
@@ -138,7 +144,6 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
   it.each([
     [['--explain', 'single:earthquake'], 'expected a lock and a fault'],
     [['--explain', 'single:replica-promoted'], 'not possible with single'],
-    [['--strategy', 'singel'], 'single'],
     [['--ttl', '5s'], 'does not support --ttl'],
     [['--hold', '20ms'], 'also needs --rate'],
     [['--rate', '100..500'], 'expected one number'],

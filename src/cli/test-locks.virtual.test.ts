@@ -34,14 +34,16 @@ describe('the test locks', { timeout: 180_000 }, () => {
     notes.map((lock) => [lock.name, lock] as const),
     '%s gets a note',
     async (_, { path, options, expected }) => {
-      const { findings, isBroken, message } = await simulateLock(path, { env: options.env ?? [], stories: 300 });
+      // A job that fails needs no fault, so a short search shows whether its lock stays.
+      const stories = expected === 'kept-after-failure' ? 22 : 300;
+      const { findings, isBroken, message } = await simulateLock(path, { env: options.env ?? [], stories });
       expect(findings.map(({ name }) => name)).toContain(expected);
       expect(isBroken, message).toBe(false);
     },
   );
 
   eachCase(
-    [1, 4],
+    [1, 0],
     lockFiles('correct')
       .toSorted((a, b) => Number(a.name.endsWith('-repaired')) - Number(b.name.endsWith('-repaired')))
       .map((lock) => [lock.name, lock] as const),

@@ -1,4 +1,4 @@
-/** Runs the real `bench` program in a temporary folder, for tests. */
+/** Runs the lockbench program in a temporary folder, for tests. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -28,16 +28,14 @@ export interface Running {
   says(text: string | RegExp): Promise<void>;
 }
 
-/**
- * Hides GitHub Actions from `bench`. Otherwise, tests would write to the summary page of the GitHub job that runs them.
- */
+/** Hides GitHub Actions from lockbench, so that tests do not write to the summary page of the job that runs them. */
 const noCi = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
 
 const running = new Set<ChildProcess>();
 
 /**
- * Starts `bench` in the folder `room`. Default: a new temporary folder. Starts it again if its result says that the
- * machine was too busy to measure anything, unless the test has watched or disturbed the process.
+ * Starts lockbench in the folder `room`. Default: a new temporary folder. Repeats the run if its result says that the
+ * machine was too busy to measure anything. Does not repeat it if the test has used `pid`, `kill` or `says`.
  */
 export function bench(
   args: readonly string[],
@@ -97,12 +95,12 @@ function start(args: readonly string[], room: string, env: NodeJS.ProcessEnv | u
   };
 }
 
-/** A name with characters that have a meaning for shells and configuration files, and with others than ASCII. */
+/** A folder name with non-ASCII characters, and with characters that shells and configuration files treat specially. */
 export const oddFolderName = 'café 锁 "$x" \\u #1';
 
 const rooms: string[] = [];
 
-/** Also ends the programs that a failed test has left running, because they would disturb the next tests. */
+/** Deletes the temporary folders. First kills the programs that a failed test has left running. */
 export function removeTempFolders(): void {
   for (const child of running) child.kill('SIGKILL');
   for (const room of rooms) rmSync(room, { recursive: true, force: true, maxRetries: 5 });

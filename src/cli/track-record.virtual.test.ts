@@ -17,8 +17,12 @@ const mistakes: Readonly<Record<string, RegExp>> = {
   'refuses-if-half-the-servers-refuse': /never-granted/,
 };
 
+/** CI runs only the first case. It is the lock that is granted too late, which no other simulation in CI covers. */
+const rankOf = (section: string): number => Number(section.includes('`granted-in-time`'));
+const errors = trackRecord().toSorted(([, a], [, b]) => rankOf(b) - rankOf(a));
+
 describe('the track record in virtual time', { timeout: 180_000 }, () => {
-  eachCase([1, 1], trackRecord(), '%s', async (_, section) => {
+  eachCase([0, 1], errors, '%s', async (_, section) => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
     const { found, message } = await simulateLock(lock!, { [option!]: option === 'fault' ? value : Number(value) });

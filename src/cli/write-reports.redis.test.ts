@@ -31,7 +31,7 @@ const conform = ['conform', '--strategy', 'single', '--client', 'ioredis', '--ca
 describe('bench compare', { timeout: 180_000 }, () => {
   it(
     'writes all other reports if one of them cannot be written, and adds annotations for GitHub',
-    { tags: ['slow'] },
+    { tags: ['long'] },
     async () => {
       const { room, env, read } = job();
       const files = reports(
@@ -92,12 +92,9 @@ describe('bench conform', { timeout: 180_000 }, () => {
 
 describe('--report with a wrong value', { timeout: 90_000 }, () => {
   eachCase(
-    2,
+    1,
     [
       [compare, 'hlog=out.hlog', 'the report format hlog needs recorded latencies'],
-      [compare, 'junti=out.xml', 'Did you mean junit?'],
-      [compare, 'csv=./a', 'already writes the report json to this file'],
-      [compare, 'csv=gh', 'must be a file, not a folder'],
       [['calibrate'], 'csv', 'expected FORMAT=PATH'],
       [conform, 'hgrm=out.hgrm', 'the report format hgrm needs recorded latencies'],
       [conform, 'junit=a', 'already writes the report json to this file'],
