@@ -1,7 +1,4 @@
-/**
- * The exports of the npm package: functions that run benchmarks, and the types of their results and of lock
- * modules.
- */
+/** Entry point of the npm package. It exports the functions that benchmark and test locks, and their types. */
 export * from './contract/index.js';
 export * from './api/earlier/index.js';
 export { openCatalogue, resolvePlan, runBenchmark, type BenchmarkOptions } from './api/benchmark.js';

@@ -26,7 +26,7 @@ import {
   type BenchmarkOptions as CurrentOptions,
 } from '../measure/run/benchmark.js';
 
-/** The earlier name of `backend`. */
+/** Adds the field `engine`, which is the name that earlier versions used for `backend`. */
 interface WithEngine {
   readonly engine: PortName;
 }
@@ -40,19 +40,22 @@ export interface Catalogue extends CurrentCatalogue {
 export interface EarlierPlan extends Omit<Plan, 'external' | 'strategies'> {
   /** Addresses of Redis servers. */
   readonly external: readonly Endpoint[];
-  /** Addresses of all other servers. */
+  /** Addresses of PostgreSQL, etcd and ZooKeeper servers. */
   readonly addresses: Addresses;
   readonly strategies: readonly (StrategyPlan & WithEngine)[];
 }
 
 export interface BenchmarkOptions extends CurrentOptions {
-  /** The earlier name of `external.redis`. */
+  /** Addresses of Redis servers, in the format of earlier versions. New code uses `external.redis`. */
   readonly endpoints?: readonly NodeEndpoint[];
-  /** The earlier name of all other addresses in `external`. */
+  /** Addresses of servers other than Redis, in the format of earlier versions. New code uses `external`. */
   readonly addresses?: Addresses<NodeEndpoint>;
 }
 
-/** Earlier versions expected the paths of the user's own locks, such as `['./our-lock.mjs']`, instead of options. */
+/**
+ * Loads the available locks and other plug-ins.
+ * @param given The benchmark options. Programs for earlier versions pass paths instead, such as `['./our-lock.mjs']`.
+ */
 export async function openCatalogue(given: RawOptions | readonly string[] = {}): Promise<Catalogue> {
   const paths = isList(given) ? (given as readonly string[]) : [];
   const catalogue = await openCurrentCatalogue(isList(given) ? {} : given);
@@ -85,7 +88,7 @@ export function resolvePlan(
   return Object.freeze({ ...plan, ...addressesInFirstVersion(plan), strategies: plan.strategies.map(withEngine) });
 }
 
-/** For a plan in the earlier form, the result has the earlier form too. */
+/** Runs a benchmark. If the settings (`plan`) have the format of earlier versions, the result has that format too. */
 export async function runBenchmark(
   plan: Plan | EarlierPlan,
   { endpoints, addresses, ...options }: BenchmarkOptions,

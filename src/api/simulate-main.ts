@@ -1,4 +1,4 @@
-/** Does the work of the export `simulate()`. Runs in a child process, because a test may have replaced its own timers. */
+/** The child process of `simulate()`. A separate process is needed, because the caller's test may use fake timers. */
 import { answerRequests } from '../base/child-process.js';
 import { LockbenchError } from '../contract/index.js';
 import { setLoading } from '../base/user-code/load-limit.js';
@@ -44,11 +44,11 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
   const given = { ...options, 'real-time': options.realTime };
   const simulation = await planSimulation(lock, given)
     .then((plan) => runSimulation({ ...plan, signal: new AbortController().signal }))
-    // The parent kills this process after the answer.
+    // Cleans up before replying, because the parent kills this process as soon as it has the reply.
     .finally(removeCheckouts);
   const message = simulationText(simulation, simulateCommand(lock, given));
   const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
-  // A test that checks only `isBroken` must not pass without a result.
+  // Throws if the result is inconclusive. Otherwise, a user's test that checks only `isBroken` would pass.
   if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);
   return { kind: 'simulated', result: { ...simulation, isBroken, message } };
 });

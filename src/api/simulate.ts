@@ -1,44 +1,55 @@
-/** The export `simulate()`, for the tests of a project that has a lock of its own. */
+/** Implements the exported function `simulate()`, with which users check their lock from their own test suite. */
 import { fileURLToPath } from 'node:url';
 import { Child } from '../base/child-process.js';
 import { fromErrorData } from '../contract/errors.js';
 import { LockbenchError, type ErrorData, type Simulation } from '../contract/index.js';
 
 export interface SimulateOptions {
-  /** Environment variables that get the address of the server, such as `REDIS_URL`. Default: none */
+  /**
+   * Names of the environment variables from which the lock reads the server address, such as `REDIS_URL`. Default: none
+   */
   readonly env?: string | readonly string[];
-  /** `redis`, `postgres`, `etcd` or `zookeeper`. Default: the one that the lock or the names in `env` suggest */
+  /** Server type: `redis`, `postgres`, `etcd` or `zookeeper`. Default: detected from the lock or the names in `env` */
   readonly backend?: string;
   /** Path of a file with the SQL statements that create the tables of the lock. Default: none */
   readonly sql?: string;
-  /** Set to play the stories with real processes, which takes up to a minute. Default: only for other servers than Redis */
+  /**
+   * If true, the test uses real processes and real time instead of a simulated clock. This takes up to a minute. Your
+   * own lock is always tested in real time if its server is not Redis. Default: false
+   */
   readonly realTime?: boolean;
-  /** Redis client, for the locks that come with lockbench. */
+  /** Name of the Redis client to use. Applies only to the locks that come with lockbench. */
   readonly client?: string;
   /** Number of Redis servers. Default: 1, or 5 for Redlock */
   readonly nodes?: number;
-  /** `single`, `quorum` or `replicated`. Default: depends on the lock */
+  /** Arrangement of the servers: `single`, `quorum` or `replicated`. Default: depends on the lock */
   readonly topology?: string;
   readonly replicas?: number;
-  /** Names of faults that no lock on one server can survive, such as `clock-jump`. Default: none */
+  /** Names of the faults to inject, such as `clock-jump`. Default: the faults that every lock should survive */
   readonly fault?: string | readonly string[];
-  /** Exact number of stories. Default: each fault at each step, and a sample of pairs and random stories */
+  /**
+   * Exact number of test scenarios to run. Default: each fault at each possible point, plus a sample of fault pairs and
+   * random scenarios
+   */
   readonly stories?: number;
-  /** Number of stories with two faults. Default: 100 */
+  /** Number of test scenarios that inject two faults. Default: 100 */
   readonly pairs?: number | 'all';
-  /** Plays only this story: its `text`. A `number` plays the trouble with this number at every step. */
+  /**
+   * Replays a test scenario from an earlier result. Pass `Story.text` to run exactly that scenario. Pass `Story.number`
+   * to run all scenarios of the same failure category.
+   */
   readonly story?: string | number;
-  /** Each seed has other pairs of faults and other random stories. Default: 0 */
+  /** Random seed that selects the fault pairs and the random test scenarios. Default: 0 */
   readonly seed?: number;
-  /** Names of mistakes that do not count, such as `fails-open`. Default: none */
+  /** Names of known problems that should not fail the test, such as `fails-open`. Default: none */
   readonly accept?: string | readonly string[];
-  /** How long the file and its imports may take to load, in ms or as a text such as `5m`. Default: 2 minutes */
+  /** Timeout for loading the lock's file and its imports, in ms or as a string such as `5m`. Default: 2 minutes */
   readonly loadTimeout?: string | number;
 }
 
 export interface SimulatedLock extends Simulation {
   readonly isBroken: boolean;
-  /** What happened, as text for the message of a test. */
+  /** A readable report of the result. Use it as the failure message of your test. */
   readonly message: string;
 }
 
@@ -52,8 +63,9 @@ export type SimulateAnswer =
   | { readonly kind: 'failed'; readonly error: ErrorData };
 
 /**
- * Searches for the mistakes of a lock in virtual time. `lock` is the path or URL of a file, or the name
- * of a lock of lockbench. Everything runs in other processes, so the caller can use any clock. Rejects if an option is wrong, or if the search has no result.
+ * Searches for bugs in a lock by injecting faults. The test runs in child processes, so the caller may use fake timers.
+ * Rejects if an option is invalid, or if the test is inconclusive.
+ * @param lock Path or URL of the file that exports the lock, or the name of a lock that comes with lockbench.
  */
 export async function simulateLock(lock: string | URL, options: SimulateOptions = {}): Promise<SimulatedLock> {
   const request = { lock: pathOf(lock), options: plainOptions(options) };
@@ -83,7 +95,7 @@ function pathOf(lock: unknown): string {
   );
 }
 
-/** Turns all values into texts, as on the command line. */
+/** Converts all option values to strings, as they would arrive from the command line. */
 function plainOptions(options: unknown): SimulateOptions {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new LockbenchError(

@@ -35,8 +35,8 @@ const neededVariables = [
 ];
 
 /**
- * Memory in MB for new objects in a busy process or thread (V8's semi-space). With the default of 16 MB, the garbage collector
- * runs more often and copies objects that will soon be unused.
+ * Size in MB of V8's semi-space (the heap for new objects) in processes and threads under load. With the default of 16
+ * MB, the garbage collector runs more often and copies short-lived objects.
  */
 export const semiSpaceMb = 64;
 
@@ -70,13 +70,13 @@ export interface ChildOptions {
    */
   readonly quiet?: boolean;
   /**
-   * If true, the process gets more memory for new objects. It then starts 50 ms later, because Node.js does not use its
-   * compiled modules with any option of V8. Default: false
+   * If true, the process gets a larger heap for new objects (`semiSpaceMb`). It starts 50 ms more slowly, because any
+   * V8 option disables the code cache of Node's built-in modules. Default: false
    */
   readonly isBusy?: boolean;
 }
 
-/** Returns the options of Node that load other modules first, such as `--import tsx`. A user's file may need them. */
+/** Returns the Node.js flags that preload modules, such as `--import tsx`. The user's code may need them. */
 function loaderFlags(flags: readonly string[]): readonly string[] {
   return flags.flatMap((flag, at) => {
     const [, hasValue] = /^(?:--import|--require|-r|--loader|--experimental-loader)(=|$)/.exec(flag) ?? [];
@@ -252,9 +252,10 @@ export function sendToParentNow(message: Message): void {
 }
 
 /**
- * Ends this child process when its parent process has ended, but calls `save` before that. Signals such as Ctrl-C are
- * ignored, because the parent decides when the child must stop. `survives`: returns whether the process continues after an
- * error that nobody has handled.
+ * Makes this child process exit when its parent process ends. Signals such as Ctrl-C are ignored, because the parent
+ * decides when the child must stop.
+ * @param save Called before the child exits because its parent has ended.
+ * @param survives Called with each uncaught error. Returns true to keep the process running.
  */
 export function exitWithParent(
   save?: () => Promise<unknown> | undefined,
@@ -274,7 +275,7 @@ export function exitWithParent(
   if (save === undefined) new Worker(parentWatch, { eval: true, workerData: [process.ppid, progress] }).unref();
 }
 
-/** Read at the start, because simulations replace `process.pid`. */
+/** The real process ID. It is read at startup, because simulations replace `process.pid`. */
 const ownPid = process.pid;
 
 function killThisProcess(): void {
@@ -285,7 +286,9 @@ const parentWatch = `const [parent, progress] = require('node:worker_threads').w
 ${loopWatchSource}
 setInterval(() => (process.ppid === parent ? watchLoops(progress) : process.kill(process.pid, 'SIGKILL')), 500);`;
 
-/** Makes the current request fail, and ends this child process, if the code of a lock never returns. */
+/**
+ * Watches for an endless loop in the lock's code. If one occurs, reports an error to the parent and kills this process.
+ */
 export function failOnEndlessLoop(file: string): void {
   watchEndlessLoops(file, (error) => {
     sendToParentNow({ kind: 'failed', error: errorData(error) } as Report);
@@ -294,8 +297,10 @@ export function failOnEndlessLoop(file: string): void {
 }
 
 /**
- * Answers the requests that the parent process sends. Call this function in the child process. If the parent ends, it
- * calls `save` and then ends the child process. `survives`: see `exitWithParent`.
+ * Answers the requests that the parent process sends. Call this function in the child process. The child exits when the
+ * parent ends.
+ * @param save Called before the child exits because its parent has ended.
+ * @param survives Called with each uncaught error. Returns true to keep the process running.
  */
 export function answerRequests<Request, Answer extends Message>(
   answer: (request: Request) => Promise<Answer>,

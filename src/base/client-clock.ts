@@ -43,9 +43,9 @@ export const clientTimers = {
 } as const;
 
 /**
- * Makes the clocks and timers of the client run at `newRate` times the normal speed. Returns how many ms the client is
- * ahead of the real time because of earlier calls. The value is negative if the client is behind. If `Date.now()` and
- * `clientNowMs()` differ from the real time by different amounts, returns the smaller difference.
+ * Makes the clocks and timers of the client run at `newRate` times the normal speed.
+ * @returns The drift in ms that earlier calls have caused, negative if the client is behind the real time. If
+ *   `Date.now()` and `clientNowMs()` have drifted by different amounts, the smaller drift.
  */
 export function setClientClockRate(newRate: number): number {
   install();

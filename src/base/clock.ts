@@ -5,8 +5,8 @@
 import type { Cancel } from '../contract/index.js';
 
 /**
- * Difference between the clock of this machine and that of the machine that runs the benchmark, in ns. A worker on
- * another machine gets this value when it starts. 0 for all other processes.
+ * Name of the environment variable with a clock offset in ns. The offset aligns the clock of a remote worker with the
+ * machine that runs the benchmark. Other processes use an offset of 0.
  */
 export const clockShiftVariable = 'LOCKBENCH_CLOCK_SHIFT_NS';
 const shiftNs = Number(process.env[clockShiftVariable] ?? 0);
@@ -61,7 +61,11 @@ export function every(ms: number, fn: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-/** Calls `onStall` whenever the event loop of this thread has stood still. It gets the start of that time in ms. */
+/**
+ * Calls `onStall` each time the event loop was blocked for about 100 ms or more. Returns a function that stops
+ * watching.
+ * @param onStall Receives the time in ms at which the event loop was last seen running.
+ */
 export function watchStalls(onStall: (fromMs: number) => void): () => void {
   const [everyMs, longestMs] = [20, 100];
   let lastMs = nowMs();
@@ -113,12 +117,12 @@ function cancellable(cancel: Cancel, begin: (wake: () => void) => () => void): P
   });
 }
 
-/** Returns the time of day after `ms`, or before a negative time. */
+/** Returns the current date and time plus `ms`, which may be negative. */
 export function wallClockIn(ms: number): Date {
   return new Date(wallClock().getTime() + ms);
 }
 
-/** Returns the time of day in UTC, such as "14:03:21", `ms` after a time in ISO 8601. */
+/** Adds `ms` to the ISO 8601 timestamp `start`, and returns the time of day in UTC, such as "14:03:21". */
 export function timeOfDay(start: string, ms: number): string {
   return new Date(Date.parse(start) + ms).toISOString().slice(11, 19);
 }

@@ -1,9 +1,9 @@
-/** Writes commands that the user can paste into a shell. In a text, such a command is always the last part of its line. */
+/** Formats lockbench commands that the user can paste into a shell. In a message, a command always ends its line. */
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { shellQuoted } from './shell-text.js';
 
-/** Passes the name of the program to child processes and threads. */
+/** Name of the environment variable that tells child processes and threads how the user starts lockbench. */
 export const commandVariable = 'LOCKBENCH_COMMAND';
 
 const usualName = 'npx lockbench';
@@ -18,7 +18,7 @@ export function commandLine(words: string): string {
   return `${programName()} ${words}`.trim();
 }
 
-/** Splits a text before the command at its end. The command is null if there is none. */
+/** Splits a message into its text and the shell command at its end. The command is null if there is none. */
 export function splitAtCommand(text: string): readonly [before: string, command: string | null] {
   const at = text.indexOf(`: ${programName()} `);
   return at === -1 ? [text, null] : [text.slice(0, at + 1), text.slice(at + 2).replace(/(?<=[\w'])\.$/, '')];
@@ -29,11 +29,14 @@ export function withFullStop(text: string): string {
   return splitAtCommand(text)[1] === null ? `${text}.` : text;
 }
 
-/** Returns the words that start lockbench again in the folder `cwd`. `script`: the file that Node has started. */
+/**
+ * Returns the shell command that starts lockbench in the folder `cwd`, such as `npx lockbench`.
+ * @param script Path of the script that Node.js is running.
+ */
 export function nameOfProgram(script: string, cwd: string, env: NodeJS.ProcessEnv): string {
   const [, manager] = /^(pnpm|yarn)\//.exec(env['npm_config_user_agent'] ?? '') ?? [];
   if (manager !== undefined && isInstalledFor(cwd)) return `${manager} lockbench`;
-  // Elsewhere, npx would ask the registry for a package with this name.
+  // Suggests npx only if lockbench is installed in the project. Otherwise, npx would look for it in the npm registry.
   if (isInstalledFor(cwd)) return usualName;
   const isOnPath = (env['PATH'] ?? '').split(delimiter).includes(dirname(script));
   return isOnPath && !script.includes('node_modules') ? basename(script) : `node ${shellQuoted(script)}`;

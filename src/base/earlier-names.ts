@@ -1,6 +1,6 @@
 /**
- * Names that JSON documents had in schema version 1. New documents contain them beside the current names, so that
- * programs for version 1 can still read them. `results/README.md` lists them.
+ * Converts between the field names of JSON schema version 1 and the current names. New JSON output contains both, so
+ * that programs for version 1 can still read it. `results/README.md` lists the names.
  */
 import type {
   Addresses,
@@ -16,7 +16,7 @@ import type {
 } from '../contract/index.js';
 import { omit } from './omit.js';
 
-/** The backend of a lock. `library`: the lock comes from a published library, and all of these libraries use Redis. */
+/** The server type of a lock in schema version 1. The value `library` means a third-party lock library on Redis. */
 export type Engine = BackendName | 'library';
 
 export function backendOf(engine: Engine = 'redis'): BackendName {
@@ -27,7 +27,10 @@ export function addressesOf<E extends Endpoint>(redis: readonly E[], others: Add
   return redis.length === 0 ? others : { redis, ...others };
 }
 
-/** A stored comparison of version 1 keeps its engine, because it does not name the library. */
+/**
+ * Adds the field `engine` of schema version 1. Keeps an existing value, because stored comparisons of version 1 lack
+ * the field `library`, from which the value is derived.
+ */
 export function withEngine<T extends { readonly backend: BackendName; readonly library?: string | null }>(
   strategy: T,
 ): T & { readonly engine: Engine } {
@@ -49,7 +52,7 @@ export function strategyInFirstVersion(strategy: StrategyPlan): unknown {
   };
 }
 
-/** In version 1, `external` lists the Redis servers, and `addresses` has all other servers. */
+/** Returns the server addresses as schema version 1 stores them: Redis in `external`, and the rest in `addresses`. */
 export function addressesInFirstVersion({ external: { redis = [], ...addresses } }: Pick<Plan, 'external'>): {
   readonly external: readonly Endpoint[];
   readonly addresses: Addresses;
@@ -81,12 +84,15 @@ export function earlierCheck(check: string): string {
   return check === recheck ? earlierRecheck : check;
 }
 
-/** Adds the earlier names to a result. This includes one more verdict: the second check of mutual exclusion. */
+/**
+ * Adds the field names of schema version 1 to a result. Also repeats the verdict of the check
+ * `mutual-exclusion-recheck` under its old name.
+ */
 export function withEarlierNames(result: Result): Result {
   return { ...result, runs: result.runs.map(runWithEarlierNames) };
 }
 
-/** Removes the verdict that `withEarlierNames` adds, because reports would count it twice. */
+/** Removes the duplicate check result that `withEarlierNames` adds, because reports would count it twice. */
 export function withoutEarlierVerdicts(result: Result): Result {
   const isCurrent = ({ check }: Verdict): boolean => check !== earlierRecheck;
   return { ...result, runs: result.runs.map((run) => ({ ...run, verdicts: run.verdicts.filter(isCurrent) })) };
@@ -107,7 +113,7 @@ export function verdictsWithEarlierNames(current: readonly Verdict[]): readonly 
   return [...verdicts, ...verdicts.flatMap((one) => (one.check === recheck ? { ...one, check: earlierRecheck } : []))];
 }
 
-/** Adds the earlier name to a list of names of claims. */
+/** Appends the old name `waitsAsAsked` if the list contains its current name, `honoursWaitTime`. */
 export function claimNamesWithEarlierNames(names: readonly (keyof Claims)[]): readonly string[] {
   return names.includes('honoursWaitTime') ? [...names, 'waitsAsAsked'] : names;
 }
@@ -121,7 +127,10 @@ export function currentClaims({ waitsAsAsked, ...claims }: Claims & { readonly w
   return waitsAsAsked === undefined ? claims : { honoursWaitTime: waitsAsAsked, ...claims };
 }
 
-/** `upperBound`: the highest plausible rate of violations if none was found ("rule of three"). Otherwise null. */
+/**
+ * Adds the field `upperBound` of schema version 1. For a passed check, it is the highest plausible rate of violations,
+ * by the statistical "rule of three". Otherwise it is null.
+ */
 function verdictWithBound(verdict: Verdict): Verdict & { readonly upperBound: number | null } {
   const { samples } = verdict;
   return { ...verdict, upperBound: verdict.verdict === 'pass' && samples > 0 ? Math.min(1, 3 / samples) : null };

@@ -1,14 +1,15 @@
 /**
- * A timer for the latency of relays. Timers of Node.js count whole milliseconds, and would turn a round trip of 1 ms into
- * one of 3 ms. This one blocks its thread for short moments, so use it only in the thread of the relays.
+ * A sub-millisecond timer for simulating network latency. Node.js timers count whole milliseconds, and would turn a
+ * round trip of 1 ms into 3 ms. This timer blocks its thread briefly, so use it only in the thread of the TCP proxies
+ * (`src/faults/relay/`).
  */
 import { nowMs } from './clock.js';
 
-/** A timer of Node.js can be this late. */
+/** Expected maximum delay in ms with which `setTimeout` fires after its due time. */
 const lateMs = 1.5;
-/** The thread reads new data after at most this time. */
+/** Longest time in ms for which the timer blocks the thread, so that incoming data is still read promptly. */
 const sliceMs = 0.1;
-/** The operating system wakes a thread about this late. */
+/** Typical delay in ms with which the operating system wakes a sleeping thread. */
 const wakeUpMs = 0.06;
 
 const neverChanged = new Int32Array(new SharedArrayBuffer(4));

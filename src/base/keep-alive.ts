@@ -23,8 +23,8 @@ export interface KeepAliveEvents {
 }
 
 /**
- * Time between two extensions, as a share of the TTL. If one extension fails, there is still time for another before
- * the lease expires.
+ * Time between two lease extensions, as a fraction of the TTL. If one extension fails, there is still time for another
+ * before the lease expires.
  */
 const intervalShare = 1 / 3;
 export const minExtendIntervalMs = 5;

@@ -13,16 +13,22 @@ export interface Tick {
   readonly total?: number;
   readonly grants: number;
   readonly rateHz: number;
-  /** Missing if the run has no `--rate`. */
+  /** Target request rate per second. Missing without the option `--rate`. */
   readonly wantedHz?: number;
-  /** The percentiles and the errors are those of the last five seconds. Comparisons have only the p99. */
+  /**
+   * Median latency in microseconds. All percentiles and `errors` cover the last five seconds. `lockbench compare`
+   * reports only `p99Us`.
+   */
   readonly p50Us?: number | null;
   readonly p90Us?: number | null;
   readonly p99Us: number | null;
   readonly errors?: number;
-  /** The rate in each of the last seconds. */
+  /** Recent throughput, one value per second, the oldest first. */
   readonly recentHz?: readonly number[];
-  /** Null instead of 0 if the workers are processes. Violations between them are found only after the measurement. */
+  /**
+   * Number of safety violations so far. Null instead of 0 if the workers are separate processes, because violations
+   * between processes are found only after the measurement.
+   */
   readonly violations: number | null;
   /** One item for each machine that runs workers. Missing if all of them run on this machine. */
   readonly machines?: readonly MachineTick[];

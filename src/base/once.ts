@@ -1,6 +1,6 @@
 /**
- * Returns a function that calls `load` only once. Even the import of a loaded module can take a moment, in which a
- * simulation would go on.
+ * Returns a function that calls `load` once and caches its promise. Used for dynamic imports: even importing a loaded
+ * module takes real time, during which a simulation would keep running.
  */
 export function once<T>(load: () => Promise<T>): () => Promise<T> {
   let loading: Promise<T> | null = null;

@@ -73,7 +73,10 @@ export function loadSeparateCopy<T>(name: string): T {
   return fresh;
 }
 
-/** Returns the error for a lock whose package is not installed. Null if nothing is missing. Slow for Python, which it starts. */
+/**
+ * Returns an error if the package that a lock needs is not installed, and null otherwise. Slow for Python packages,
+ * because it starts the interpreter.
+ */
 export function missingLibrary({ library }: { readonly library?: string }): LockbenchError | null {
   return library === undefined || installedPackage(library) !== null ? null : missingPackage(library);
 }
@@ -94,7 +97,7 @@ function installCommand(name: string): string {
   const [project = '', inPackages] = packageRoot.split(/[\\/]node_modules[\\/]/);
   let place = `--prefix "${project}"`;
   if (inPackages === undefined) place += ' --no-save';
-  // Only the folder of global packages has no package.json beside it.
+  // A node_modules folder without a package.json next to it belongs to a global installation.
   else if (manifestIn(project) === null) place = '--global';
   return `npm install ${place} --ignore-scripts ${name}${wanted === undefined ? '' : `@${wanted}`}`;
 }

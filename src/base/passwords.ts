@@ -12,12 +12,12 @@ export function hidePasswords(text: string): string {
 const namedPassword =
   /(\b(?:\w*pass(?:word|wd)|pass|pwd|\w*secret)\\?["']?\s*(?:=\s*|:\s*(?=\\?["'])))(?:(\\?["']).*?\2|[^\s&;,)]+)/gi;
 const secretVariable = /PASS|SECRET|TOKEN|AUTH$|API_?KEY/i;
-/** Shorter values, such as `1` or `true`, also occur in texts that reveal nothing. */
+/** Minimum length of a secret that is masked. Shorter values, such as `1` or `true`, also occur in harmless text. */
 const shortestSecret = 6;
 
 /**
- * Replaces passwords in a text that comes from a user's lock, such as an error message. These are passwords in addresses
- * and after their name, and all passwords in the environment variables of this process.
+ * Masks passwords in text from a user's lock, such as an error message. Covers passwords in URLs, pairs such as
+ * `password=x`, and the values of secret environment variables.
  */
 export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env): string {
   const secrets = Object.entries(env).flatMap(([name, value = '']) => {

@@ -72,7 +72,10 @@ async function filesOf(kind: PluginKind): Promise<readonly PluginFile[]> {
   return listed.flat().filter(({ file }) => file.endsWith('.js') && !/(^|\.)test(ing)?\.js$/.test(file));
 }
 
-/** Cache of imported modules. After a user's file was loaded, Node asks another thread about each `import`, which takes time. */
+/**
+ * Cache of imported modules. Repeating an `import` is slow once a user's file has been loaded, because the module hook
+ * for that file runs in another thread.
+ */
 const imported = new Map<string, unknown>();
 
 async function importOnce(url: string): Promise<unknown> {
@@ -116,7 +119,7 @@ export async function strategyOf(
   return modules.strategyOf(nameOfFile(file), module, backend);
 }
 
-/** Returns a strategy with the fields of today. Strategies for earlier versions have the field `engine`. */
+/** Converts a lock that was written for an earlier version (it has the field `engine`) to the current interface. */
 async function inCurrentForm<T extends Named>(strategy: T): Promise<T> {
   if (!('engine' in strategy) || 'backend' in strategy) return strategy;
   const { fromEarlierStrategy } = (await import(earlierStrategies)) as { fromEarlierStrategy(strategy: T): T };
@@ -125,7 +128,7 @@ async function inCurrentForm<T extends Named>(strategy: T): Promise<T> {
 
 export type StrategySource = Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology' | 'backend'>;
 
-/** Loads a strategy. A user's lock module is loaded later, when the strategy is opened. */
+/** Loads a lock implementation. The file of a user's `LockModule` is imported only later, when `open` is called. */
 export function loadStrategy({ name, file, env, topology, backend }: StrategySource): Promise<LockStrategy> {
   if (file === null) return loadPlugin('strategy', name);
   return env === undefined

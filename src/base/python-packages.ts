@@ -26,7 +26,7 @@ export function isPythonPackage(name: string): boolean {
   return name.startsWith(prefix);
 }
 
-/** Name of the cache folder for the Python packages that `bench doctor --install` downloads. */
+/** Name of the cache folder for the Python packages that `lockbench doctor --install` downloads. */
 export const pythonCacheName = 'python';
 
 /** Name of the environment variable that tells workers which Python packages are installed. Its value is JSON. */
@@ -39,9 +39,9 @@ about = importlib.metadata.metadata(sys.argv[1])
 print(json.dumps([about["Name"], about["Version"], about["License"]]))`;
 
 /**
- * Searches for an installed Python package. Returns null if there is none. First tries `python3` from PATH, because it
- * may belong to a virtual environment. Then tries the packages in the cache folder. They come from Debian, so they are
- * used only with Debian's own interpreter, `/usr/bin/python3`.
+ * Returns an installed Python package, or null if it is not found. Tries `python3` from PATH first, because it may
+ * belong to a virtual environment. Then tries the Debian packages in lockbench's cache folder, with Debian's own
+ * interpreter `/usr/bin/python3`.
  */
 export function findPythonPackage(name: string): PythonPackage | null {
   // Stores the result in an environment variable that workers inherit, because starting Python in each worker would
@@ -78,7 +78,8 @@ function findWith(name: string, python: string, env: PythonPackage['env']): Pyth
 }
 
 /**
- * Creates the error for a missing Python package. `details`: why lockbench could not install the package, if it tried.
+ * Creates the error for a missing Python package.
+ * @param details The reason why lockbench could not install the package, if it tried.
  */
 export function missingPythonPackage(name: string, details = ''): LockbenchError {
   return new LockbenchError(

@@ -1,9 +1,12 @@
-/** A ramp raises the rate by the same factor in each second, so that it finds a low limit as exactly as a high one. */
+/**
+ * Calculates the request rate of a run whose load rises (`--rate 50..2000`). The rate grows exponentially, so that low
+ * and high capacity limits are found with the same relative precision.
+ */
 import type { Plan } from '../contract/index.js';
 
 type Load = Pick<Plan, 'rateHz' | 'rampToHz' | 'durationMs'>;
 
-/** Returns the mean number of requests per second between two times of a measurement. Null if the run has no rate. */
+/** Returns the mean target request rate per second from `fromMs` to `untilMs`. Null if the run has no target rate. */
 export function wantedHz({ rateHz, rampToHz, durationMs }: Load, fromMs: number, untilMs: number): number | null {
   if (rateHz === null || rampToHz === undefined) return rateHz;
   const at = (ms: number): number => rateHz * (rampToHz / rateHz) ** Math.min(1, Math.max(0, ms / durationMs));

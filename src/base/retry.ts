@@ -47,7 +47,7 @@ export type Try =
 
 /**
  * Waits before the next attempt to get the lock, normally for `delayMs`. May return earlier if the lock is free.
- * `leftMs` is the time in ms until the request times out.
+ * @param leftMs Time in ms until the request times out.
  */
 export type Pause = (delayMs: number, leftMs: number, refused: Try) => Promise<void>;
 

@@ -35,7 +35,7 @@ export function prefixOfRun(key: string, sharedKeyPrefix: string): string | null
   return id === null ? null : sharedKeyPrefix + id[0];
 }
 
-/** End of the name of a test key. lockbench writes this key to external servers to detect changes by other users. */
+/** Suffix of a marker key. lockbench writes this key to external servers to detect changes by other programs. */
 export const witnessSuffix = ':witness';
 
 /**

@@ -1,4 +1,4 @@
-/** Reads text files that people save with different programs. Editors on Windows may save them as UTF-16. */
+/** Reads text files in UTF-8 or UTF-16. Editors on Windows may save files as UTF-16. */
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 
 const limitBytes = 16 * 1024 * 1024;
@@ -33,8 +33,8 @@ export function readTextFile(path: string): string {
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 /**
- * Returns the encoding of a text. Without a byte-order mark, UTF-16 has a zero byte in its first character, because the
- * files that lockbench reads begin with an ASCII character.
+ * Detects the encoding from the first two bytes of a file. Without a byte-order mark, a zero byte indicates UTF-16,
+ * because the files that lockbench reads begin with an ASCII character.
  */
 export function encodingOf([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';

@@ -6,8 +6,8 @@ export interface Interval {
 
 const defaultResamples = 2000;
 /**
- * Minimum number of processes (clusters) for a 95 % confidence interval. With only five, all of them show a change in
- * the same direction by chance in 6 % of the cases.
+ * Minimum number of independent samples (processes) for a 95 % confidence interval. Five are too few: by chance alone,
+ * all five deviate in the same direction in 6 % of the cases.
  */
 export const minClusters = 6;
 const tail = 0.025;

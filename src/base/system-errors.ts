@@ -1,9 +1,12 @@
-/** Puts errors of the operating system into words and says what to do, for example if a process has too few open files. */
+/** Turns operating system errors, such as EMFILE, into messages that explain the cause and the fix. */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { ChildProcess } from 'node:child_process';
 import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
 
-/** `sign`: matches the error message. Often, a library has put the original error into its own message. */
+/**
+ * Known errors for exhausted system resources. The pattern `sign` is matched against the message instead of the error
+ * code, because libraries often wrap the original error.
+ */
 const shortages: readonly { readonly sign: RegExp; readonly what: string; readonly hint: string }[] = [
   {
     sign: /\bEMFILE\b|too many open files$/im,
@@ -16,7 +19,7 @@ const shortages: readonly { readonly sign: RegExp; readonly what: string; readon
     hint: 'Close other programs, or raise the limit fs.file-max with sysctl.',
   },
   {
-    // Servers write the other texts to their log if they cannot start a thread or a process.
+    // Matches Node's EAGAIN, and the log messages of servers that cannot start a thread or a process.
     sign: /\b(spawn|fork|Worker)\b.*\bEAGAIN\b|resource temporarily unavailable|can't initialize background jobs/i,
     what: 'this machine allows no more processes or threads',
     hint: 'Raise the limit with ulimit -u (for a container: --pids-limit), or use fewer --nodes or --workers.',
@@ -27,7 +30,7 @@ const shortages: readonly { readonly sign: RegExp; readonly what: string; readon
     hint: 'Close other programs, or use fewer --nodes, --workers or --contenders.',
   },
   {
-    // Node ends itself in this way, without a message.
+    // Node.js aborts without a message if it runs out of threads or memory.
     sign: /killed by SIGABRT/,
     what: 'a process ended, probably because this machine allows no more threads or has no memory left',
     hint: 'Raise the limit with ulimit -u (for a container: --pids-limit and --memory), or use fewer --nodes or --workers.',
@@ -47,11 +50,11 @@ const shortages: readonly { readonly sign: RegExp; readonly what: string; readon
 const refusals: readonly string[] = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'];
 
 /**
- * Returns an error with the cause and the way out if the operating system refused something. Returns other errors
- * unchanged.
+ * Converts a resource or permission error of the operating system to an error that explains the cause and the fix.
+ * Returns other errors unchanged.
  */
 export function explainSystemError(error: unknown): unknown {
-  // The user made a mistake, or the message already names the folder and the way out.
+  // Leaves usage errors unchanged, and also errors that already explain the fix.
   if (error instanceof LockbenchError && (errorCodes[error.code] === exitCodes.usage || isExplained(error)))
     return error;
   if (!(error instanceof Error)) return error;
@@ -74,12 +77,12 @@ function isExplained({ code }: LockbenchError): boolean {
   return code === 'NOT_WRITABLE' || code === 'SYSTEM_LIMIT';
 }
 
-/** A process with so few unused files cannot open another connection reliably. */
+/** Minimum number of free file descriptors that a process needs to open a connection reliably. */
 const spareFiles = 2;
 
 /**
- * Throws if this process has no files left for connections. Redis clients do not report this error, and try to connect
- * again and again.
+ * Throws if this process has run out of file descriptors. Redis clients do not report this error, but keep trying to
+ * reconnect.
  */
 export function checkOpenFiles(): void {
   if (areFilesUsedUp()) throw tooManyFiles('a client could not connect');
@@ -90,7 +93,7 @@ function areFilesUsedUp(): boolean {
     const [, limit = 'unlimited'] = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
     return readdirSync('/proc/self/fd').length + spareFiles > Number(limit);
   } catch (error) {
-    // Only Linux has these files.
+    // /proc exists only on Linux, so other errors do not indicate a lack of file descriptors.
     return (error as NodeJS.ErrnoException).code === 'EMFILE';
   }
 }
@@ -98,7 +101,7 @@ function areFilesUsedUp(): boolean {
 /** Throws if Node could not open the pipes of a new process. The process object is then incomplete. */
 export function checkPipes(child: ChildProcess): void {
   if ((child.stdio as ChildProcess['stdio'] | undefined) !== undefined) return;
-  // Node also emits an event, which would end the program if nothing listened.
+  // Node.js also emits an 'error' event, which would crash the program without a listener.
   child.on('error', () => {});
   throw tooManyFiles('another process could not start');
 }

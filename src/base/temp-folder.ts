@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { LockbenchError } from '../contract/index.js';
 
 /**
- * Returns the folder for temporary files, as an absolute path without symbolic links. Servers run in other working
- * folders, and the operating system reports their folders without links. On macOS, the path in TMPDIR has a link.
+ * Returns the system's temporary folder as an absolute path without symbolic links (on macOS, TMPDIR contains one). The
+ * path must be absolute, because servers run in other working directories. Links are resolved, because the operating
+ * system reports the folders of servers without links.
  */
 export function systemTempFolder(): string {
   let problem = 'is not a folder';

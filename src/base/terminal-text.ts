@@ -1,6 +1,6 @@
 /**
- * Colours text for terminals, and shows control characters. Add colours only after padding a text, because the colour
- * codes make the text longer.
+ * Colours text for terminals, and escapes control characters. Pad a text before colouring it, because the colour codes
+ * add to its length.
  */
 
 export type TextStyle = 'bold' | 'dim' | 'red' | 'yellow' | 'green';
@@ -20,16 +20,16 @@ export function painter(colour: boolean): Paint {
 }
 
 /**
- * Characters that a terminal executes, and characters that change the order of the text around them. Line ends and tabs
- * are not in this list.
+ * Matches terminal control characters and Unicode characters that change the text direction. Does not match line breaks
+ * and tabs.
  */
 const controls =
   // eslint-disable-next-line no-control-regex
   /[\u0000-\u0008\u000e-\u001f\u007f-\u0084\u0086-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g;
 
 /**
- * Shows control characters as escape sequences such as `\u001b`, also those of colours. Error messages and names of
- * files may contain them.
+ * Replaces control characters with visible escapes such as `\u001b`, even in colour codes. Use it for error messages
+ * and file names, which may contain such characters.
  */
 export function visible(text: string): string {
   return text.replace(controls, escapeSequence);
@@ -44,7 +44,7 @@ export function printable(text: string): string {
   return visible(text.replace(/[\t-\r\u0085\u2028\u2029]+/g, ' '));
 }
 
-/** Returns the value with all texts in it in one line, without control characters. */
+/** Returns a deep copy of `value` in which every string is a single line without control characters. */
 export function allPrintable<T>(value: T): T {
   if (typeof value === 'string') return printable(value) as T;
   if (Array.isArray(value)) return value.map(allPrintable) as T;
@@ -53,8 +53,8 @@ export function allPrintable<T>(value: T): T {
 }
 
 /**
- * Makes text safe for a terminal, and keeps its colours. Call this function directly before printing. In GitHub Actions,
- * also changes `##[` and `::`, because GitHub would treat them as the start of a command.
+ * Makes text safe for a terminal, and keeps its colours. Call this function directly before printing. In GitHub
+ * Actions, also changes `##[` and `::`, because GitHub would treat them as the start of a command.
  */
 export function sanitizeForTerminal(
   text: string,

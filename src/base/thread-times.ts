@@ -6,7 +6,10 @@ export interface ScheduleTimes {
   readonly queuedNs: number;
 }
 
-/** Returns the CPU time of a thread, and the time for which it waited for a CPU core. Default: the calling thread */
+/**
+ * Returns the CPU time of a thread, and the time for which it waited for a CPU core.
+ * @param thread ID of the thread. Default: the calling thread
+ */
 export function threadTimes(thread?: number): ScheduleTimes | null {
   return read(`/proc/${thread === undefined ? 'thread-self' : `self/task/${thread}`}/schedstat`);
 }

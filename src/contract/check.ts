@@ -1,6 +1,6 @@
 /**
- * The recorded data of a run, and the interface of the checks. A check searches this data for violations, such as two
- * contenders that hold the same lock.
+ * The data that a benchmark records, and the interface of the correctness checks. A check searches the data for
+ * violations, such as two clients that hold the same lock.
  */
 import type { Claims } from './design.js';
 import type { Fencing, Holder } from './plan.js';
@@ -23,11 +23,11 @@ export const rowFlags = {
   extended: 64,
   /** The holder lost the lock before it had finished its work. Only recorded in runs that extend leases. */
   lost: 128,
-  /** The lock design called the listeners of `Grant.onLost`, so the holder knew that it had lost the lock. */
+  /** The holder was notified through `Grant.onLost` that it had lost the lock. */
   lossTold: 256,
   /**
-   * Only in runs on several machines: the lease ended before the resource had confirmed that the holder had left. So
-   * this holder cannot prove that the lock was granted twice.
+   * The lease ended before the protected storage confirmed that the holder had finished. Such a record cannot prove
+   * that the lock was granted twice. Only set in runs on several machines.
    */
   leftLate: 512,
 } as const;
@@ -147,8 +147,8 @@ export interface History {
   readonly rows: GrantHistory;
   readonly counters: Readonly<Counters>;
   /**
-   * Cases in which two contenders used the same lock at the same time, detected in shared memory. Null if the workers
-   * are separate processes, because they share no memory.
+   * Cases in which two clients held the same lock at once, detected in shared memory during the run. Null if the
+   * workers are separate processes, because they share no memory.
    */
   readonly cell: {
     readonly doubleGrants: number;
@@ -163,7 +163,10 @@ export interface History {
   readonly lost: readonly string[];
   /** Keys that were still on the servers after all locks had been released. Null if this was not checked. */
   readonly keysLeft: readonly string[] | null;
-  /** True if clients were still waiting for a lock at the end, so that the keys in `keysLeft` can be theirs. Default: false */
+  /**
+   * True if clients were still waiting for a lock at the end of the run. The keys in `keysLeft` may then belong to
+   * those clients. Default: false
+   */
   readonly hasWaiters?: boolean;
   readonly silentServers: number;
   readonly unreachable: readonly string[];
@@ -191,7 +194,7 @@ export interface CheckContext {
   readonly waitMs: number;
   /** Longest time in ms that a waiting client needs to notice that the lock is free. */
   readonly retryMaxMs: number;
-  /** True if the lock may be unable to use `ttlMs`, because it is no whole number of seconds. Default: false */
+  /** True if a user's lock may not support `ttlMs`, because it is not a whole number of seconds. Default: false */
   readonly isTtlDoubtful?: boolean;
   /** The damage that a broken lock causes, such as "unit oversold". Null if nothing can be damaged. */
   readonly harm: Harm | null;
@@ -205,7 +208,10 @@ export interface Verdict {
   readonly check: string;
   readonly verdict: 'pass' | 'fail' | 'undecided';
   readonly claimed: boolean;
-  /** True if the check failed, but the lock broke no promise, and a unique key prevented all damage. Default: false */
+  /**
+   * True if this failed check does not count as a violation, because a unique key in the storage prevented all damage
+   * (`--fencing unique`). Default: false
+   */
   readonly isHarmless?: true;
   readonly violations: number;
   readonly samples: number;
@@ -214,15 +220,15 @@ export interface Verdict {
 }
 
 export interface CheckResult extends Verdict {
-  /** Something other than the lock that may have caused the violations, such as a busy machine. Default: none */
+  /** An external cause that may explain the violations, such as an overloaded machine. Default: none */
   readonly excuse?: Evidence | null;
 }
 
 /** Checks the data of one run. An implementation must not store all rows, because they may not fit into memory. */
 export interface RunChecker {
   /**
-   * Receives the next rows. Each row is a granted lock, and the earliest comes first. Leave this method out if the
-   * check does not need the rows.
+   * Receives the next block of records, one row for each granted lock, in time order. Omit this method if the check
+   * does not need the rows.
    */
   rows?(block: GrantRows): void;
   /** Called after the last row. Returns the result, or null if the check does not apply to this run. */

@@ -1,7 +1,10 @@
-/** The costs of a lock in virtual time, where a round trip takes 1 ms. These figures are the same on every machine. */
+/**
+ * Types for the overhead of a lock, such as its round trips and commands. The values come from a simulation in which a
+ * round trip takes 1 ms, so they are the same on every machine.
+ */
 import type { MetricUnit } from './plan.js';
 
-/** All costs, by their names for `--threshold` and `--accept`. Less is always better. */
+/** The overhead metrics of a lock, keyed by their names in `--threshold` and `--accept`. Lower is always better. */
 export const costKinds = {
   'cost.roundTrips': { title: 'round trips for a free lock', unit: 'number' },
   'cost.releaseRoundTrips': { title: 'round trips for its release', unit: 'number' },
@@ -18,39 +21,42 @@ export const costKinds = {
 export type CostName = keyof typeof costKinds;
 export const costNames = Object.keys(costKinds) as readonly CostName[];
 
-/** The line of the user's code that has caused something. */
+/** The line of the user's code that caused a command, a retry or a leak. */
 export interface Origin {
-  /** Path from the current folder. */
+  /** Path of the source file, relative to the working directory. */
   readonly file: string;
   readonly line: number;
-  /** The packages through which this line has done it, the innermost one first. */
+  /** Names of the npm packages in the call stack, the innermost one first. */
   readonly packages: readonly string[];
 }
 
-/** Something that grows with the number of jobs. `entries` are the members of lists, sets, hashes and streams. */
+/**
+ * A resource leak: a count that grows with every use of the lock. `entries` counts the members of Redis lists, sets,
+ * hashes and streams.
+ */
 export interface Leak {
   readonly what: 'connections' | 'listeners' | 'timers' | 'subscriptions' | 'keys' | 'entries';
   readonly perThousandJobs: number;
   readonly origin: Origin | null;
 }
 
-/** A command of a job with a free lock. */
+/** A command that a client sends to acquire or release an uncontended lock. */
 export interface JobCommand {
-  /** Such as `EXISTS`. */
+  /** Name of the Redis command, such as `EXISTS`. */
   readonly name: string;
-  /** Commands with the same number are on their way at the same time. */
+  /** Number of the round trip, starting at 1. Commands that are sent together have the same number. */
   readonly roundTrip: number;
   readonly isRelease: boolean;
   readonly origin: Origin | null;
 }
 
 export interface Costs {
-  /** One value for each seed. A cost that could not be measured is missing. */
+  /** The values of each metric, one for each simulation with its own random seed. Unmeasured metrics are missing. */
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
-  /** The reason why costs are missing. Null if none is. */
+  /** The reason why some metrics could not be measured. Null if all were measured. */
   readonly whyMissing: string | null;
   readonly commands: readonly JobCommand[];
-  /** The usual pause of a waiting client between two attempts. Null if it does not ask again. */
+  /** The typical delay between two attempts to get a busy lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;
   readonly leaks: readonly Leak[];
 }

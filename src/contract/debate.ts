@@ -1,4 +1,4 @@
-/** The data of the page "Charge the customer twice", which shows the debate about Redlock. */
+/** Data for the interactive page "Charge the customer twice", which illustrates the debate about Redlock's safety. */
 import type { PaymentChoice, PaymentStory } from './payment.js';
 
 export type DebateLock = 'redlock' | 'single' | 'failover';
@@ -7,13 +7,13 @@ export interface DebateChoice extends PaymentChoice {
   readonly lock: DebateLock;
 }
 
-/** The explanation that the page shows at the end of a story. */
+/** The explanation that the web page shows when the animation of a scenario has ended. */
 export interface DebateVerdict {
   readonly title: string;
   readonly reason: string;
-  /** The passage that makes the argument. Null if the story shows none. */
+  /** Link to the published text that describes this scenario. Null if there is none. */
   readonly source: { readonly name: string; readonly url: string } | null;
-  /** Shows the same on real servers. */
+  /** The lockbench command that reproduces this scenario on real servers. */
   readonly command: string;
 }
 
@@ -21,7 +21,7 @@ export interface DebateStory extends PaymentStory {
   readonly verdict: DebateVerdict;
 }
 
-/** All stories. The keys are made by `choiceKey`. */
+/** The simulated scenarios for all choices on the web page. `choiceKey` returns the key for a choice. */
 export type DebateStories = Readonly<Record<string, DebateStory>>;
 
 export function choiceKey({ lock, worker, server, checksTokens }: DebateChoice): string {

@@ -40,7 +40,7 @@ export interface Topology {
  */
 export const sentinelCount = 3;
 
-/** The lease that servers grant if a client asks for a TTL. */
+/** The lease duration that the servers really grant for a requested TTL. */
 export interface ServerLease {
   readonly grantedMs: number;
   /** Maximum time until the lock of a crashed holder is free. Servers may notice the end of a lease late. */

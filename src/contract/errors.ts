@@ -35,7 +35,7 @@ export const errorCodes = {
   BAD_PLAN: exitCodes.usage,
   BAD_PLUGIN: exitCodes.usage,
   BAD_RUN_FOLDER: exitCodes.usage,
-  /** A lock of the user connects to a server that it may not use. */
+  /** The user's lock connects to a server that it is not allowed to use. */
   OTHER_SERVER: exitCodes.usage,
   NO_REDIS: exitCodes.environment,
   NO_SERVER: exitCodes.environment,
@@ -43,11 +43,11 @@ export const errorCodes = {
   SERVER_FAILED: exitCodes.environment,
   UNREACHABLE: exitCodes.environment,
   NO_PERMISSION: exitCodes.environment,
-  /** Kept for programs that were written for earlier versions. Today's version does not use this code. */
+  /** Unused. Kept for compatibility with programs that were written for earlier versions. */
   NOT_EMPTY: exitCodes.environment,
   WRONG_ROLE: exitCodes.environment,
   NOT_WRITABLE: exitCodes.environment,
-  /** The operating system has no more files, processes, memory, ports or disk space for lockbench. */
+  /** The operating system has run out of file descriptors, processes, memory, ports or disk space. */
   SYSTEM_LIMIT: exitCodes.environment,
   WORKER_LOST: exitCodes.invalid,
   INTERNAL: exitCodes.harness,

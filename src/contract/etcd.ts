@@ -1,6 +1,6 @@
 /**
- * The etcd client for lock designs. If a request fails, the client reports whether etcd may have executed the request.
- * Such a request is never repeated, because etcd could execute it twice.
+ * The etcd client that lock implementations use. If a request fails, the client reports whether etcd may have executed
+ * it. The client never retries a request that may have been executed.
  */
 import type { Cancel, Failure } from './redis.js';
 

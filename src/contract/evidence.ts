@@ -1,8 +1,8 @@
 import type { LockFinding, LockTestPart } from './lock-test.js';
 
 /**
- * Data that explains the result of a check. The reports turn it into text. Times are in ms since the start of the
- * measurement. A name such as "w0.1" means contender 1 of worker 0.
+ * Data that explains the result of a correctness check. The reports turn it into text. Times are in ms since the start
+ * of the measurement. A client name such as "w0.1" means client 1 of worker 0.
  */
 export type Evidence =
   | OverlapEvidence
@@ -162,13 +162,13 @@ export type ReasonName =
   | 'keys-left'
   | 'fault-without-effect';
 
-/** A mistake of a user's own lock, which was found before the measurement. */
+/** A bug in a user's own lock, found by the correctness test that runs before the benchmark. */
 export interface LockFindingEvidence {
   readonly kind: 'lock-finding';
   readonly finding: LockFinding;
 }
 
-/** Parts of the test of a user's own lock that had no clear result. */
+/** Lists the parts of the correctness test of a user's lock that were inconclusive. */
 export interface UntestedEvidence {
   readonly kind: 'untested';
   readonly parts: readonly LockTestPart[];
@@ -198,7 +198,7 @@ export interface Diagram {
   readonly otherGrants: number | null;
 }
 
-/** One event in a diagram. `fault` is the start of a fault, and `healed` is its end. */
+/** One event in a sequence diagram. The event `fault` is the start of an injected fault, and `healed` is its end. */
 export interface Moment {
   readonly atMs: number;
   readonly event: 'enter' | 'lease-end' | 'leave' | 'step' | 'fault' | 'healed';
@@ -207,8 +207,8 @@ export interface Moment {
   /** Description of the event, such as "SET" or "writes 58". Empty if the event needs no description. */
   readonly text: string;
   /**
-   * If the event is a command, the answers of the servers. `server` is an index in `Diagram.servers`. `answer` is null
-   * if the server did not answer.
+   * The replies of the servers, if the event is a command. `server` is an index in `Diagram.servers`. `answer` is null
+   * if the server did not reply.
    */
   readonly answers: readonly { readonly server: number; readonly answer: string | null }[];
   readonly hit: readonly number[];

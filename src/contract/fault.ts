@@ -1,6 +1,6 @@
 /**
- * The interface of faults, which are failures that lockbench causes on purpose. Each file in `src/faults/` defines one
- * fault as its default export.
+ * The interface for fault injection. A fault is a failure that lockbench causes on purpose. Each file in `src/faults/`
+ * defines one fault as its default export.
  */
 import type { Options, OptionSpec } from './options.js';
 import type { Reply } from './redis.js';
@@ -43,12 +43,9 @@ export interface FaultNeeds {
   readonly peerRelay?: boolean;
   /** The fault changes the clocks of the servers. */
   readonly clockShim?: boolean;
-  /** The fault changes the speed of the clocks that the locks of the clients use. */
+  /** The fault changes the speed of the clients' clocks. */
   readonly clientClock?: boolean;
-  /**
-   * The fault delays the writes of the servers to disk, or must know which data is really on the disk, for example to
-   * simulate a power failure.
-   */
+  /** The fault intercepts the servers' fsync calls, to slow down the disk or to simulate a power failure. */
   readonly fsyncShim?: boolean;
   /**
    * The fault only works with servers that lockbench has started. It is too dangerous for other servers, because it
@@ -91,8 +88,8 @@ export interface FaultLink {
   readonly name: string;
   set(state: Partial<LinkState>): Promise<void>;
   /**
-   * Closes the TCP connections with a reset (RST). With `midReply`, waits for the next reply and first delivers half of
-   * it.
+   * Closes the TCP connections with a reset (RST).
+   * @param midReply If true, waits for the next reply and delivers half of it before the reset.
    */
   reset(midReply?: boolean): Promise<void>;
   /**
@@ -118,15 +115,13 @@ export interface FaultServer {
    * PostgreSQL, or one of lockbench's own commands for etcd and ZooKeeper.
    */
   call(name: string, ...args: readonly (string | number)[]): Promise<Reply>;
-  /**
-   * Like `call`, but uses a new connection. Other calls can therefore reach the server while this one is running. Rejects
-   * after `limitMs`.
-   */
+  /** Sends a command on a new connection, so that it does not block other commands. Rejects after `limitMs`. */
   callSeparately(limitMs: number, name: string, ...args: readonly (string | number)[]): Promise<Reply>;
   isAlive(): Promise<boolean>;
   /**
-   * Returns whether the server stores a lock. `name` is the name of the lock with the prefix of the run. If `token` is
-   * null, the lock may belong to any client. Rejects if the server does not answer.
+   * Returns whether the server stores a lock. Rejects if the server does not answer.
+   * @param name Name of the lock, including the key prefix of the run.
+   * @param token Token of the expected holder, or null for any holder.
    */
   storesLock(name: string, token: string | null): Promise<boolean>;
   /** Pauses the server process with the signal SIGSTOP. Call `thaw` to continue the process. */
@@ -157,9 +152,8 @@ export type ContenderAction =
   | { readonly kind: 'stand-still'; readonly ms: number }
   | { readonly kind: 'crash' }
   /**
-   * Makes the holder keep the lock for a part of its lease. With `share` 0.9, the holder keeps the lock for 90 % of its
-   * lease, but for at most 90 % of `mostMs`. With a share above 1, the holder also keeps the lock while its lease is
-   * extended. Only possible at the event `granted`.
+   * Makes the holder keep the lock for the fraction `share` of its lease or of `mostMs`, whichever is shorter. With a
+   * share above 1, the holder also keeps the lock while its lease is extended. Only possible at the event `granted`.
    */
   | { readonly kind: 'keep-inside'; readonly share: number; readonly mostMs: number };
 
@@ -173,7 +167,7 @@ export interface AffectedContender {
   readonly validUntilMs: number | null;
   /** Time at which the fault affected the contender, in ms on the clock of `FaultLab.nowMs`. */
   readonly atMs: number;
-  /** Ends the action `keep-inside` early, so that the contender can release the lock. */
+  /** Lets the client release its lock early, if the action `keep-inside` is forcing it to keep the lock. */
   letGo(): void;
   /**
    * Resolves when the contender has released the lock or failed to get it. `stoodStillMs` is the time for which the
@@ -204,7 +198,7 @@ export interface FaultContenders {
 export interface FaultLab {
   readonly fault: FaultPlan;
   readonly backend: BackendName;
-  /** True for a user's lock module. lockbench does not know how it names its data. */
+  /** True if the lock is the user's own. lockbench then does not know the names of its keys or tables. */
   readonly isModule?: true;
   readonly topology: Topology;
   readonly claims: Claims;
@@ -218,10 +212,7 @@ export interface FaultLab {
   readonly holderTimeoutMs: number;
   /** All servers. The primary comes first, then its replicas. */
   readonly servers: readonly FaultServer[];
-  /**
-   * Servers that this fault affects. If lockbench chooses them at random, it leaves out servers that another fault
-   * affects.
-   */
+  /** Servers that this fault affects. A random selection leaves out servers that another fault affects. */
   readonly targets: readonly FaultServer[];
   /** Servers that another fault affects. This fault must not affect them. */
   readonly serversOfOtherFaults: readonly FaultServer[];
@@ -233,8 +224,8 @@ export interface FaultLab {
   /** The Redis Sentinel processes. Empty if the run has none. */
   readonly sentinels: readonly FaultServer[];
   /**
-   * Returns the network connections between the workers that the fault affects and the given servers. With 'others',
-   * returns the connections of all other workers.
+   * Returns the network connections from the affected workers to the given servers.
+   * @param whose Pass 'others' to get the connections of the unaffected workers instead.
    */
   links(servers: readonly FaultServer[], whose?: 'others'): readonly FaultLink[];
   /** Connects all workers to the server `to` instead of the old primary. */
@@ -251,7 +242,7 @@ export interface FaultLab {
    */
   peerLinks(server: FaultServer): readonly FaultLink[];
   readonly contenders: FaultContenders;
-  /** `begun` is the number of lock requests so far. `underWay` is the number of requests that have no result yet. */
+  /** Returns the number of lock requests so far (`begun`), and how many of them are still pending (`underWay`). */
   attempts(): { readonly begun: number; readonly underWay: number };
   nowMs(): number;
   sleep(ms: number): Promise<void>;
@@ -308,19 +299,25 @@ export type LockTrait =
 export type FaultOutcome = 'held' | 'no lock' | 'late write' | 'refused' | 'BROKEN';
 
 export interface Prediction {
-  /** The prediction is for locks with one of these traits. Default: all locks without an earlier prediction */
+  /**
+   * The prediction applies to locks with one of these properties. Default: all locks that no earlier prediction in the
+   * list covers
+   */
   readonly locks?: readonly LockTrait[];
   readonly outcome: FaultOutcome;
   readonly why: string;
 }
 
-/** How `bench scorecard` tests a fault, and which result it expects. */
+/** Settings with which `lockbench scorecard` injects a fault, and the results that it expects. */
 export interface FaultTrial {
   /** Duration of the fault, such as "3s". Default: the fault chooses its own duration */
   readonly lasts?: string;
   /** Command-line options that this fault needs in addition to the usual ones. */
   readonly options?: Readonly<Record<string, string | number>>;
-  /** Set to test published libraries with their defaults, because the timeouts that lockbench gives them can hide the fault. */
+  /**
+   * If true, third-party lock libraries run with their default settings, because the timeouts that lockbench normally
+   * sets can hide the effect of the fault.
+   */
   readonly needsLibraryDefaults?: true;
   readonly predictions: readonly Prediction[];
 }
@@ -336,7 +333,7 @@ export interface Fault<O = Options> {
    * contenders.
    */
   readonly defaultTarget: string;
-  /** Whether a network fault disturbs the connections of one worker or of all workers, if the user does not choose. */
+  /** Whether a network fault affects the connections of one worker or of all workers by default. */
   readonly clients?: 'one' | 'all';
   /** Events that can trigger the fault. The first one is the default. Missing if no event triggers the fault. */
   readonly events?: readonly [FaultEvent, ...FaultEvent[]];
@@ -344,8 +341,8 @@ export interface Fault<O = Options> {
   readonly breaksClocks?: boolean;
   readonly instant?: boolean;
   /**
-   * Values for options of the run that the user does not set. Without them, the fault would have no visible effect.
-   * `ttl` is in ms.
+   * Default benchmark settings that the fault needs to have a visible effect. The user's options override them. `ttl`
+   * is in ms.
    */
   readonly defaults?: { readonly ttl?: number; readonly persistence?: Persistence };
   readonly options: OptionSpec<O>;
@@ -394,10 +391,7 @@ export interface FaultRecord {
    * can be smaller than earlier ones.
    */
   readonly emptied: readonly string[];
-  /**
-   * Some faults force a holder to keep its lock for longer than usual. This is the name of the holder, and the time for
-   * which it was forced. Null for other faults.
-   */
+  /** The client that the fault forced to keep its lock longer than usual, and the period. Null if there was none. */
   readonly keptInside: { readonly name: string; readonly fromMs: number; readonly untilMs: number } | null;
   /**
    * The longest period after the start of the fault in which no lock was granted. `ms` is its length. `untilMs` is its
@@ -422,7 +416,7 @@ export interface FaultRecord {
 export interface FaultStep {
   readonly atMs: number;
   readonly what: string;
-  /** Name of the server that this step broke or promoted. Null if there is none, or more than one. */
+  /** Name of the server that this step of the fault disrupted or promoted. Null if there is none, or more than one. */
   readonly server: string | null;
   /** True if `server` became the new primary. From then on, it answers at the address of the old primary. */
   readonly isPromoted?: true;

@@ -1,7 +1,9 @@
-/** The names of all findings about a lock. They are stable, because users name them with `--accept`. */
+/**
+ * Names of the problems that lockbench can find in a lock. They must not change, because users pass them to `--accept`.
+ */
 
 /**
- * The mistakes that a search can find, each with the rule that it breaks. The rule is the field `mistake` of a story.
+ * Maps the name of each lock bug to the rule that the bug breaks. JSON results store the rule in `Story.mistake`.
  * docs/results.md explains the names.
  */
 export const mistakeRules = {
@@ -46,7 +48,7 @@ export const mistakeRules = {
 } as const;
 export type MistakeName = keyof typeof mistakeRules;
 
-/** Findings that are no mistakes: the lock is safe, and other clients get it again. */
+/** Names of minor problems. They do not count as bugs, because the lock stays safe and becomes available again. */
 export const noteNames = [
   'crashes',
   'stuck',
@@ -71,7 +73,10 @@ export const noteNames = [
   'unused-servers',
 ] as const;
 
-/** Only stored results of earlier versions have the name `story`. Their field `story` names the mistake. */
+/**
+ * Name of a problem in a lock. The name `story` occurs only in results of earlier versions, where `LockFinding.story`
+ * names the bug.
+ */
 export type LockFindingName = MistakeName | (typeof noteNames)[number] | 'story';
 
 export function isMistakeName(name: string): name is MistakeName {

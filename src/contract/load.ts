@@ -1,29 +1,32 @@
-/** The load of a user's system, and what a lock does under it. */
+/** Types for simulating a lock under the traffic of a user's application. */
 
 export interface Load {
   readonly clients: number;
-  /** Length of each job in ms. */
+  /** Time in ms for which each job holds the lock. */
   readonly holdMs: number;
-  /** Jobs per second. They begin at even intervals, and each one needs a random key. */
+  /** Jobs per second. Jobs start at even intervals, and each job locks a randomly chosen key. */
   readonly rateHz: number;
   readonly keys: number;
-  /** Round trip in ms to each server. The last value is for all further servers. Empty if the servers are on the same machine. */
+  /**
+   * Round-trip time in ms to each server. The last value also applies to all remaining servers. Empty if the servers
+   * run on the same machine as the clients.
+   */
   readonly latencyMs: readonly number[];
 }
 
 export interface LockSettings {
   readonly ttlMs: number;
-  /** Mean delay in ms before a client asks again. Each delay is random, between half and one and a half of it. */
+  /** Mean delay in ms before a client retries a busy lock. Each delay is random, from 50 % to 150 % of this value. */
   readonly retryMs: number;
 }
 
-/** One run of a load in virtual time. */
+/** Settings for one simulated load test. */
 export interface LoadTrial extends LockSettings {
   readonly load: Load;
   readonly jobs: number;
-  /** If set, the rate does not count. Each client begins its next job after a pause with this mean in ms. */
+  /** Mean pause in ms between two jobs of one client. If set, `load.rateHz` is ignored. */
   readonly thinkMs?: number;
-  /** Set to let one holder never release its lock. Default: false */
+  /** If true, one holder never releases its lock, as after a crash. Default: false */
   readonly hasCrash?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The interface for testing your own lock. Write a file whose default export is a `LockModule` function, and run `bench
- * --strategy ./our-lock.mjs`. lockbench calls the function once in each worker (thread or process).
+ * The interface for testing your own lock. Write a file whose default export is a `LockModule` function, and run
+ * `lockbench --strategy ./our-lock.mjs`. lockbench calls the function once in each worker (thread or process).
  */
 export type LockModule = (servers: LockServers) => ModuleLock | Promise<ModuleLock>;
 

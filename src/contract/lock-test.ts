@@ -1,125 +1,135 @@
-/** Results of the search for mistakes in a lock. All commands that test a user's own lock report them. */
+/** Results of the correctness test, which searches for bugs in a lock by injecting faults into short test scenarios. */
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName } from './finding-names.js';
 import type { Story } from './simulation.js';
 
 export type { LockFindingName };
 
-/** Parts of the search. A part without a result is listed in `LockTest.untested`. */
+/** The parts of the correctness test. `LockTest.untested` lists the parts that were inconclusive. */
 export type LockTestPart = 'long-jobs' | 'late-release' | 'dead-client' | 'failed-jobs' | 'waiting' | 'faults';
 
 export interface LockFinding {
   readonly name: LockFindingName;
-  /** False for a note, and for a mistake that the user has accepted. */
+  /**
+   * True if the problem counts as a bug. False for minor problems, and for bugs that the user allows with `--accept`.
+   */
   readonly isMistake: boolean;
   /** True if the user has named this finding with `--accept`. Missing otherwise. */
   readonly isAccepted?: true;
-  /** The time in ms that the finding is about, such as the time until the lock was free. Missing if there is none. */
+  /**
+   * The duration in ms that belongs to the problem, such as how long the lock stayed blocked. Missing if there is none.
+   */
   readonly ms?: number;
-  /** The command that caused it, with its answer, such as "del the-lock → 1". Missing if there is none. */
+  /** The command that caused the problem, with its reply, such as "del the-lock → 1". Missing if there is none. */
   readonly command?: string;
-  /** The place in the user's code that has sent this command, such as "lock.mjs:14". Missing if unknown. */
+  /** The line of the user's code that sent `command`, such as "lock.mjs:14". Missing if unknown. */
   readonly place?: string;
-  /** The path of the file of `place`, from the current folder. */
+  /** Path of the source file that `place` names, relative to the working directory. */
   readonly file?: string;
-  /** The details of a finding with the name `leak`. */
+  /** Details of the resource leak. Only set if `name` is `leak`. */
   readonly leak?: Leak;
-  /** A truthy result of `acquire` that may be meant as "busy", such as "{ acquired: false }". */
+  /**
+   * A truthy return value of `acquire` that was treated as success but may mean "busy", such as "{ acquired: false }".
+   */
   readonly answer?: string;
-  /** About two holders without any fault: `one-process` if both are in the same process, and else `no-fault`. */
+  /**
+   * Set if two clients held the lock at once although no fault was injected.
+   * - one-process: both clients ran in the same process
+   * - no-fault: the clients ran in different processes
+   */
   readonly hints?: readonly ('one-process' | 'no-fault')[];
-  /** An error of the lock. Missing if there is none. */
+  /** Text of the error that the lock threw. Missing if there is none. */
   readonly error?: string;
-  /** Name of the lock's servers in sentences, such as "PostgreSQL". Missing for Redis. */
+  /** Name of the server software for messages, such as "PostgreSQL". Missing for Redis. */
   readonly server?: string;
-  /** Addresses of servers, for `other-servers` and `unused-servers`. */
+  /** Addresses of the affected servers. Only set if `name` is `other-servers` or `unused-servers`. */
   readonly servers?: readonly string[];
-  /** The story that shows the finding. Missing if it follows from the lock's usual behaviour. */
+  /** The test scenario that reproduces the problem. Missing if normal use of the lock already shows the problem. */
   readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<Story>;
-  /** The arguments of the command `simulate` that name the lock and its servers. Missing if there is no story. */
+  /** Arguments for `lockbench simulate` that select this lock and its servers. Only set together with `story`. */
   readonly lockWords?: readonly string[];
-  /** The reason why the lock cannot run in virtual time, for `no-stories`. */
+  /** The reason why the lock cannot run with a simulated clock. Only set if `name` is `no-stories`. */
   readonly reason?: string;
 }
 
-/** Says what a search has tried. */
+/** Describes which test scenarios and faults the correctness test has run. */
 export interface Coverage {
   readonly time: 'virtual' | 'real';
-  /** Number of different steps in all plots. A step is a command, or the start of a job. */
+  /** Number of points at which a fault can be injected. Each command and each start of a job is one such point. */
   readonly steps: number;
-  /** Number of different faults. */
+  /** Number of fault types that apply to the lock. */
   readonly faults: number;
-  /** Stories with one fault: how many were played, and how many there are. */
+  /** Number of test scenarios with one fault that were run, and the number of all possible ones. */
   readonly singles: readonly [played: number, all: number];
-  /** The same for stories with two faults. */
+  /** Number of test scenarios with two faults that were run, and the number of all possible ones. */
   readonly pairs: readonly [played: number, all: number];
   readonly randomStories: number;
-  /** Number of stories that were played with each plot and each fault, by its name. */
+  /** Number of test runs for each base scenario and each fault type, keyed by its name. */
   readonly played: Readonly<Record<string, number>>;
-  /** Names of the plots, faults and topologies that were not tried. */
+  /** Names of the base scenarios, fault types and server topologies that were not tested. */
   readonly leftOut: readonly string[];
-  /** Number of stories without a result, because they took too long or could not be repeated. */
+  /** Number of inconclusive test runs: they took too long, or their result could not be reproduced. */
   readonly undecided: number;
 }
 
 export interface LockTest {
   /** TTL of the tested locks in ms. */
   readonly ttlMs: number;
-  /** Mistakes first, and then notes. */
+  /** The problems that were found. Bugs come first, followed by minor problems. */
   readonly findings: readonly LockFinding[];
-  /** Parts that had no clear result, for example because the processes of the lock crashed. */
+  /** Parts of the test that were inconclusive, for example because the lock crashed its processes. */
   readonly untested: readonly LockTestPart[];
-  /** Missing in results of older versions. */
+  /** The scenarios and faults that were tested. Missing in results of older versions. */
   readonly coverage?: Coverage;
-  /** Missing if nobody has asked for them, or if the lock needs real time. */
+  /** Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran in real time. */
   readonly costs?: Costs;
-  /** Time in ms from the end of a job until a waiting client has the lock. Missing in results of older versions. */
+  /** Time in ms from the end of one holder's work until a waiting client has the lock. Missing in older results. */
   readonly handOverMs?: number;
   /** True if the lock extends its own lease while a job is running. */
   readonly renews: boolean;
   /** True if the lock has no lease, but ends with the connection of its holder. Missing otherwise. */
   readonly endsWithConnection?: true;
-  /**
-   * Parts of the Redis key in which a lock is stored: the text before and after the name of the lock. Null if there is
-   * no such key.
-   */
+  /** The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. */
   readonly keyParts: readonly [before: string, after: string] | null;
   /**
-   * Endings of the Redis keys that stay after a release, such as counters for fencing tokens. An empty text means that the
-   * lock itself stays.
+   * Suffixes of the Redis keys that remain after a release, such as counters for fencing tokens. An empty string means
+   * that the lock's own key remains.
    */
   readonly standingSuffixes?: readonly string[];
-  /** Numbers of the servers that the lock uses, starting at 0. Null if unknown. */
+  /** Indexes of the servers that the lock uses, starting at 0. Null if unknown. */
   readonly usedServers: readonly number[] | null;
 }
 
-/** The result of a search in virtual time. */
+/** The result of `lockbench simulate`, which searches for bugs in a lock by injecting faults. */
 export interface Simulation {
   readonly schemaVersion: 1;
   /** Name of the lock. */
   readonly strategy: string;
-  /** Number of stories that were played. */
+  /** Number of test scenarios that were run. */
   readonly stories: number;
-  /** The story of the first mistake, or else of the first note that `StoryMistake` names. Null if there is none. */
+  /**
+   * The test scenario that shows the first bug. If there is no bug, the scenario of the first minor problem that
+   * `StoryMistake` lists. Null if there is neither.
+   */
   readonly found: Story | null;
-  /** All different mistakes, and then all notes. */
+  /** The problems that were found, each listed once. Bugs come first, followed by minor problems. */
   readonly findings: readonly LockFinding[];
   readonly coverage: Coverage;
-  /** False if the search proves nothing, for example because the processes of the lock crash early. */
+  /** False if the test is inconclusive, for example because the lock crashes its processes early. */
   readonly isDecided: boolean;
-  /** The reason why the chosen faults cannot have had an effect. Missing if they can. */
+  /** Explains why the faults that the user selected could not affect the lock. Missing if they could. */
   readonly whyNoEffect?: string;
   /**
-   * True if a short job runs twice when two servers start it at the same time by their own clocks, and these clocks differ.
-   * This happens with every lock that is released at the end of the job. Missing if it was not tested.
+   * True if a short cron job can run twice, because the clocks of two machines differ. This affects every lock that is
+   * released as soon as the job ends. Missing if it was not tested.
    */
   readonly runsCronJobsTwice?: boolean;
   /** True if the lock is released after a job that succeeds, but not after one that fails. Missing if it was not tested. */
   readonly staysAfterFailedJob?: boolean;
-  /** Number of late writes in all stories that a storage refuses, because their fencing tokens are too old. */
+  /** Total number of writes that the storage rejected, because their fencing tokens were too old. */
   readonly refusedWrites?: number;
-  /** A short story in which a write is refused. Missing if there is none, or if nobody asked for it. */
+  /** An example scenario in which the storage rejects a write with an old fencing token. Missing if there is none. */
   readonly refusal?: Story;
-  /** Versions of Node.js, the Redis client and the server. The same story may be different with other versions. */
+  /** Versions of Node.js, the Redis client and the server. A replay with other versions may give another result. */
   readonly versions: Readonly<Record<string, string>>;
 }

@@ -35,11 +35,11 @@ export type OptionField = IntegerField | NumberField | DurationField | BooleanFi
 export type Options = Readonly<Record<string, OptionValue>>;
 export type OptionSpec<O> = { readonly [K in keyof O]: OptionField };
 
-/** An option with several values, such as `--contenders 1,16,64`. A study measures all of them. */
+/** An option with several values, such as `--contenders 1,16,64`. The benchmark runs with each of the values. */
 export interface VariedOption {
   readonly name: string;
   readonly values: readonly string[];
 }
 
-/** One value for each varied option, such as `{ contenders: '16', ttl: '2s' }`. */
+/** One combination of the options that have several values, such as `{ contenders: '16', ttl: '2s' }`. */
 export type Settings = Readonly<Record<string, string>>;

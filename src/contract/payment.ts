@@ -1,32 +1,33 @@
-/** A story in which two workers want to collect the same bill. */
+/** Types for a simulated example in which two workers try to charge a customer for the same bill. */
 import type { Scene } from './scene.js';
 
 /**
- * - before-charge: worker A stands still immediately before it charges the customer
- * - before-answer: worker A stands still while the servers answer its request for the lock
+ * The moment at which the first worker (A) is paused.
+ * - before-charge: immediately before it charges the customer
+ * - before-answer: while the servers reply to its request for the lock
  */
 export type WorkerTrouble = 'none' | 'before-charge' | 'before-answer';
 
 /**
- * The fault that hits a server while worker A has the lock.
- * - clock: its clock jumps ahead
- * - restart: it restarts at once, without its data
- * - away: it restarts without its data, but only after all leases have ended
- * - replica: a replica takes over, which does not know the lock yet
+ * The server failure that happens while the first worker (A) holds the lock.
+ * - clock: the server's clock jumps ahead
+ * - restart: the server restarts at once, without its data
+ * - away: the server restarts without its data, but only after all leases have ended
+ * - replica: a replica that has not received the lock yet takes over
  */
 export type ServerTrouble = 'none' | 'clock' | 'restart' | 'away' | 'replica';
 
 export interface PaymentChoice {
   readonly worker: WorkerTrouble;
   readonly server: ServerTrouble;
-  /** True if the bank refuses old fencing tokens. */
+  /** True if the simulated bank rejects charges with an outdated fencing token. */
   readonly checksTokens: boolean;
 }
 
 export interface PaymentStory {
   /** The amount that the customer pays, in dollars. One bill is $20. */
   readonly paid: number;
-  /** True if the bank refused an old token. */
+  /** True if the simulated bank rejected a charge, because its fencing token was outdated. */
   readonly hasRefusal: boolean;
   readonly scene: Scene;
 }

@@ -1,6 +1,6 @@
 /**
- * All settings of a run, including defaults. The plan is stored as `plan.json`, so that the run can be repeated. It
- * contains no passwords.
+ * A plan holds all settings of a benchmark run, including defaults. It is stored as `plan.json`, so that the run can be
+ * repeated. It contains no passwords.
  */
 import type { Claims, ClientName, Endpoint, BackendName, Persistence, RedisKeys, Topology } from './design.js';
 import type { FaultPlan } from './fault.js';
@@ -19,7 +19,10 @@ export type Isolate = 'thread' | 'process';
  * - server: in a separate process, which records the order of all reads and writes
  */
 export type ResourcePath = 'none' | 'memory' | 'server';
-/** Which operations on the protected data are refused if their fencing token is too old. */
+/**
+ * Selects the operations that the protected storage rejects if their fencing token is too old. With `unique`, the
+ * storage instead rejects work that is already done, like a unique key in a database.
+ */
 export type Fencing = 'off' | 'writes' | 'reads+writes' | 'unique';
 /**
  * How contenders choose one of several locks.
@@ -52,23 +55,25 @@ export type Addresses<E extends Endpoint = Endpoint> = Readonly<Partial<Record<B
 
 export interface StrategyPlan {
   /**
-   * Name in reports, such as "redlock@quorum=all". It contains the options that the user has set, and is unique within
-   * a plan.
+   * Name of the lock in reports, with the options that the user has set, such as "redlock@quorum=all". Unique within
+   * one run.
    */
   readonly label: string;
   readonly name: string;
   /** Path of the file with the lock, if the user has written the lock. Null for locks that come with lockbench. */
   readonly file: string | null;
-  /** Set if `file` is a temporary copy from a git revision. Its `file` is the path in the work tree. */
+  /**
+   * Set if the lock was loaded from a temporary copy of a git revision. `revision.file` is its path in the work tree.
+   */
   readonly revision?: { readonly name: string; readonly commit: string; readonly file: string };
   /**
-   * Environment variables that get the addresses of the servers before the file is loaded. Missing if `file` is not a
-   * lock module.
+   * Names of the environment variables that pass the server addresses to a user's lock, such as `REDIS_URL`. Missing if
+   * the file does not export a `LockModule`.
    */
   readonly env?: readonly string[];
   /** Path of the SQL file that creates the tables of a user's lock. Missing if there is none. */
   readonly sql?: string;
-  /** Names of the findings that the user accepts. Missing if there are none. */
+  /** Names of the known problems that the user allows with `--accept`. Missing if there are none. */
   readonly accepted?: readonly string[];
   readonly options: Options;
   readonly backend: BackendName;
@@ -83,16 +88,16 @@ export interface StrategyPlan {
   readonly claims: Claims;
   readonly leastTtlMs: number;
   readonly redisKeys: RedisKeys;
-  /** See `StrategyEnv.leaseKey`. Only set during a run, and never stored. */
+  /** Prefix and suffix of the lock's Redis key. See `StrategyEnv.leaseKey`. Only set during a run, and never stored. */
   readonly leaseKey?: StrategyEnv['leaseKey'];
-  /** Time in ms from the end of a job until a waiting client has a user's lock, if it is long. Only set during a run. */
+  /** Time in ms that a user's lock needs to pass from one holder to a waiting client. Only set during a run. */
   readonly handOverMs?: number;
 }
 
 /**
- * One measurement. Each lock design is measured in the same way.
- * - free: each contender has a lock of its own
- * - hot: all contenders want the same lock
+ * One phase of a benchmark. All locks run through the same phases.
+ * - free: each client has a lock of its own, so there is no contention
+ * - hot: all clients compete for the same lock
  * - late: some holders release their lock only after the lease has ended
  * - chosen: the load that the user's options describe
  */
@@ -157,14 +162,14 @@ export interface Plan {
    * when its previous operation has finished.
    */
   readonly rateHz: number | null;
-  /** The rate at the end of a ramp, which begins with `rateHz`. Missing if the rate is constant. */
+  /** The final request rate, if the rate rises from `rateHz` during the run. Missing if the rate is constant. */
   readonly rampToHz?: number;
   /** Total measured time in ms for each lock design. */
   readonly durationMs: number;
   readonly measurements: readonly Measurement[];
   /**
-   * Number of times that new workers are started. New workers are always slightly faster or slower than the previous
-   * ones, so several starts make the results more reliable.
+   * Number of times that new workers are started. Speed varies slightly from one start to the next, so several starts
+   * give more reliable results.
    */
   readonly generations: number;
   readonly warmupMs: number;

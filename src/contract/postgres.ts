@@ -1,6 +1,6 @@
 /**
- * The PostgreSQL client for lock designs. If a statement fails, the client reports whether PostgreSQL may have executed
- * the statement.
+ * The PostgreSQL client that lock implementations use. If a statement fails, the client reports whether PostgreSQL may
+ * have executed the statement.
  */
 import type { Cancel, Failure } from './redis.js';
 
@@ -22,9 +22,8 @@ export interface SqlSession {
   readonly backendId: number;
   readonly lost: boolean;
   /**
-   * Runs a statement after all earlier statements have finished. Never rejects, because the answer contains the
-   * failure. After a timeout, the session is closed, because a late answer could be mistaken for the answer to the next
-   * statement.
+   * Runs a statement after all earlier statements have finished. Never rejects: errors are returned in `failure`. A
+   * timeout closes the session, because a late reply could be mistaken for the reply to the next statement.
    */
   query(text: string, values: readonly SqlValue[], timeoutMs: number): Promise<SqlAnswer>;
   /** Cancels the running statement. The statement then fails with the PostgreSQL error code 57014. */
@@ -51,6 +50,6 @@ export interface SqlServer {
   borrow(cancel: Cancel): Promise<BorrowedSession>;
   /** Maximum number of open sessions. If all are in use, `borrow` waits. */
   readonly maxSessions: number;
-  /** Name of the table for locks that are rows. The table may not exist yet. lockbench cleans it up after the run. */
+  /** Name of the table that stores locks as rows. It may not exist yet. lockbench cleans it up after the run. */
   readonly leaseTable: string;
 }

@@ -1,6 +1,6 @@
 /**
- * The Redis client for lock designs. If a command fails, the client reports whether Redis may have executed the
- * command.
+ * The Redis client that lock implementations use. If a command fails, the client reports whether Redis may have
+ * executed the command.
  */
 
 /** A reply from Redis. The Redis value nil is returned as null. */
@@ -76,7 +76,7 @@ export interface ScriptDecl {
   /** SHA-1 hash of `lua` in hexadecimal, for the command EVALSHA. */
   readonly sha: string;
   readonly keys: number;
-  /** Not used any more. Lock designs for earlier versions have this function. */
+  /** Ignored by lockbench. The field exists only for locks that were written for earlier versions. */
   readonly model?: (db: ModelDb, keys: readonly string[], args: readonly string[]) => Reply;
 }
 
@@ -100,7 +100,9 @@ export interface RedisConnection {
    * first connection.
    */
   readonly connectionNumber: number;
-  /** The earlier name of `connectionNumber`. Only set for lock designs that have a field `engine`. */
+  /**
+   * Old name of `connectionNumber`. Only set for locks in the format of earlier versions, which have a field `engine`.
+   */
   readonly incarnation?: number;
   /** True if the connection is usable. Otherwise, `send` fails immediately with the code DOWN. */
   readonly up: boolean;
@@ -125,8 +127,8 @@ export interface RedisConnection {
 export interface RedisNode {
   readonly index: number;
   /**
-   * Index of the server that answers now. Another server than `index` after a failover with Redis Sentinel, because the
-   * clients then use the new primary. Default: `index`
+   * Index of the server that currently has this role. Differs from `index` after a Redis Sentinel failover.
+   * Default: `index`
    */
   readonly serverIndex?: number;
   readonly shared: RedisConnection;

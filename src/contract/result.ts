@@ -45,16 +45,16 @@ export const latencyNames = ['acquire', 'release', 'extend', 'service', 'respons
 export type LatencyName = (typeof latencyNames)[number];
 
 export interface SeriesPoint {
-  /** End of the time interval that this point describes, in ms since the start of the measurement. */
+  /** End of the time interval that this data point describes, in ms since the start of the measurement. */
   readonly tMs: number;
   readonly grants: number;
-  /** Requests per second that `--rate` asks for. Missing without this option. */
+  /** Target request rate per second, from the option `--rate`. Missing without this option. */
   readonly wantedHz?: number;
-  /** Requests that ended without the lock. Missing in results of older versions, like all optional fields below. */
+  /** Number of requests that did not get the lock. Older results lack this field, `errors`, `p90Us` and `limitedBy`. */
   readonly failed?: number;
-  /** Commands that failed, and errors that the lock threw. */
+  /** Number of failed commands plus errors that the lock threw. */
   readonly errors?: number;
-  /** Percentiles of the response time. If one point has too few samples, several points in a row share the value. */
+  /** Percentiles of the response time. If an interval has too few samples, consecutive intervals share one value. */
   readonly p50Us: number | null;
   readonly p90Us?: number | null;
   readonly p99Us: number | null;
@@ -67,26 +67,26 @@ export interface SeriesPoint {
   readonly violationMs: number | null;
 }
 
-/** A time in which no client got a lock. Its times count from the start of the measurement. */
+/** A period in which no client got a lock. Times are in ms since the start of the measurement. */
 export interface Outage {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Names of the servers that did not answer lockbench either. They are not asked in runs with faults. */
+  /** Names of the servers that did not respond to lockbench's own probes. Runs with injected faults send no probes. */
   readonly silentServers: readonly string[];
 }
 
-/** The place in a ramp from which on a threshold fails. */
+/** The time and request rate at which a threshold began to fail, in a run whose rate rises (`--rate 50..2000`). */
 export interface RampLimit {
   readonly threshold: string;
   readonly atMs: number;
   readonly rateHz: number;
-  /** The first value that fails, in us. */
+  /** The first measured latency that failed the threshold, in microseconds. */
   readonly observed: number;
 }
 
-/** The times of the events in one measurement. */
+/** Timeline of one measurement: its start, its outages, and the points at which thresholds began to fail. */
 export interface Course {
-  /** Time of day at its start, in ISO 8601. */
+  /** Date and time at which the measurement started, in ISO 8601. */
   readonly startedAt: string;
   readonly outages: readonly Outage[];
   readonly limits: readonly RampLimit[];
@@ -130,7 +130,7 @@ export interface RepeatResult {
 }
 
 export interface FreeKey {
-  /** Null if the measurement was so short that clients got their locks only after it. */
+  /** Granted locks per second. Null if the measurement was so short that all locks were granted after its end. */
   readonly throughputHz: number | null;
   readonly acquireUs: LatencySummary;
   readonly releaseUs: LatencySummary;
@@ -144,13 +144,13 @@ export interface FreeKey {
     readonly acquireP50Us: number | null;
   }[];
   /**
-   * Time in ms for which lockbench was stopped during this measurement, so that the rate is too low. Missing if it was
-   * not stopped.
+   * Time in ms for which lockbench itself was paused during the measurement, which lowers the measured throughput.
+   * Missing if there was no pause.
    */
   readonly standstillMs?: number;
 }
 
-/** Measurements of the clients on one machine. The round trip shows whether the network is slow, and not the lock. */
+/** Results of the clients on one machine. `roundTripsUs` helps to tell a slow network from a slow lock. */
 export interface MachineResult {
   readonly name: string;
   readonly throughputHz: number;
@@ -158,7 +158,7 @@ export interface MachineResult {
   readonly waitUs: LatencySummary;
   /** Shortest round trip to each server, measured before the run. Null if the server did not answer. */
   readonly roundTripsUs: readonly (number | null)[];
-  /** Maximum error in ms with which the clock of this machine was set to that of the others. */
+  /** Maximum error in ms of the clock synchronisation between this machine and the other machines. */
   readonly clockErrorMs: number;
 }
 
@@ -192,10 +192,10 @@ export interface RunResult {
   readonly keyChoice: KeyChoice;
   readonly load: {
     readonly shape: string;
-    /** In a ramp, this is the first rate. */
+    /** Target request rate per second. If the rate rises during the run, this is the initial rate. */
     readonly targetHz: number | null;
     readonly achievedHz: number | null;
-    /** The last rate of a ramp. Missing in all other runs. */
+    /** The final request rate, if the rate rises during the run (`--rate 50..2000`). Missing otherwise. */
     readonly rampToHz?: number;
   };
   readonly workload: string;
@@ -217,8 +217,8 @@ export interface RunResult {
   /** Number of locks that were granted during the measurement. The throughput is calculated from this number. */
   readonly grantsInWindow: number;
   /**
-   * Number of attempts that failed for each reason. Null instead of 0 if attempts ended with an error of the lock, because
-   * such an error does not say why the attempt failed. The same applies to `unknown`.
+   * Number of failed attempts, by reason. A count of 0 becomes null if the lock threw errors, because an error does not
+   * reveal the reason. The field `unknown` follows the same rule.
    */
   readonly refused: Readonly<Record<'busy' | 'tooLate' | 'unreachable', number | null>>;
   readonly cancelled: number;
@@ -229,7 +229,9 @@ export interface RunResult {
   readonly claims: Claims;
   readonly unreachable: readonly string[];
 
-  /** Null if the run ended before this measurement, or if clients got their locks only after it. */
+  /**
+   * Granted locks per second. Null if the measurement did not take place, or if all locks were granted after its end.
+   */
   readonly throughputHz: number | null;
   /** How often per second the lock was passed from one contender to another. Null if `throughputHz` is null. */
   readonly handoffHz: number | null;
@@ -241,8 +243,8 @@ export interface RunResult {
     /** Number of clients that never got the lock while others did. Null if no client got it. */
     readonly starved: number | null;
     /**
-     * Number of locks that each client got. Each round adds one number for each client. Missing in results of older
-     * versions.
+     * Number of locks that each client got, with one entry for each client in each measurement interval. Missing in
+     * results of older versions.
      */
     readonly grantsOf?: readonly number[];
     /**
@@ -257,7 +259,7 @@ export interface RunResult {
   readonly backlog: { readonly peak: number; readonly dropped: number };
   readonly resources: Resources;
   readonly verdicts: readonly Verdict[];
-  /** Result of the test of a lock from the user's own file. Missing for all other locks. */
+  /** Result of the correctness test of a user's own lock. Missing for the locks that come with lockbench. */
   readonly lockTest?: LockTest;
   /**
    * Result of a short test with the same settings but without any lock. If `violationsPer1000` is low, these settings
@@ -300,21 +302,20 @@ export interface RunResult {
   /** Unexpected events, such as a restart of a server. Each item is one line of text. */
   readonly incidents: readonly string[];
   /**
-   * Measured values over time. If the measurement was repeated, the values are from the first repetition with a
-   * violation, or else with a server that did not answer, or else from the first one.
+   * Measured values over time, from one repetition. lockbench picks the first repetition with a violation. Its second
+   * choice is the first one with an unresponsive server, and its last choice is the first repetition.
    */
   readonly series: readonly SeriesPoint[];
-  /** Describes the same repetition as `series`. Missing in results of older versions. */
+  /** Start time and outages of the repetition that `series` shows. Missing in results of older versions. */
   readonly course?: Course;
-  /** The points of all repetitions in a row. Missing unless each one is too short for a chart. */
+  /** The data points of all repetitions, concatenated. Only set if each repetition has too few points for a chart. */
   readonly joinedSeries?: readonly SeriesPoint[];
   readonly seriesRound: number;
   readonly repeats: readonly RepeatResult[];
-  /** Speed of a lock that no other contender wants. Null if this was not measured. */
+  /** Throughput and latency without contention. Null if they were not measured. */
   readonly freeKey: FreeKey | null;
   /**
-   * Number of granted locks in the test in which some holders release their lock too late. Null if this test was not
-   * run.
+   * Result of the test in which some holders release their lock after the lease has expired. Null if it was not run.
    */
   readonly lateHolders: {
     readonly grants: number;
@@ -323,15 +324,14 @@ export interface RunResult {
     /** The error that stopped all clients from getting the lock. Missing if a client got it. */
     readonly error?: string;
   } | null;
-  /** Missing if all clients ran on one machine. */
+  /** Results for each client machine. Missing if all clients ran on one machine. */
   readonly machines?: readonly MachineResult[];
   readonly thresholds: readonly ThresholdResult[];
 }
 
 /**
- * Compares the speed of the fastest lock design with the speed of another one: the time to get a free lock in the
- * measurement `free`, and the throughput in all others. Both were measured alternately, so that disturbances of the
- * machine affected both.
+ * Compares the fastest lock with another lock. The measurement `free` compares the latency of an uncontended acquire,
+ * and all other measurements compare throughput. The two locks run alternately, so that noise affects both.
  */
 export interface Comparison {
   readonly measurement: Measurement['name'];

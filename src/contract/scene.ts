@@ -1,4 +1,4 @@
-/** A short story as a drawing that plays: who had the lock, what the servers knew, and what went wrong. */
+/** Data for the animated timeline of one test scenario. It shows lock holders, server state and injected faults. */
 
 export interface SceneLane {
   readonly name: string;
@@ -6,12 +6,12 @@ export interface SceneLane {
 }
 
 /**
- * A time in which something was true. `lane` and `of` are indexes of lanes.
- * - asks: a client asks for the lock
- * - holds: a client has the lock
- * - late: a client goes on after its lease has ended
- * - pause: a process stands still
- * - stored: a server knows that the client `of` has the lock
+ * A time span on the timeline. `lane` and `of` are indexes in `Scene.lanes`.
+ * - asks: a client is requesting the lock
+ * - holds: a client holds the lock
+ * - late: a client keeps working after its lease has ended
+ * - pause: a process is paused
+ * - stored: a server stores the lock for the client in the lane `of`
  */
 export interface SceneBar {
   readonly lane: number;
@@ -21,10 +21,16 @@ export interface SceneBar {
   readonly untilMs: number;
 }
 
-/** bad: caused damage, or broke the lock. good: prevented damage. */
+/**
+ * How an event on the timeline is highlighted.
+ * - plain: an ordinary event
+ * - trouble: an injected failure
+ * - bad: the event caused damage or broke the lock
+ * - good: the event prevented damage
+ */
 export type SceneTone = 'plain' | 'trouble' | 'bad' | 'good';
 
-/** Something that happened at one moment, with a short text. `from`: the lane of the client that did it. */
+/** A labelled event on the timeline. `from` is the lane of the client that caused the event. */
 export interface SceneMark {
   readonly lane: number;
   readonly atMs: number;
@@ -33,7 +39,7 @@ export interface SceneMark {
   readonly from?: number;
 }
 
-/** A sentence that the player shows above the drawing, from this time on. */
+/** A caption that appears above the animated timeline at the time `atMs`. */
 export interface SceneStep {
   readonly atMs: number;
   readonly text: string;

@@ -1,19 +1,22 @@
-/** Results of `bench simulate`, which plays short stories with a user's lock in virtual time. */
+/**
+ * Result types of `lockbench simulate`, which tests a lock in many short scenarios with injected faults. One such test
+ * scenario is called a story.
+ */
 import type { Scene } from './scene.js';
 
 /**
- * The thing that goes wrong in a story, for troubles that every lock should survive.
- * - none: nothing, but all clients ask for the lock at the same moment
+ * Categories of failures that every lock should survive. Each fault in `src/judge/stories/faults.ts` has a category.
+ * - none: nothing fails, but clients compete for the lock, and a process may be paused briefly
  * - long-jobs: some jobs take longer than the TTL
  * - failed-jobs: some jobs throw an exception
- * - paused: a process stands still for some time, for example because of garbage collection
- * - slow-answers: a command or its answer arrives late
+ * - paused: a process is paused, for example by garbage collection
+ * - slow-answers: a command or its reply arrives late
  * - lost-command, lost-answer: a connection breaks before or after the server has executed a command
- * - silent-connection: a connection stops working, but neither side is told
+ * - silent-connection: a connection stops working without an error on either side
  * - dead-process: a process dies between two commands
  * - different-clocks: the clocks of the processes differ
  * - restart: the server restarts. It keeps its data, but not its connections and loaded scripts
- * Each stands for several faults of `src/judge/stories/faults.ts`. The order gives the numbers of stories their meaning, so it must stay.
+ * Do not change the order, because `Story.number` is derived from the position in this list.
  */
 export const troubles = [
   'none',
@@ -30,8 +33,8 @@ export const troubles = [
 ] as const;
 
 /**
- * Troubles that break most locks. Stories have them only if the user asks for them.
- * - pause-acquire: a client reads the answer of the server only after its lease has ended
+ * Categories of failures that break most locks. They are injected only if the user requests them with `--fault`.
+ * - pause-acquire: a client reads the server's reply only after its lease has ended
  * - pause-before-write: a client writes its result only after its lease has ended
  * - restart-empty, delayed-restart: a server restarts without its data, at once or after all leases have ended
  * - all-restart-late: like delayed-restart, but all servers restart
@@ -39,7 +42,7 @@ export const troubles = [
  * - flushall: the server loses its data
  * - clock-jump: the clock of the server jumps forward by twice the TTL
  * - clock-drift: the clocks of all servers run 10 % too fast
- * - silent-server: the server answers nothing for some time, and then executes everything that has arrived
+ * - silent-server: the server stops responding for some time, and then executes all commands that have arrived
  * - cut-off: a process cannot reach one server for some time
  * - promote-lagging, promote-current: a replica takes over, without the newest changes or with all of them
  */
@@ -61,6 +64,7 @@ export const severeTroubles = [
 export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'server-errors' | 'partition';
 
 /**
+ * The kind of bug that a test scenario has revealed in a lock.
  * - overlap: two clients worked at the same time, although no lease had ended
  * - granted-late: a client got a lock whose lease had already ended
  * - late-write: a client wrote its result after the next client had got the lock
@@ -95,6 +99,7 @@ export type StoryMistake =
   | 'never-expires';
 
 /**
+ * The reason why two clients were inside the lock at the same time.
  * - not-refused: the second client began its job, although the servers still had the lock of the first one
  * - released-early: the first client released the lock while its job was running
  */
@@ -102,40 +107,45 @@ export type OverlapCause = 'not-refused' | 'released-early';
 
 export interface StoryEvent {
   /**
-   * trouble: something goes wrong. client: what happens to a client. command: a command of a client. refusal: the storage
-   * refuses a late write, because its fencing token is too old.
+   * The kind of event.
+   * - trouble: an injected failure
+   * - client: something happens to a client, such as getting the lock
+   * - command: a client sends a command
+   * - refusal: the storage rejects a write, because its fencing token is too old
    */
   readonly kind: 'trouble' | 'client' | 'command' | 'refusal';
-  /** Virtual time in ms since the start of the story. */
+  /** Time in ms since the start of the test scenario. */
   readonly atMs: number;
-  /** What happened, as a sentence. */
+  /** Describes the event in one sentence. */
   readonly text: string;
-  /** Line of the user's file from which a command was sent. Null if unknown. */
+  /** Line number in the user's code that sent the command. Null if unknown. */
   readonly line: number | null;
-  /** Name of the file with this line. Missing if it is the lock file itself. */
+  /** Name of the file that `line` refers to. Missing if that is the file that exports the lock. */
   readonly file?: string;
 }
 
 export interface Story {
-  /** Stands for the trouble of the story. The option `story` with this number plays this trouble at every step. */
+  /** Identifies the failure category (`trouble`). Pass it as the option `story` to rerun all tests of this category. */
   readonly number: number;
-  /** The whole story as one word. The option `story` with this text plays it again. */
+  /** The test scenario, encoded as a string without spaces. Pass it as the option `story` to replay the scenario. */
   readonly text: string;
   readonly trouble: Trouble;
   readonly mistake: StoryMistake | null;
-  /** The reason for an overlap. Missing if it has another one, such as a release by the wrong client. */
+  /** The reason why two clients held the lock at once. Missing for reasons that `OverlapCause` does not list. */
   readonly cause?: OverlapCause;
-  /** Number of late writes that a storage refuses, because their fencing tokens are too old. Missing if there were none. */
+  /**
+   * Number of writes that the storage rejected, because their fencing tokens were too old. Missing if there were none.
+   */
   readonly refusedWrites?: number;
   readonly events: readonly StoryEvent[];
-  /** The bars and marks of the story for the player. Missing if the story was played without its events. */
+  /** Data for the animated timeline in HTML reports. Missing if the events were not recorded. */
   readonly drawing?: Omit<Scene, 'steps'>;
 }
 
-/** Mistakes that are only notes: the lock is safe, and other clients get it again. */
+/** Minor problems. They do not count as bugs, because the lock stays safe and becomes available again. */
 const minorMistakes: ReadonlySet<StoryMistake | null> = new Set(['crashes', 'stuck', 'blocks-itself'] as const);
 
-/** Returns whether the lock itself is broken. */
+/** Returns whether the test scenario revealed a bug in the lock. Minor problems (`minorMistakes`) do not count. */
 export function isBreak(story: Pick<Story, 'mistake'> | null): boolean {
   return story !== null && story.mistake !== null && !minorMistakes.has(story.mistake);
 }

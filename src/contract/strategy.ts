@@ -1,4 +1,7 @@
-/** The interface of a lock design. Each design is one file whose default export has the type `LockStrategy`. */
+/**
+ * The interface of a lock design, which is one implementation of a distributed lock. Each design is one file whose
+ * default export has the type `LockStrategy`.
+ */
 import type { Cancel, Failure, RedisNode, ScriptDecl } from './redis.js';
 import type { EtcdCluster } from './etcd.js';
 import type { LibraryServers } from './library.js';
@@ -17,7 +20,7 @@ export interface BackendClients extends Record<BackendName, unknown> {
   readonly postgres: SqlServer;
   readonly etcd: EtcdCluster;
   readonly zookeeper: ZookeeperEnsemble;
-  /** For lock libraries from npm. They need the original client objects of ioredis or node-redis. */
+  /** Provides plain ioredis or node-redis clients, which lock libraries from npm need. */
   readonly library: LibraryServers;
 }
 
@@ -25,7 +28,8 @@ export type PortName = keyof BackendClients;
 
 export interface RetryPolicy {
   /**
-   * Returns the delay in ms before a retry, or null if no more retries are allowed. `retry` is 1 for the first retry.
+   * Returns the delay in ms before a retry, or null if no more retries are allowed.
+   * @param retry Number of the retry, starting at 1.
    */
   delayMs(retry: number, random: () => number): number | null;
 }
@@ -47,11 +51,11 @@ export interface StrategyEnv {
   readonly retry: RetryPolicy;
   /** Number of clients that will use the session at the same time. Default: 1 */
   readonly clients?: number;
-  /** The names of all locks of this session begin with this text. Missing in simulations and conformance tests. */
+  /** Prefix of all lock names in this session. Missing in simulations and conformance tests. */
   readonly keyPrefix?: string;
   /**
-   * The text before and after the name of a lock in the Redis key of a user's own lock. The expiry of this key says when
-   * the lease ends. Null if there is no such key. Missing if the lock does not extend its lease by itself.
+   * The prefix and suffix that a user's lock adds to a lock name to form its Redis key. The expiry of that key tells
+   * lockbench when the lease ends. Null if there is no such key. Missing if the lock does not extend its own lease.
    */
   readonly leaseKey?: readonly [before: string, after: string] | null;
   /** True if a user's own lock lasts as long as the connection of its holder. Missing otherwise. */
@@ -78,13 +82,13 @@ export interface LockStrategy<P extends PortName = PortName, O = Options> {
    * package, such as "python3-redis". Default: none
    */
   readonly library?: string;
-  /** True for a user's lock module. It connects to the servers itself. */
+  /** True if this object wraps a user's own lock (a `LockModule`), which opens its own connections to the servers. */
   readonly isModule?: true;
   /** Redis keys that the design uses in addition to the names of its locks. Default: none */
   readonly redisKeys?: RedisKeys;
   /**
-   * Returns what the lock design promises with these options and servers, or the reason why it cannot use these
-   * servers. Must have no side effects.
+   * Returns the guarantees of the lock with these options and servers. If the lock cannot use the servers, returns the
+   * reason instead. Must have no side effects.
    */
   judge(options: O, topology: Topology): Judgement;
   open(backend: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
@@ -124,9 +128,11 @@ export interface LockSession {
    * lock. Missing if the lock runs in the worker itself.
    */
   signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
-  /** Ends the leases of all current holders. It is called if a lock ends with its connection, and a connection has broken. */
+  /**
+   * Marks all held locks as lost. lockbench calls it when a connection breaks, if the locks end with their connection.
+   */
   loseLocks?(): void;
-  /** Name, version and options of the Redis client, for the report. Default: those of the client of lockbench */
+  /** Name, version and options of the Redis client, for the report. Default: the values of lockbench's own client */
   readonly clientOptions?: Readonly<Record<string, unknown>>;
   /** True if the lock opens its own connections to the servers, so that its commands are not counted. Default: false */
   readonly hasOwnConnections?: boolean;

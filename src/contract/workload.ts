@@ -1,6 +1,5 @@
 /**
- * A workload defines what a contender does while it holds the lock. A load shape defines when contenders request the
- * lock.
+ * A workload defines what a client does while it holds the lock. A load shape defines when clients request the lock.
  */
 
 export interface Guard {
@@ -58,8 +57,8 @@ export interface Workload {
 /** Decides when the contenders of a worker start their operations. Times are in ms on the monotonic clock. */
 export interface Arrivals {
   /**
-   * Returns the planned start of the next operation. `freeMs` is the time at which the contender finished its previous
-   * operation.
+   * Returns the planned start of the next operation.
+   * @param freeMs Time at which the client finished its previous operation.
    */
   nextMs(freeMs: number): number;
   /** Returns the planned starts before `untilMs` that were missed, because all contenders were busy. */
@@ -68,7 +67,7 @@ export interface Arrivals {
 
 export interface LoadSpec {
   readonly rateHz: number | null;
-  /** Returns the rate at a time on the monotonic clock. Missing unless the run is a ramp. */
+  /** Returns the target request rate at a time on the monotonic clock. Missing if the rate is constant. */
   readonly rampHz?: (atMs: number) => number;
   readonly thinkMs: number;
   readonly workers: number;

@@ -1,6 +1,6 @@
 /**
- * The ZooKeeper client for lock designs. If a request fails, the client reports whether ZooKeeper may have executed the
- * request.
+ * The ZooKeeper client that lock implementations use. If a request fails, the client reports whether ZooKeeper may have
+ * executed the request.
  */
 import type { Endpoint } from './design.js';
 import type { Failure } from './redis.js';
@@ -39,14 +39,14 @@ export type SessionEvent = 'connected' | 'disconnected' | 'lapsed' | 'expired';
  * sent twice.
  */
 export interface ZookeeperSession {
-  /** 16 hexadecimal digits. */
+  /** The session ID, as 16 hexadecimal digits. */
   readonly id: string;
   /** Session timeout in ms. The servers may end the session if they receive nothing from the client for this time. */
   readonly timeoutMs: number;
   readonly state: 'connected' | 'disconnected' | 'expired';
   /**
-   * The session exists at least until this time. Only answers of a majority of the servers move this time forward. The
-   * client asks for them regularly.
+   * Time in ms until which the session is certain to exist. The client advances it with regular requests that a
+   * majority of the servers must confirm.
    */
   readonly validUntilMs: number;
   /** Creates a node without data. For a sequential node, ZooKeeper adds ten digits to `path`. */

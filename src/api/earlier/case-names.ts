@@ -1,4 +1,4 @@
-/** Names that test cases of `bench conform` had in earlier versions, with their names of today. */
+/** Maps the old name of each test case of `lockbench conform` to its current name. */
 export const earlierCaseNames: Readonly<Record<string, string | undefined>> = {
   'cancel-while-waiting': 'stops-waiting-when-cancelled',
   'cancelled-before-it-begins': 'sends-nothing-if-already-cancelled',

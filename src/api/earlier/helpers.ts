@@ -1,4 +1,4 @@
-/** Tools for lock designs that have other method names today, or that must accept Redis clients of both forms. */
+/** Wrappers that let locks written for earlier versions use the current helper classes under the old method names. */
 import type { ExtendOutcome, Grant, LockSession, RedisNode, StrategyEnv } from '../../contract/index.js';
 import { keepAlive as keepLeaseAlive, type KeepAliveLimits } from '../../base/keep-alive.js';
 import { FairQueue as CurrentFairQueue } from '../../../strategies/fair-queue/fair-queue.js';
@@ -6,13 +6,16 @@ import { Releases as CurrentReleases, type OnAnswer, type Release } from '../../
 import { withBothNames } from './redis-node.js';
 
 export class FairQueue extends CurrentFairQueue {
-  /** The earlier name of `reportHolder`. */
+  /** Alias for `reportHolder`, kept for backward compatibility. */
   tell(): void {
     this.reportHolder();
   }
 }
 
-/** Also accepts Redis clients that a program has written itself, for example to test its lock without a server. */
+/**
+ * Wraps the current `Releases` class, so that it also accepts Redis clients with the old property `incarnation`. A
+ * program may have written such a client itself, for example as a mock.
+ */
 export class Releases extends CurrentReleases {
   constructor(nodes: readonly RedisNode[], env: StrategyEnv, timeoutMs: number) {
     super(nodes.map(withBothNames), env, timeoutMs);

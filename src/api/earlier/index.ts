@@ -1,6 +1,6 @@
 /**
- * These exports are kept for programs that were written for earlier versions of lockbench. Some things have other names
- * today, and a few functions need an adapter. New locks do not need them, see docs/own-lock.md.
+ * Exports for backward compatibility with earlier versions of lockbench. Most are re-exports, some under their old
+ * names, and a few are adapters. New locks do not need them, see docs/own-lock.md.
  */
 import type {
   AffectedContender,

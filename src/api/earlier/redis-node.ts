@@ -1,6 +1,6 @@
 import type { RedisConnection, RedisNode } from '../../contract/index.js';
 
-/** Each client is converted only once, because `Releases` compares clients with `===`. */
+/** Cache of the wrapped Redis clients. Each is wrapped only once, because `Releases` compares clients with `===`. */
 const converted = new WeakMap<RedisNode, RedisNode>();
 
 /**

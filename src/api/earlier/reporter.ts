@@ -1,4 +1,7 @@
-/** The types of report formats in earlier versions. Reports now have an intermediate form, see `src/reports/shared/page.ts`. */
+/**
+ * Reporter types of earlier versions, kept for backward compatibility. See `src/reports/shared/page.ts` for the current
+ * design.
+ */
 import type { Result, StoredHistograms } from '../../contract/index.js';
 
 export interface ReportStyle {

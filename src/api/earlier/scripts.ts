@@ -1,6 +1,6 @@
 /**
- * Lua scripts with the function `model`, which does the same in the simulated Redis database of earlier versions. lockbench
- * itself does not need it any more.
+ * Lua scripts in the format of earlier versions, kept for backward compatibility. Each has a function `model`, a
+ * JavaScript equivalent of the script for a simulated Redis database. lockbench itself does not call `model`.
  */
 import type { ScriptDecl } from '../../contract/index.js';
 import {

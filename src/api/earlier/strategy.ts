@@ -1,6 +1,6 @@
 /**
- * Converts lock designs that were written for earlier versions. They have a field `engine` instead of `backend`, and a
- * few other fields have another name or form.
+ * Converts locks that were written for earlier versions to the current interface. The old format has a field `engine`
+ * instead of `backend`, and differs in a few other fields.
  */
 import type {
   BackendClients,
@@ -49,7 +49,7 @@ export function fromEarlierStrategy(strategy: EarlierStrategy): CurrentStrategy 
       ...(prefix === undefined ? {} : { prefix }),
       ...(standingSuffixes === undefined ? {} : { standingSuffixes }),
     },
-    // A missing method stays missing, because the check of the file reports it.
+    // Leaves a missing method undefined, so that the validation of the user's file can report it.
     judge: strategy.judge && ((options, topology) => fromEarlierJudgement(strategy.judge(options, topology))),
     open:
       strategy.open &&

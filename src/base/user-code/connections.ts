@@ -1,4 +1,4 @@
-/** Notices to which servers the code in this process connects, or keeps it from connecting. */
+/** Intercepts the outgoing connections of this process, to observe or block them. */
 import childProcesses from 'node:child_process';
 import { statSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -12,14 +12,17 @@ export interface Connected {
   readonly port: number;
 }
 
-/** Returns `host:port`, with one spelling for all names of this machine. */
+/** Returns `host:port`. Normalises `localhost` and `::1` to `127.0.0.1`. */
 export function addressOf({ host, port }: Connected): string {
   const plain = host.toLowerCase().replace(/^\[|\]$/g, '');
   if (plain === 'localhost' || plain === '::1') return `127.0.0.1:${port}`;
   return `${plain.includes(':') ? `[${plain}]` : plain}:${port}`;
 }
 
-/** Returns the address or the path of the Unix socket in the arguments of `connect`. Null if it is not a server. */
+/**
+ * Returns the `host:port` or the Unix socket path from the arguments of `Socket.connect`. Returns null for the internal
+ * pipe of the TypeScript loader tsx.
+ */
 export function addressIn(args: readonly unknown[]): string | null {
   // Node calls `connect` with the normalised arguments as an array, or with the arguments of the user.
   const [first, second] = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
@@ -29,12 +32,15 @@ export function addressIn(args: readonly unknown[]): string | null {
       ? first
       : { [isPath ? 'path' : 'port']: first, host: typeof second === 'string' ? second : undefined }
   ) as { port?: unknown; host?: string | null; path?: string | null };
-  // tsx looks for its parent process at such a path.
+  // Ignores the pipe through which the TypeScript loader tsx talks to its parent process.
   if (typeof path === 'string' && path !== '') return /\/tsx-[^/]+\/\d+\.pipe$/.test(path) ? null : path;
   return addressOf({ host: host || 'localhost', port: Number(port) });
 }
 
-/** Returns whether a Unix socket is newer than this process. Native add-ons talk to their own code through such sockets. */
+/**
+ * Returns whether the address is a Unix socket that was created after this process started. Native add-ons use such
+ * sockets internally.
+ */
 function isOwnSocket(address: string): boolean {
   try {
     return address.startsWith('/') && statSync(address).ctimeMs > Date.now() - 1000 * process.uptime();
@@ -43,14 +49,14 @@ function isOwnSocket(address: string): boolean {
   }
 }
 
-/** Connections that lockbench has opened beside those of a user's lock. */
+/** Sockets that lockbench itself has opened. Their traffic is not counted as traffic of the user's lock. */
 export const socketsOfLockbench = new WeakSet<object>();
 
 type Connect = (this: Socket, ...args: unknown[]) => Socket;
 
 /**
- * Calls `onConnect` for each new connection of this process, before the connection is opened. If it returns false, the
- * socket stays unconnected, and keeps the data that is written to it.
+ * Calls `onConnect` before each new connection of this process is opened. If `onConnect` returns false, the socket
+ * never connects, and only buffers the data that is written to it.
  */
 export function watchConnections(onConnect: (address: string, socket: Socket) => boolean): void {
   // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with the socket as `this`
@@ -63,11 +69,11 @@ export function watchConnections(onConnect: (address: string, socket: Socket) =>
   } as typeof Socket.prototype.connect;
 }
 
-/** Returns the backend to which a client talks, by the first bytes that it sends. Null if they fit neither Redis nor PostgreSQL. */
+/** Detects the Redis or PostgreSQL protocol from the first bytes that a client sends. Null for other protocols. */
 export function protocolOf(first: Buffer | string): BackendName | null {
   const start = Buffer.from(first.slice(0, 16));
   if (/^\*\d+\r\n/.test(start.toString())) return 'redis';
-  // After its length, the first message has the version 3, or the number of a request for encryption.
+  // PostgreSQL's first message starts with its length, followed by protocol version 3 or an encryption request code.
   return /^0000.{4}(0003|04d2)/.test(start.toString('hex')) ? 'postgres' : null;
 }
 
@@ -92,8 +98,9 @@ export function beforeFirstByte(socket: Socket, decide: (protocol: BackendName |
 }
 
 /**
- * Calls `onStart` before this process starts code whose connections Node does not see. The argument says what it is,
- * such as "loads the native add-on glide.node".
+ * Calls `onStart` before this process starts a native add-on, a thread or another program. The connections of such code
+ * cannot be intercepted.
+ * @param onStart Receives a description, such as "loads the native add-on glide.node".
  */
 export function watchUnseenCode(onStart: (what: string) => void): void {
   const wrap = (target: object, name: string, describe: (first: unknown, second: unknown) => string): void => {
@@ -117,7 +124,10 @@ export function watchUnseenCode(onStart: (what: string) => void): void {
   syncBuiltinESMExports();
 }
 
-/** tsx compiles TypeScript with esbuild, which uses a thread or a program, but returns only when the work is done. */
+/**
+ * Returns whether the caller is esbuild, with which tsx compiles TypeScript. esbuild starts a thread or a program, but
+ * that is not part of the user's lock.
+ */
 export function isCompiling(): boolean {
   return new Error().stack?.includes('/node_modules/esbuild/') === true;
 }

@@ -1,6 +1,7 @@
 /**
- * Notices that the code of a lock never returns. A thread watches the CPU time since the last sign of progress, so a busy
- * machine causes no alarm. It then interrupts the main thread, whose stack shows the loop.
+ * Detects endless loops in the code of a lock. A watchdog thread measures the CPU time since the last call of
+ * `noteProgress`. It uses CPU time, so that an overloaded machine causes no false alarm. At the limit, it interrupts
+ * the main thread, whose stack trace shows the loop.
  */
 import { LockbenchError } from '../../contract/errors.js';
 import { isOwnCode, placeIn } from './user-code.js';
@@ -10,11 +11,14 @@ const hookName = 'lockbench.endlessLoop';
 const hint =
   'A loop must wait for something, such as an answer of Redis or a timer. Otherwise, nothing else in the process runs.';
 
-/** Shared with the watching thread: the number of signs of progress, and the number of reasons not to watch. */
+/**
+ * Counters shared with the watchdog thread. Index 0 counts calls of `noteProgress`. The watchdog is off while index 1
+ * is above 0.
+ */
 export const progress = new Int32Array(new SharedArrayBuffer(8));
 progress[1] = 1;
 
-/** Code for the watching thread, which must call `watchLoops` regularly. */
+/** Source code for the watchdog thread. It defines `watchLoops`, which the thread must call regularly. */
 export const loopWatchSource = `let [beats, since] = [-1, 0];
 function watchLoops(progress) {
   const { user, system } = process.cpuUsage();
@@ -25,7 +29,11 @@ function watchLoops(progress) {
   session.post('Runtime.evaluate', { expression: 'process[Symbol.for("${hookName}")]()' }, () => session.disconnect());
 }`;
 
-/** Starts to watch. `file`: the lock file. `fail` must end the process. */
+/**
+ * Turns on the detection of endless loops.
+ * @param file Path of the file with the user's lock, for the error message.
+ * @param fail Called if an endless loop is detected. Must end the process.
+ */
 export function watchEndlessLoops(file: string, fail: (error: LockbenchError) => void): void {
   Reflect.set(process, Symbol.for(hookName), () => {
     const here = new Error();
@@ -47,7 +55,7 @@ export function noteProgress(): void {
   progress[0] += 1;
 }
 
-/** Does not watch during work that has a limit of its own, such as loading a file. */
+/** Runs `work` with the detection of endless loops turned off. Use it for work that has its own timeout. */
 export function withoutLoopWatch<T>(work: () => Promise<T>): Promise<T> {
   progress[1] += 1;
   return work().finally(() => (progress[1] -= 1));

@@ -1,4 +1,4 @@
-/** Imports a user's file, together with the modules that it imports. Supports TypeScript if the user has installed tsx. */
+/** Imports a user's JavaScript file. Also supports TypeScript if the user has installed tsx. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, register } from 'node:module';
@@ -11,21 +11,25 @@ import { ExitCall } from './user-code.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
 
-/** Errors of Node that mean that a file may contain TypeScript, or may import TypeScript as `./file.js`. */
+/** Node.js error codes that suggest a TypeScript file, or an import of a TypeScript file as `./file.js`. */
 const typeScriptErrors = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX', 'ERR_MODULE_NOT_FOUND'];
 
 const { cache } = createRequire(import.meta.url);
-/** The URL of the latest import of each file. Node remembers a failed import, so the first URL may be unusable. */
+/** The URL with which each file was last imported. Node.js caches a failed import, so the first URL may be unusable. */
 const latestUrls = new Map<string, string>();
-/** The thread of the hook writes the names of packages here. */
+/**
+ * Names of the packages that a user's file got from lockbench's installation, because the user's project lacks them.
+ * The memory is shared, because the module hook that writes the names runs in another thread.
+ */
 const standIns = new SharedArrayBuffer(1024);
 let copies = 0;
 let isHookRegistered = false;
 let hasTypeScript = false;
 
 /**
- * Imports a file. With `isNew`, a file that was imported before is loaded again, together with the user's modules that
- * it imports. A client at the top of such a module then connects again.
+ * Imports a file.
+ * @param isNew If true, reloads the file and the user's modules that it imports. A Redis client that such a module
+ *   creates at the top level then connects again.
  */
 export async function importFile(file: string, isNew: boolean): Promise<UserModule> {
   registerHook();
@@ -51,15 +55,16 @@ function urlOf(file: string, isNew: boolean): string {
 }
 
 /**
- * Allows files in any folder to use `import 'lockbench'`. If a file imports a package that is not installed there, such
- * as ioredis, it gets the package that is installed for lockbench. Modules that a copy of a file imports are copies,
- * too.
+ * Registers a module resolution hook with three tasks:
+ * - `import 'lockbench'` works in any folder.
+ * - A package that the user's project lacks, such as ioredis, is taken from lockbench's installation.
+ * - If a file is reloaded, the user's modules that it imports are reloaded too.
  */
 function registerHook(): void {
   if (isHookRegistered) return;
   isHookRegistered = true;
   const index = new URL('../../index.js', import.meta.url).href;
-  // Node changes the context of all hooks when one of them passes a new one, so the hook must restore it.
+  // The hook restores `context.parentURL`, because Node.js shares one context object between all hooks.
   const hook = `let names;
   export const initialize = (data) => void (names = data);
   const find = async (name, context, next) => {
@@ -86,7 +91,7 @@ function registerHook(): void {
   register(`data:text/javascript,${encodeURIComponent(hook)}`, { data: standIns });
 }
 
-/** Returns the packages that files have got from lockbench so far, with their versions, such as "ioredis 6.2.0". */
+/** Returns the packages that users' files got from lockbench's installation, such as "ioredis 6.2.0". */
 export function standInPackages(): readonly string[] {
   const names = Buffer.from(standIns).toString().replaceAll('\0', '').split(' ');
   const packages = names.flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
@@ -103,10 +108,10 @@ async function registerTypeScript(file: string): Promise<boolean> {
       continue;
     }
     hasTypeScript = true;
-    // With the tsconfig.json of the work tree, its `paths` would lead out of the revision.
+    // A file from a git revision needs that revision's tsconfig.json. Otherwise, `paths` would point to the work tree.
     const tsconfig = tsconfigInRevision(file);
     if (tsconfig !== null) process.env['TSX_TSCONFIG_PATH'] = tsconfig;
-    // The first one is for `import`, and the second one for `require`.
+    // Registers both loaders of tsx: the ESM loader for `import`, and the CommonJS loader for `require`.
     for (const path of ['dist/esm/api/index.mjs', 'dist/cjs/api/index.mjs']) {
       const { register: start } = (await import(new URL(path, pathToFileURL(manifest)).href)) as {
         register(options?: { tsconfig: string }): unknown;
@@ -123,7 +128,7 @@ export interface Explained {
   readonly hint: string;
 }
 
-/** Says why a file could not be imported, and what the user can do. */
+/** Returns the reason why a file could not be imported, and a hint on how to fix it. */
 export function explainImportError(file: string, error: unknown): Explained {
   if (!existsSync(file)) return { reason: 'the file does not exist', hint: 'Check the path.' };
   const { code, name, message }: NodeJS.ErrnoException = error instanceof Error ? error : new Error(String(error));
@@ -137,7 +142,7 @@ export function explainImportError(file: string, error: unknown): Explained {
       reason: message,
       hint: `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`,
     };
-  // tsx reports a wrong syntax as a TransformError.
+  // tsx reports syntax errors as TransformError.
   const encoding = ['SyntaxError', 'TransformError'].includes(name) ? encodingOf(readFileSync(file)) : 'utf-8';
   if (encoding !== 'utf-8')
     return { reason: `the file is saved as ${encoding.toUpperCase()}`, hint: 'Save the file as UTF-8.' };
@@ -161,7 +166,7 @@ function lineAfter(name: string, text: string): number | null {
   return line === undefined ? null : Number(line);
 }
 
-/** Asks Node for the line, because the error of a failed import does not contain it. */
+/** Finds the line of a syntax error with `node --check`, because the error of a failed import does not contain it. */
 function lineOfSyntaxError(file: string): number | null {
   const { stderr } = spawnSync(process.execPath, ['--check', file], { encoding: 'utf8', env: {} });
   return lineAfter(file, stderr);

@@ -1,4 +1,4 @@
-/** The time that a user's file may take to load. It is in an environment variable, because other processes load the file. */
+/** The timeout for loading a user's file. It is kept in an environment variable, so that child processes inherit it. */
 import { every, nowMs } from '../clock.js';
 
 export const usualLoadLimitMs = 120_000;
@@ -11,13 +11,17 @@ export function loadLimitMs(): number {
   return Number(process.env[loadLimitVariable] ?? usualLoadLimitMs);
 }
 
-/** Sets the limit for all processes that start later, unless it is null. `showWait` gets the progress of slow files. */
+/**
+ * Configures the loading of users' files.
+ * @param limitMs Load timeout for this process and for child processes that start later. Null keeps the current value.
+ * @param showWait Receives progress messages while a file is slow to load.
+ */
 export function setLoading(limitMs: number | null, showWait: (text: string) => void): void {
   if (limitMs !== null) process.env[loadLimitVariable] = String(limitMs);
   onWait = showWait;
 }
 
-/** Shows the progress while another process loads a file. */
+/** Shows a progress message every 3 seconds until `work`, which loads the file `path`, has finished. */
 export function whileLoading<T>(path: string, work: Promise<T>): Promise<T> {
   const startMs = nowMs();
   const show = (): void => onWait(`loading ${path}: ${Math.round((nowMs() - startMs) / 1000)} s so far`);

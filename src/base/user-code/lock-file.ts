@@ -31,8 +31,9 @@ function withinMs<T>(limitMs: number, work: Promise<T>): Promise<T> {
 }
 
 /**
- * Returns the default export of a file, or the lock that runs the command of "exec:python3 our_lock.py". With `isNew`,
- * a file that was loaded before is loaded again.
+ * Returns the default export of a file.
+ * @param file A path, or a command such as "exec:python3 our_lock.py". For a command, returns a lock that runs it.
+ * @param isNew If true, reloads a file that was loaded before.
  */
 export async function importPlugin(kind: string, file: string, isNew = false): Promise<unknown> {
   const command = commandOf(file);
@@ -85,15 +86,20 @@ export function nameOfFile(file: string): string {
   );
 }
 
-/** Returns the function that a lock file exports. Null if the file exports a complete strategy instead. */
+/** Imports a user's file and returns its lock as a `LockModule`. Null if the file exports a full `LockStrategy`. */
 export async function loadLockModule(file: string, isNew = false): Promise<LockModule | null> {
   return lockModuleOf(await importPlugin('strategy', file, isNew), file);
 }
 
-/** A function with this many parameters is the function `withLock` itself. */
+/**
+ * An exported function with three parameters is treated as `withLock(key, ttlMs, job)` instead of as a lock factory.
+ */
 const withLockParameters = 3;
 
-/** Returns the lock module in what a file exports. Null if the file exports a complete strategy instead. */
+/**
+ * Converts the export of a user's file to a `LockModule`. Returns null if the export is a full `LockStrategy`. Throws
+ * if it is neither.
+ */
 export function lockModuleOf(exported: unknown, file: string): LockModule | null {
   if (typeof exported === 'function' && !isLock(exported))
     return exported.length === withLockParameters
@@ -108,12 +114,12 @@ export function lockModuleOf(exported: unknown, file: string): LockModule | null
   );
 }
 
-/** Loads one lock after the other, because each of them gets the addresses of its servers in `process.env`. */
+/** Serialises the loading of users' locks, because each of them reads its server addresses from `process.env`. */
 let loading: Promise<unknown> = Promise.resolve();
 
 /**
- * Returns a lock module that loads the user's file only when it is called. The addresses of the servers are then known.
- * The file is loaded again for each call, so that each client has its own connections.
+ * Returns a lock factory that imports the user's file lazily, when the server addresses are known. Each call reloads
+ * the file, so that each client has its own connections.
  */
 export function lockModuleIn(file: string, env: readonly string[], topology: StrategyPlan['topology']): LockModule {
   return (servers) => {
@@ -128,13 +134,13 @@ export function lockModuleIn(file: string, env: readonly string[], topology: Str
 }
 
 function isLock(value: unknown): value is ModuleLock {
-  // A class can have the methods as static ones.
+  // Also accepts functions, because a class may provide the lock methods as static methods.
   if (!isObject(value) && typeof value !== 'function') return false;
   const has = (method: string): boolean => typeof Reflect.get(value, method) === 'function';
   return has('withLock') || (has('acquire') && has('release'));
 }
 
-/** Returns what is wrong with the object that a lock file has returned, or null if it can be used. */
+/** Returns an error message if `lock` lacks the methods of a lock, or null if it is valid. */
 export function whyNoLock(lock: unknown, origin = 'the exported function returned'): string | null {
   if (isLock(lock)) return null;
   const found = isObject(lock)
@@ -143,7 +149,7 @@ export function whyNoLock(lock: unknown, origin = 'the exported function returne
   return `${origin} ${found}. It must be an object with the methods acquire and release, or with the method withLock`;
 }
 
-/** Returns what every lock from a small file promises. */
+/** Returns the guarantees and the TTL range that lockbench assumes for a user's own lock (a `LockModule`). */
 export function moduleJudgement({ kind, nodes }: StrategyPlan['topology']): Judgement {
   return {
     claims: {

@@ -1,23 +1,26 @@
 /**
- * The layout of the temporary folder with the files of a git revision. Other processes recognise such a file by its
- * path, because they must not load any part of it from the user's work tree.
+ * Defines the layout of the temporary folder that holds a copy of a git revision. Child processes recognise files in
+ * this folder by their path, so that they do not mix them with files from the user's work tree.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 export const revisionPrefix = 'lockbench-revision-';
-/** The subfolder with the files. */
+/** Name of the subfolder that contains the files of the git revision. */
 export const treeName = 'tree';
-/** A link to the folder of the revision that stands for the user's current folder. */
+/** Name of the symbolic link to the folder in the git revision that corresponds to the user's working directory. */
 export const currentName = 'current';
 
-/** Returns the folder that stands for the user's current folder. Null if the file is not from a revision. */
+/**
+ * Returns the equivalent of the user's working directory in the copy of a git revision that contains `file`. Null if
+ * `file` is not in such a copy.
+ */
 export function folderInRevision(file: string): string | null {
   const [, top] = new RegExp(`^(.*/${revisionPrefix}[^/]+)/${treeName}/`).exec(file) ?? [];
   return top === undefined ? null : realpathSync(join(top, currentName));
 }
 
-/** Returns the tsconfig.json that tsx would use in the revision of a file. Null if there is none. */
+/** Returns the tsconfig.json that tsx should use for a file from a copy of a git revision. Null if there is none. */
 export function tsconfigInRevision(file: string): string | null {
   for (let folder = folderInRevision(file); folder?.includes(revisionPrefix) === true; folder = dirname(folder))
     if (existsSync(join(folder, 'tsconfig.json'))) return join(folder, 'tsconfig.json');

@@ -1,4 +1,4 @@
-/** Says which servers a user's lock uses, if they are not the servers that lockbench has given to it. */
+/** Messages for a user's lock that does not connect to the servers that lockbench provides. */
 import type { LockFinding } from '../../contract/index.js';
 
 export function variableAdvice(example: string): string {
@@ -7,7 +7,7 @@ export function variableAdvice(example: string): string {
 
 export const envAdvice = variableAdvice('REDIS_URL');
 
-/** Returns what is unusual about the servers that a lock uses. Null if it uses the servers that lockbench has named. */
+/** Returns the message for a lock that ignores some of its servers or connects to others. Null for other problems. */
 export function serverUseText({ name, servers = [], server }: LockFinding): string | null {
   if (name === 'unused-servers')
     return `this lock does not use all servers that it was given. It never connected to ${servers.join(', ')}`;
@@ -15,7 +15,10 @@ export function serverUseText({ name, servers = [], server }: LockFinding): stri
   return `${otherServersText(servers)}. What happens when a server fails is therefore not decided. ${server === 'PostgreSQL' ? variableAdvice('DATABASE_URL') : envAdvice}`;
 }
 
-/** `what`: the reason, such as "starts threads". */
+/**
+ * Returns the warning that lockbench cannot observe all connections of a lock.
+ * @param what The reason, such as "starts threads".
+ */
 export function unseenText(what: string): string {
   return `lockbench cannot see all connections of this lock, because it ${what}. It must use only the servers that lockbench names`;
 }

@@ -1,12 +1,12 @@
 /** Gives the addresses of the servers to a user's lock in environment variables such as `REDIS_URL`. */
 import type { Topology } from '../../contract/index.js';
 
-/** The variables that PostgreSQL's own clients read. An app that uses one of them needs all. */
+/** The standard environment variables of PostgreSQL clients. If the user names one of them, lockbench sets all. */
 const postgresVariables = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE'];
 
 type Part = (url: string) => string;
 
-/** The address of a ZooKeeper server has no scheme. */
+/** Parses a server address. Adds a scheme if there is none, as in ZooKeeper addresses. */
 const parsed = (url: string): URL => new URL(url.includes('://') ? url : `tcp://${url}`);
 const whole: Part = (url) => url;
 const host: Part = (url) => parsed(url).hostname.replace(/^\[|\]$/g, '');
@@ -18,7 +18,7 @@ export function placeOfUrl(url: string): { readonly host: string; readonly port:
 
 type Endings = readonly (readonly [ending: RegExp, part: Part])[];
 
-/** The end of the name decides what a variable gets: `REDIS_HOST` gets a host. */
+/** Maps the suffix of a variable's name to the part of the URL that it receives. `REDIS_HOST` receives the host. */
 const placeParts: Endings = [
   [/HOST(NAME)?$/i, host],
   [/PORT$/i, port],
@@ -32,9 +32,9 @@ const postgresParts: Endings = [
 ];
 
 /**
- * Returns the value of each variable. If there are several servers, a variable gets the addresses of all of them,
- * separated by commas. If there are as many variables as servers, each variable gets one address. Replicas are left out,
- * because an app connects to the primary.
+ * Returns the values of the environment variables that pass the server addresses to a user's lock. If there are as many
+ * variables as servers, each variable gets one address. Otherwise, each gets all addresses, separated by commas.
+ * Replicas are left out, because an application connects to the primary.
  */
 export function serverVariables(
   given: readonly string[],

@@ -1,16 +1,19 @@
-/** An address for a lock that is only looked at, so that it cannot reach a real server by way of lockbench. */
+/**
+ * A stub server. A user's lock gets its address while lockbench inspects the lock, so that no real server is touched.
+ */
 import { createServer, type AddressInfo } from 'node:net';
 import type { BackendName, Endpoint } from '../../contract/index.js';
 import { protocolOf } from './connections.js';
 
-/** Returns an answer with which a Redis client goes on. */
+/** Returns a minimal reply that a Redis client accepts as success. */
 function answerTo(command: string): string {
   return command === 'HELLO' ? '%0\r\n' : '+OK\r\n';
 }
 
 /**
- * Listens on a free port of this machine until the process ends. It stores nothing, answers OK to each Redis command, and
- * nothing to other clients. `onClient` gets the protocol of each connection, or null if it is unknown.
+ * Starts a stub server on a free local port. It runs until the process ends. It replies OK to Redis commands, and does
+ * not reply to other protocols.
+ * @param onClient Receives the protocol of each new connection, or null if the protocol is unknown.
  */
 export async function startStandInServer(onClient?: (protocol: BackendName | null) => void): Promise<Endpoint> {
   const server = createServer((socket) => {

@@ -17,7 +17,7 @@ export interface LockError {
 
 const ownCode = `${join(import.meta.dirname, '..', '..', '..')}${sep}`;
 
-/** Returns the places of a stack trace, the innermost one first. */
+/** Returns the file and line of each frame in the error's stack trace, the innermost frame first. */
 function* placesIn(error: unknown): Iterable<Place> {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   for (const [, path, line] of stack.matchAll(
@@ -32,25 +32,27 @@ function isOfUser({ file }: Place): boolean {
   return !file.includes(`${sep}node_modules${sep}`) && !file.startsWith(ownCode);
 }
 
-/** Returns the innermost place in a stack trace that belongs neither to a package nor to lockbench. Null if there is none. */
+/** Returns the innermost stack frame in the user's code, skipping npm packages and lockbench. Null if there is none. */
 export function placeIn(error: unknown): Place | null {
   for (const place of placesIn(error)) if (isOfUser(place)) return place;
   return null;
 }
 
-/** Returns whether the user's code has directly called the function that has created the error. */
+/** Returns whether the function that created `error` was called directly by the user's code. */
 export function isUserCode(error: Error): boolean {
   const [, caller] = placesIn(error);
   return caller !== undefined && isOfUser(caller);
 }
 
-/** The same for the code of lockbench. */
+/**
+ * Returns whether the function that created `error` was called directly by lockbench. True if the caller is unknown.
+ */
 export function isOwnCode(error: Error): boolean {
   const [, caller] = placesIn(error);
   return caller?.file.startsWith(ownCode) ?? true;
 }
 
-/** Stands for a call of `process.exit` by a lock. */
+/** The error that is thrown when a user's lock calls `process.exit`. */
 export class ExitCall extends Error {
   constructor(code: unknown) {
     super(`the lock calls process.exit(${typeof code === 'number' ? code : ''})`);
@@ -61,7 +63,7 @@ export class ExitCall extends Error {
   }
 }
 
-/** Calls `onExit` in place of `process.exit`, unless lockbench itself wants to end. */
+/** Replaces `process.exit` with a function that calls `onExit` and throws. Calls from lockbench itself still exit. */
 export function replaceExit(onExit: (call: ExitCall) => void): void {
   const exit = process.exit.bind(process);
   process.exit = (code) => {
