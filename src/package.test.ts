@@ -1,8 +1,8 @@
 /** Installs lockbench in empty folders, as users do, and uses it there. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 
@@ -48,6 +48,19 @@ function measuresRedlock(folder: string): void {
   expect(output).toMatch(/^redlock +\d/m);
 }
 
+/** Checks that the package has no tests or test data, and that it has every file to which its documents link. */
+function hasOnlyTheProduct(installed: string): void {
+  const files = readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((file) => !file.startsWith('node_modules'));
+  expect(files.filter((file) => /test-data|^dist.*(\.test|testing)\.|^dist\/bench\/(?!scenarios)/.test(file))).toEqual([]);
+  const targets = files
+    .filter((file) => file.endsWith('.md'))
+    .flatMap((file) =>
+      [...readFileSync(join(installed, file), 'utf8').matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, path]) => join(dirname(file), path)),
+    );
+  expect(targets).toContain('results/published/speed.md');
+  expect(targets.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
+}
+
 /**
  * Compiles and runs a program that imports lockbench and measures a published library. The compiler also checks all
  * types that lockbench exports.
@@ -80,6 +93,7 @@ it('works after installation from a packed file', { tags: ['slow'], timeout }, (
   const [file = ''] = readdirSync(home).filter((name) => name.endsWith('.tgz'));
   const folder = install(join(home, file), skip);
   expect(Number.parseInt(run('du', ['-sm', 'node_modules'], folder), 10)).toBeLessThan(sizeLimitMb);
+  hasOnlyTheProduct(join(folder, 'node_modules', 'lockbench'));
   measuresRedlock(folder);
   runsTypedProgram(folder);
   lockbench(folder, 'init', 'our-lock.mjs');

@@ -6,7 +6,7 @@ import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LockStrategy } from '../contract/index.js';
 import { listPlugins } from '../base/plugins.js';
-import { runOptions } from '../plan/options.js';
+import { runOptions, type Option } from '../plan/options.js';
 import { describeField, showDefault } from '../plan/read-options.js';
 import { prepareCalibration, prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
@@ -15,14 +15,19 @@ import { prepareRun } from './run.js';
 import { prepareScorecard } from './scorecard.js';
 import { prepareSimulation } from './simulate.js';
 import type { PrepareCommand } from './step.js';
-import { makeTempFolder, removeTempFolders } from './testing.js';
+import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
+import { allOptions, defaultOf } from '../plan/command-options.js';
+import { commandHelp } from './help.js';
+import { groupBy } from '../reports/shared/text.js';
 
 afterAll(removeTempFolders);
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const documents = [
   'README.md',
+  'ARCHITECTURE.md',
+  'CONTRIBUTING.md',
   ...readdirSync(join(root, 'docs'))
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
@@ -56,10 +61,11 @@ const prepare: Readonly<Record<string, PrepareCommand>> = {
   simulate: prepareSimulation,
 };
 
-/** Creates a folder with the lock files that docs/own-lock.md shows. */
+/** Creates a folder with the files that the documents show. */
 function roomWithLocks(): string {
   const room = makeTempFolder();
-  for (const [, code, name] of textOf('docs/own-lock.md').matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
+  const pages = ['own-lock', 'full-strategy', 'api'].map((name) => textOf(`docs/${name}.md`)).join('');
+  for (const [, code, name] of pages.matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
     // Two versions of redlock are installed in this repository, so version 5 has another package name.
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));
   return room;
@@ -97,6 +103,41 @@ describe('the documents', { timeout: 180_000 }, () => {
     expect(links.filter((path) => !existsSync(join(root, dirname(document), path)))).toEqual([]);
   });
 
+  it('name only source files that exist', () => {
+    const overviews = ['src', 'strategies', 'bench', 'test-data'].flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+        .filter((path) => path.endsWith('README.md'))
+        .map((path) => join(folder, path)),
+    );
+    const named = [...documents, ...overviews].flatMap((document) =>
+      [...textOf(document).matchAll(/`((?:src|strategies|bench|test-data)\/[a-z\d./-]*)`/g)].map(([, path]) => path),
+    );
+    expect(named).toContain('src/plan/options.ts');
+    expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  });
+
+  it('README.md shows the story that its first example prints', { tags: ['slow'] }, async () => {
+    const room = makeTempFolder();
+    const readme = textOf('README.md');
+    writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
+    writeFileSync(join(room, 'our-lock.mjs'), /```js\n([^]*?)```/.exec(readme)![1]);
+    const { code, out } = await bench(words(commandsIn('README.md')[0]), { room }).ended;
+    const shown = /```text\n([^]*?)```/.exec(readme)![1].split('\n');
+    const spaced = (text: string): string => text.trim().replace(/\s+/g, ' ');
+    expect([code, shown.filter((line) => !spaced(out).includes(spaced(line)))], out).toEqual([5, []]);
+  });
+
+  it('the strategy of docs/full-strategy.md works', { tags: ['slow'] }, async () => {
+    const cases = 'refuses-a-held-lock,lost-answer-leaves-no-key';
+    const command = `conform --strategy ./my-strategy.mjs --client ioredis --case ${cases} --format json`;
+    const { code, out, err } = await bench(words(command), { room: process.cwd() }).ended;
+    expect([code, out.match(/"verdict": "\w+"/g)], err).toEqual([0, Array(2).fill('"verdict": "pass"')]);
+  });
+
+  it('docs/options.md lists all options (update it with npx vitest run dist/src/cli/docs -u)', async () => {
+    await expect(await format(optionsPage(), { parser: 'markdown' })).toMatchFileSnapshot('../../../docs/options.md');
+  });
+
   it('docs/studies.md lists all options that can have several values', () => {
     const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/studies.md'))!;
     const names = Object.keys(runOptions).filter((name) => runOptions[name].severalValues === 'commas');
@@ -132,5 +173,26 @@ function strategiesPage(strategies: readonly LockStrategy[]): string {
     '## Published libraries',
     'Their code is unchanged, but lockbench changes some of their settings (`profile=tuned`). They are optional dependencies.',
     ...libraries.map(entry),
+  ].join('\n\n');
+}
+
+function optionsPage(): string {
+  const plain = (text: string): string => text.replace(/[\\*_<[]/g, '\\$&');
+  const entry = ([name, option]: readonly [string, Option]): string => {
+    const choices = option.kind === 'choice' ? ` ${option.choices.join('|')}` : '';
+    const usual = option.kind === 'boolean' ? '' : ` Default: ${plain(defaultOf(option))}.`;
+    return `- \`--${name}${choices}\`: ${plain(option.help)}.${usual} _(${option.commands.join(', ')})_`;
+  };
+  return [
+    '# Commands and options',
+    Object.values(commandHelp)
+      .map(({ words, help }) => `- \`${words}\`: ${help}`)
+      .join('\n'),
+    'Write durations with a unit, such as 500us, 20ms, 10s or 2m. Each option ends with the commands that use it. ' +
+      '_run_ is lockbench without a command. Some commands have other defaults, which `lockbench COMMAND --help` shows.',
+    ...groupBy(Object.entries(allOptions), ([, { group }]) => group).flatMap(([title, options]) => [
+      `## ${title}`,
+      options.map(entry).join('\n'),
+    ]),
   ].join('\n\n');
 }
