@@ -124,7 +124,7 @@ export interface Simulation {
    * released as soon as the job ends. Missing if it was not tested.
    */
   readonly runsCronJobsTwice?: boolean;
-  /** True if the lock is released after a job that succeeds, but not after one that fails. Missing if it was not tested. */
+  /** True if the lock is released when a job succeeds, but not when it fails. Missing if this was not tested. */
   readonly staysAfterFailedJob?: boolean;
   /** Total number of writes that the storage rejected, because their fencing tokens were too old. */
   readonly refusedWrites?: number;
