@@ -1,9 +1,8 @@
 /**
- * `npm run bench:mistakes`: gives each test lock to the commands that judge a lock file, on several kinds of servers, and
- * writes what they say into results/published/mistakes.md. Ends with 1 if a verdict is wrong, or if the commands disagree.
- * Add parts of names, such as `renewal`, to try only these locks and to print their table. Right rows are kept in
- * results/mistakes.jsonl until the table is complete, so that an interrupted run can continue. It takes about 45 minutes on
- * two cores. With `--quick`, only `simulate` runs, and the servers take turns.
+ * `npm run bench:mistakes`: checks that lockbench's commands give the right verdict for known correct and broken locks.
+ * Writes results/published/mistakes.md, and exits with 1 if a verdict is wrong or the commands disagree. It takes about
+ * 45 minutes on two cores, and resumes from results/mistakes.jsonl after an interruption. Arguments such as `renewal`
+ * select locks by name and print their table. `--quick` runs only `simulate`, with one server version per lock.
  */
 import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,13 +17,13 @@ const root = join(import.meta.dirname, '..', '..');
 const isQuick = process.argv.includes('--quick');
 const parts = process.argv.slice(2).filter((word) => word !== '--quick');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-mistakes-'));
-/** Nearly every lock has one of these notes. */
+/** Findings that the table omits, because nearly every lock has one of them. */
 const usualNotes: readonly LockFindingName[] = ['kept-after-death', 'no-renewal'];
 
 const keptRows = join(root, 'results', `mistakes${isQuick ? '-quick' : ''}.jsonl`);
-/** The servers of `doctor --install`. Where one is missing, the usual server takes its place. */
+/** The latest Redis and Valkey from `doctor --install`. If one is missing, the default Redis server is used instead. */
 const [redis, valkey] = ['Redis', 'Valkey'].map((name) => findNewestServers().find((one) => one.name === name));
-/** The commands that take turns. A scorecard takes the most time. */
+/** Each lock is also tested with one of these commands, in rotation. `scorecard` is rare, because it is the slowest. */
 const turns = ['conform', 'ci', 'conform', 'ci', 'conform', 'ci', 'scorecard'] as const;
 
 function lockbench(server: typeof redis, ...words: readonly string[]): Promise<string> {
@@ -41,7 +40,7 @@ function lockbench(server: typeof redis, ...words: readonly string[]): Promise<s
   );
 }
 
-/** Reports show the name of each mistake in brackets. */
+/** Extracts the names of the bugs from a report, where they appear in brackets, such as `[late-release]`. */
 function mistakesIn(report: string): string {
   const names = [...report.matchAll(/\[([a-z-]+)\]/g)].map(([, name]) => name as LockFindingName);
   return [...new Set(names.filter(isMistakeName))].toSorted().join(', ');
@@ -51,7 +50,7 @@ interface Row {
   readonly name: string;
   readonly row: string;
   readonly isRight: boolean;
-  /** The version of the usual server. */
+  /** The version of the Redis server on which `simulate` tested this lock. */
   readonly version: string;
 }
 
@@ -135,9 +134,9 @@ const text = `# Test locks and their verdicts
 ${right} of ${locks.length} locks get the right verdict from \`simulate\`${isQuick ? '. The servers take turns, and the other commands were not run.' : agreement}
 Made by \`npm run bench:mistakes${isQuick ? ' -- --quick' : ''}\`, with the default search. The only options for a lock are \`--env\` and \`--nodes\`.
 
-The first line of each file says what is right or wrong with it, and names the public report if there is one. The files and their labels
-were written by a model. The rules of the judge were mended until they were right about these locks, so expect more misses with other locks.
-[docs/simulate.md](../../docs/simulate.md#limits) says how new locks have fared, and [docs/results.md](../../docs/results.md#your-own-lock) explains the names.
+The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels
+were written by a model. The rules of the judge were fitted to these locks, so expect misses and wrong explanations with other locks.
+[docs/results.md](../../docs/results.md#your-own-lock) explains the names.
 
 | lock | mistakes | notes | stories | ${isQuick ? 'server' : 'other commands'} |
 | --- | --- | --- | --: | --- |
