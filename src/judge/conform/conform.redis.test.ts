@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadPluginFile } from '../../base/plugins.js';
 import type { LockStrategy, Topology } from '../../contract/index.js';
 import { conform } from './conform.js';
@@ -158,4 +158,25 @@ describe('designs that hang, throw or return nonsense', { tags: ['slow'] }, () =
     expect(found.get(name)?.get(failing)).toMatchObject({ verdict: 'fail', evidence: expect.stringMatching(evidence) });
     expect(found.get(name)?.size).toBe(2);
   });
+});
+
+it('blames an error in a timer only on the test case that has started the timer', { tags: ['slow'] }, async () => {
+  const room = mkdtempSync(join(tmpdir(), 'conform-'));
+  onTestFinished(() => rmSync(room, { recursive: true }));
+  const code = `import single from '${new URL('../../../strategies/single.js', import.meta.url).href}';
+    export default { ...single, name: 'leaves-a-timer', async open(...given) {
+      const session = await single.open(...given);
+      const acquire = session.acquire.bind(session);
+      return Object.assign(session, { acquire(key, request) {
+        if (key.length > 5000) setInterval(() => { throw new Error('left behind'); }, 1);
+        return acquire(key, request);
+      } });
+    } };`;
+  writeFileSync(join(room, 'leaves-a-timer.mjs'), code);
+  const cases = ['accepts-unusual-lock-names', 'second-release-does-not-fail'];
+  const found = await findings(new Map([['leaves-a-timer', cases]]), (name) => join(room, `${name}.mjs`));
+  expect([...found.get('leaves-a-timer')!.values()].map((one) => [one.case, one.verdict])).toEqual([
+    [cases[0], 'fail'],
+    [cases[1], 'pass'],
+  ]);
 });

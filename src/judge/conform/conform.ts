@@ -18,7 +18,7 @@ import {
   type ContestantResult,
 } from './results.js';
 import { lockFileCases, caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file.js';
-import { notTested } from './run-case.js';
+import { failedInBackground, notTested } from './run-case.js';
 
 export interface ConformPlan {
   readonly contestants: readonly Contestant[];
@@ -200,6 +200,8 @@ async function runInProcess(
         return lostResult(one, setup.contestant, error.message, nowMs() - startMs);
       });
       if (signal.aborted) return [];
+      // A timer that an earlier test case has left behind can throw the error. Only a new process shows its cause.
+      if (i > 0 && failedInBackground(result)) return cases.slice(i);
       onResult(result);
       const others = cases.slice(i + 1);
       if (one.name === firstCase && result.verdict === 'fail') {

@@ -19,6 +19,13 @@ const repeats = 2;
 /** Time in ms to wait after each test case. During this time, the lock may still throw errors in its timers. */
 const strayMs = 2;
 
+const backgroundError = 'the lock threw an error in the background, for example in a timer: ';
+
+/** Returns whether a test case failed only because of an error that was thrown outside of its calls. */
+export function failedInBackground({ evidence }: CaseResult): boolean {
+  return evidence.startsWith(backgroundError);
+}
+
 export type AttemptResult = Pick<CaseResult, 'fails' | 'evidence'> & {
   readonly verdict: Exclude<CaseVerdict, 'not-claimed'>;
 };
@@ -101,7 +108,7 @@ async function attemptCase(
     found = {
       verdict: 'fail',
       fails: true,
-      evidence: `the lock threw an error in the background, for example in a timer: ${hideSecrets(strayErrors[0]!)}`,
+      evidence: `${backgroundError}${hideSecrets(strayErrors[0]!)}`,
     };
   }
   return { found, stalledMs: stalls.max / 1e6 };
