@@ -1,3 +1,5 @@
+import { randomUUID } from 'node:crypto';
+import { witnessSuffix } from '../../base/run-keys.js';
 import type { Admin } from '../../servers/admin-commands.js';
 import { openEtcdAdmin, type EtcdAdmin } from './etcd-admin.js';
 import type { AdminCommands } from '../../servers/admin-commands.js';
@@ -51,7 +53,9 @@ export function etcdAdminCommands(durability: string): AdminCommands {
         .catch(() => {});
       return { minMs: ttlSeconds * secondMs, maxMs: Infinity, stepMs: secondMs, delayMs: expiryDelayMs };
     },
-    async openChangeDetector(key, admin) {
+    async openChangeDetector(name, admin) {
+      // All nodes share their data, so each detector needs a key of its own.
+      const key = name.replace(witnessSuffix, `:${randomUUID()}${witnessSuffix}`);
       let witness = await createTestKey(key, await admin());
       return {
         async look() {

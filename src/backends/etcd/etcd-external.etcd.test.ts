@@ -1,6 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keyPrefix, privateServers, type PrivateServers } from '../../servers/private.testing.js';
 import { runsEtcd, skipped } from './etcd.testing.js';
+import { witnessSuffix } from '../../base/run-keys.js';
+import { openEtcdAdmin } from './etcd-admin.js';
+import { etcdServers } from './etcd-servers.js';
 
 const topology = { kind: 'cluster', nodes: 1, replicas: 0 } as const;
 const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
@@ -32,6 +35,18 @@ describe.skipIf(!runsEtcd)(`a user's etcd${skipped}`, { timeout: 60_000 }, () =>
     await (await use(notes)).close();
     expect(notes).toEqual([expect.stringContaining('grant a lease of 2s instead of --ttl 1.1s')]);
     expect((await post('lease/leases'))['leases']).toBeUndefined();
+  });
+
+  it('can be watched for lost data once for each node', async () => {
+    const admin = await openEtcdAdmin(own.servers.endpoints[0]!, 10_000);
+    const open = () => etcdServers.adminCommands.openChangeDetector(`${keyPrefix}${witnessSuffix}`, async () => admin);
+    const detectors = [await open(), await open()];
+    await detectors[0]!.remove();
+    expect(await detectors[1]!.look(true)).toBeNull();
+    await admin.removeKeysWith(keyPrefix);
+    expect(await detectors[1]!.look(true)).toMatchObject({ kind: 'changes' });
+    await detectors[1]!.remove();
+    admin.close();
   });
 
   it('is refused before the run if it needs a login', async () => {
