@@ -77,7 +77,7 @@ export class Network implements SocketNetwork {
   /** Time of the last start of the server. */
   startedMs = -dayMs;
   /** Log of all executed commands. A part of it is replayed to simulate a lagging replica or a power failure. */
-  readonly #changes: { readonly atMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
+  readonly #changes: { readonly atMs: number; readonly clockMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
   /** Maps each connection that waits in a blocking command to the callback for its reply. */
   readonly #blocked = new Map<SimSocket, (answer: string) => void>();
   #nextExpiry: TimedEvent | null = null;
@@ -159,7 +159,12 @@ export class Network implements SocketNetwork {
   }
 
   #setServerTime(): void {
-    this.server.setTime(epochMs + this.time.nowMs * this.clockRate + this.aheadMs);
+    this.server.setTime(this.#clockMs());
+  }
+
+  /** Returns the time on the server's clock, which a fault may have changed. */
+  #clockMs(): number {
+    return epochMs + this.time.nowMs * this.clockRate + this.aheadMs;
   }
 
   restart(forMs: number, keepsData: boolean): void {
@@ -180,10 +185,10 @@ export class Network implements SocketNetwork {
   #repeatChanges(on: ServerLink, untilMs: number): void {
     // Replays each client's commands on a separate connection, because transactions and SELECT apply per connection.
     const connections = new Map<SimSocket, ServerConnection>();
-    for (const { atMs, socket, commands } of this.#changes) {
+    for (const { atMs, clockMs, socket, commands } of this.#changes) {
       if (atMs > untilMs) break;
       if (!connections.has(socket)) connections.set(socket, on.take());
-      on.setTime(epochMs + atMs);
+      on.setTime(clockMs);
       for (const words of commands.filter(isCopied)) on.execute(connections.get(socket)!, [words]);
     }
     for (const connection of connections.values()) on.giveBack(connection);
@@ -260,7 +265,7 @@ export class Network implements SocketNetwork {
       : null;
     this.#setServerTime();
     const answers = this.server.execute(socket.connection, adapted ?? commands, adapted ? null : bytes);
-    this.#changes.push({ atMs: this.time.nowMs, socket, commands });
+    this.#changes.push({ atMs: this.time.nowMs, clockMs: this.#clockMs(), socket, commands });
     this.#answer(socket, commands, answers, interference);
   }
 
@@ -290,7 +295,7 @@ export class Network implements SocketNetwork {
     const goOn = (): void => {
       if (timeout !== null) timeout.isCancelled = true;
       // Logs the blocking command inside a transaction, so that it does not block when it is replayed on a replica.
-      this.#changes.push({ atMs: time.nowMs, socket, commands: [['MULTI'], words, ['EXEC']] });
+      this.#changes.push({ atMs: time.nowMs, clockMs: this.#clockMs(), socket, commands: [['MULTI'], words, ['EXEC']] });
       time.schedule(0, null, () => {
         socket.held = null;
         for (const next of held) next();
