@@ -80,7 +80,7 @@ async function searchesPerComparison(): Promise<number> {
 
 async function waitRow(name: string): Promise<string> {
   const { clients, holdMs, thinkMs } = contention;
-  const file = join(root, 'src', 'stories', 'locks', 'correct', `${name}.mjs`);
+  const file = join(root, 'test-data', 'locks', 'correct', `${name}.mjs`);
   const load = `--keys 1 --workers 2 --contenders ${clients / 2} --hold ${holdMs}ms --think ${thinkMs}ms --ttl 10s --latency 1ms`;
   const more = '--retry uniform:10ms-30ms --duration 20s --env REDIS_URL --format json --threshold cost.wait>0';
   const { out } = await lockbench(folder, '--strategy', file, ...`${load} ${more}`.split(' '));

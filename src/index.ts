@@ -1,5 +1,6 @@
 /** Entry point of the npm package. It exports the functions that benchmark and test locks, and their types. */
 export * from './contract/index.js';
+export * from './api/strategy-tools.js';
 export * from './api/earlier/index.js';
 export { openCatalogue, resolvePlan, runBenchmark, type BenchmarkOptions } from './api/benchmark.js';
 export type { LockStrategy } from './api/earlier/strategy.js';

@@ -19,7 +19,6 @@ import type { ReleaseWaiter } from '../../../strategies/shared/release-subscript
 
 export { CancelSource, noCancel } from '../../base/cancel.js';
 export { extendIntervalFor as everyMsFor } from '../../base/keep-alive.js';
-export { acquireWithRetry, retryPolicy, type Pause, type Try } from '../../base/retry.js';
 export { FairLease } from '../../../strategies/fair-queue/fair-cohort.js';
 export { fairScripts } from '../../../strategies/fair-queue/fair-scripts.js';
 export {
@@ -27,22 +26,11 @@ export {
   raiseFenceCommand as raising,
   takeWithFenceCommand as taking,
 } from '../../../strategies/shared/fences.js';
-export { Lease, letGo } from '../../../strategies/shared/lease.js';
 export { ReleaseSubscriptions as WaitingRooms } from '../../../strategies/shared/release-subscriptions.js';
 export type { Release } from '../../../strategies/shared/releases.js';
-export { evalSha, setIfAbsent, withSource } from '../../../strategies/shared/scripts.js';
-export { compareAndDelete, compareAndExpire, raiseFence, script, takeWithFence as takeAndMint } from './scripts.js';
-export {
-  ballot,
-  ballotSequentially as ballotInTurn,
-  call,
-  callGroup,
-  send,
-  sendToAll,
-  type Answer,
-  type Tally,
-} from '../../../strategies/shared/send.js';
-export { FairQueue, keepAlive, Releases, type KeepAliveEvents } from './helpers.js';
+export { raiseFence, takeWithFence as takeAndMint } from './scripts.js';
+export { ballotSequentially as ballotInTurn } from '../../../strategies/shared/send.js';
+export { FairQueue, keepAlive, type KeepAliveEvents } from './helpers.js';
 export type { DocumentReporter, Reporter, ReportStyle } from './reporter.js';
 export type { Catalogue } from '../benchmark.js';
 

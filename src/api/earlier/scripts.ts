@@ -18,7 +18,7 @@ export type ModelledScript = ScriptDecl & { readonly model: Model };
 
 const withModel = (decl: ScriptDecl, model: Model): ModelledScript => ({ ...decl, model });
 
-export function script(name: string, lua: string, model: Model, keys = 1): ModelledScript {
+export function script(name: string, lua: string, model: Model = () => null, keys = 1): ModelledScript {
   return withModel(currentScript(name, lua, keys), model);
 }
 

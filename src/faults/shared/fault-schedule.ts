@@ -96,11 +96,11 @@ export class FaultSchedule {
     const { ending, strategy } = this.world;
     const empty = this.#emptyRecord(fault, plan);
     await sleep(openMs + plan.startMs - nowMs(), ending);
-    if (ending.cancelled) return { record: empty, aimedMs: plan.startMs };
+    if (ending.cancelled) return { record: empty, preparationStartMs: plan.startMs };
     const eventTimeoutMs = Math.min(patienceLimitMs, (closeMs - nowMs()) * patienceShare);
-    const aimedMs = nowMs() - openMs;
+    const preparationStartMs = nowMs() - openMs;
     const opened = await createRun(eventTimeoutMs, closeMs - nowMs()).catch(reason);
-    if (typeof opened === 'string') return { record: { ...empty, whyNoEffect: failedBecause(opened) }, aimedMs };
+    if (typeof opened === 'string') return { record: { ...empty, whyNoEffect: failedBecause(opened) }, preparationStartMs };
     const { lab, undo } = opened;
     onOpen(opened);
     const base = { ...empty, servers: namesOf(lab.targets) };
@@ -132,7 +132,7 @@ export class FaultSchedule {
       };
       return {
         record,
-        aimedMs,
+        preparationStartMs,
         ...(losesLock(strike) ? { sleep: await sleepOf(strike.pausedHolder!, openMs) } : {}),
       };
     } catch (error) {
@@ -140,7 +140,7 @@ export class FaultSchedule {
       const whyNotHealed = await undo.run();
       return {
         record: { ...base, whyNoEffect, whyNotHealed, unhealthy: await this.#unhealthyServers(fault) },
-        aimedMs,
+        preparationStartMs,
       };
     }
   }

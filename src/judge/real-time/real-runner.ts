@@ -33,8 +33,6 @@ const longestFaultMs: Readonly<Record<string, number>> = {
   'silent-connection': 10_500,
   'minority-down': 8_000,
 };
-/** Pattern for the faults that may run without a proxy, because they act on the client process itself. */
-const ofProcess = /^(die|pause|.*-clock)$/;
 
 export class RealRunner implements Runner {
   readonly time = 'real';
@@ -123,7 +121,7 @@ export class RealRunner implements Runner {
     const { leaseMs, isProgram = false } = this.facts;
     const reachesServers = this.#hasRelays && this.usedServers?.length !== 0;
     const isPossible = ({ kind }: StoryPlan['faults'][number]): boolean =>
-      (reachesServers || ofProcess.test(kind)) &&
+      (reachesServers || faultKinds[kind]!.needsOnlyProcess === true) &&
       !(isProgram && kind.endsWith('-clock')) &&
       (leaseMs <= longestRealLeaseMs || !/^(pause|late-|outage$)/.test(kind));
     const longestMs = leaseMs > longestRealLeaseMs ? longestRealLeaseMs : 60_000;

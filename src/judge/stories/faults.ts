@@ -44,6 +44,8 @@ export interface FaultKind {
   readonly trouble: Trouble;
   /** True if the fault takes effect after the server has executed the command that triggers it. */
   readonly followsCommand?: true;
+  /** True if the fault acts on the client process itself, so that it needs no proxy in front of the servers. */
+  readonly needsOnlyProcess?: true;
   /**
    * When the fault can be injected: at a command, at the start of a job, before the lock is loaded (`load`), or before
    * the first lock call (`start`).
@@ -142,6 +144,7 @@ const minorityOf = ({ servers }: LockFacts): number => servers - majorityOf(serv
 export const usualFaults: Readonly<Record<string, FaultKind>> = {
   'crash-holder': {
     trouble: 'dead-process',
+    needsOnlyProcess: true,
     at: both,
     begin: (hit) => (hit.die(), 'die'),
     text: (who) => `the process of ${who} dies`,
@@ -163,6 +166,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
   'pause-holder': {
     trouble: 'paused',
+    needsOnlyProcess: true,
     followsCommand: true,
     at: both,
     lasts: pastLease,
@@ -249,6 +253,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
   'fast-clock': {
     trouble: 'different-clocks',
+    needsOnlyProcess: true,
     at: ['load'],
     lasts: clockErrorMs,
     begin: ({ stage, process, forMs }) => stage.setClock(process, forMs),
@@ -256,6 +261,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
   'slow-clock': {
     trouble: 'different-clocks',
+    needsOnlyProcess: true,
     at: ['load'],
     lasts: clockErrorMs,
     begin: ({ stage, process, forMs }) => stage.setClock(process, -forMs),

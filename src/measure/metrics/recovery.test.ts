@@ -9,7 +9,7 @@ const originNs = 5_000e6;
 function recordOf(periods: readonly (readonly [fromMs: number, toMs: number])[]): FaultRecord {
   const enters = periods.flatMap(([from, to]) => Array.from({ length: (to - from) / 10 }, (_, n) => from + 10 * n));
   const steps = enters.map((enter) => ({ contender: 1, enter, leave: enter + 5, validUntil: enter + 1000 }));
-  const struck = { record: faultOf('kill', ['master 1'], 2000, 4000), aimedMs: 2000 };
+  const struck = { record: faultOf('kill', ['master 1'], 2000, 4000), preparationStartMs: 2000 };
   const recovery = new Recovery(struck, [originNs, originNs + 8000e6]);
   for (const block of historyOf(steps).rows.blocks()) recovery.rows(block);
   return recovery.result();
@@ -48,7 +48,7 @@ it.each([
 ])('the time in which lockbench forces a holder to keep its lock $says', ({ enter, ms }) => {
   const kept = { key: 0, contender: 1, fromMs: 1900, untilMs: 3400 };
   const window = [originNs, originNs + 3600e6] as const;
-  const recovery = new Recovery({ record: faultOf('kill', [], 2000, 2000), aimedMs: 2000, kept }, window);
+  const recovery = new Recovery({ record: faultOf('kill', [], 2000, 2000), preparationStartMs: 2000, kept }, window);
   for (const block of historyOf([{ contender: 2, enter, leave: enter + 5, validUntil: 9000 }]).rows.blocks())
     recovery.rows(block);
   expect(recovery.result().longestGap!.ms).toBe(ms);
@@ -70,7 +70,7 @@ it.each([
   },
 ])('the pause of a holder $says', ({ contender, enter, effective }) => {
   const sleep = { key: 0, contender: 1, fromMs: 2000, untilMs: 3000 };
-  const struck = { record: faultOf('pause-holder', [], 2000, 3000), aimedMs: 2000, sleep };
+  const struck = { record: faultOf('pause-holder', [], 2000, 3000), preparationStartMs: 2000, sleep };
   const recovery = new Recovery(struck, [originNs, originNs + 8000e6]);
   for (const block of historyOf([{ contender, enter, leave: enter + 5, validUntil: 9000 }]).rows.blocks())
     recovery.rows(block);

@@ -36,7 +36,7 @@ export interface CompletedFault {
    * Time at which lockbench began to prepare the fault, in ms since the start of the measurement. The preparation can
    * already reduce the throughput.
    */
-  readonly aimedMs: number;
+  readonly preparationStartMs: number;
   /** The holder that the fault paused. Missing if the fault did not pause a holder. */
   readonly sleep?: AffectedHolder;
   /** The holder that lockbench forced to keep its lock. Missing if there was none. */
@@ -60,12 +60,12 @@ export class Recovery {
    */
   readonly #afterHolder: Throughput;
 
-  constructor({ record, aimedMs, sleep, kept }: CompletedFault, windowNs: readonly [openNs: number, closeNs: number]) {
+  constructor({ record, preparationStartMs, sleep, kept }: CompletedFault, windowNs: readonly [openNs: number, closeNs: number]) {
     const startedMs = record.startedMs ?? Infinity;
     this.#record = record;
     this.#sleep = sleep === undefined ? null : new TakeoverSearch(sleep, windowNs[0]);
     this.#kept = kept === undefined ? null : new TakeoverSearch(kept, windowNs[0]);
-    const throughputFrom = (fromMs: number): Throughput => new Throughput(record, aimedMs, fromMs, windowNs);
+    const throughputFrom = (fromMs: number): Throughput => new Throughput(record, preparationStartMs, fromMs, windowNs);
     this.#whole = throughputFrom(startedMs);
     this.#afterHolder = kept === undefined ? this.#whole : throughputFrom(kept.untilMs);
   }
@@ -144,7 +144,7 @@ class Throughput {
 
   constructor(
     { startedMs, healedMs }: FaultRecordBase,
-    private readonly aimedMs: number,
+    private readonly preparationStartMs: number,
     undisturbedMs: number,
     private readonly windowNs: readonly [openNs: number, closeNs: number],
   ) {
@@ -153,7 +153,7 @@ class Throughput {
     this.#startedMs = this.#sinceMs = startedMs ?? Infinity;
     this.#undisturbedMs = Math.max(this.#startedMs, Math.min(closeMs, undisturbedMs));
     this.#healedMs = healedMs === null || healedMs >= closeMs ? null : Math.max(healedMs, this.#undisturbedMs);
-    this.#beforeMs = Math.max(0, aimedMs - 2 * rateMs);
+    this.#beforeMs = Math.max(0, preparationStartMs - 2 * rateMs);
   }
 
   rows({ count, enterNs, flags }: GrantRows): void {
@@ -177,7 +177,7 @@ class Throughput {
   }
 
   #granted(ms: number): void {
-    if (ms >= this.#beforeMs && ms < this.aimedMs) this.#before += 1;
+    if (ms >= this.#beforeMs && ms < this.preparationStartMs) this.#before += 1;
     if (ms >= this.#undisturbedMs && ms < this.#undisturbedMs + rateMs) this.#duringFault += 1;
     if (ms >= this.#startedMs) this.#gap(ms);
     const healedMs = this.#healedMs;
@@ -196,7 +196,7 @@ class Throughput {
   }
 
   #recoveredCount(): number {
-    return Math.ceil(((recoveredShare * this.#before) / (this.aimedMs - this.#beforeMs)) * rateMs);
+    return Math.ceil(((recoveredShare * this.#before) / (this.preparationStartMs - this.#beforeMs)) * rateMs);
   }
 
   #addAfterHealing(ms: number, healedMs: number): void {

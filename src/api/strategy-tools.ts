@@ -1,0 +1,7 @@
+/** The exports for people who write a full strategy. See docs/full-strategy.md. */
+export { acquireWithRetry, retryPolicy, type Pause, type Try } from '../base/retry.js';
+export { Lease, letGo } from '../../strategies/shared/lease.js';
+export { evalSha, setIfAbsent, withSource } from '../../strategies/shared/scripts.js';
+export { ballot, call, callGroup, send, sendToAll, type Answer, type Tally } from '../../strategies/shared/send.js';
+export { Releases } from './earlier/helpers.js';
+export { compareAndDelete, compareAndExpire, script } from './earlier/scripts.js';
