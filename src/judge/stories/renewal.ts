@@ -13,12 +13,15 @@ import {
 } from './history.js';
 import { isValidAt, type Lease } from './lease.js';
 
-/** Renewal counts as stopped after this many ms without an attempt. Shorter gaps can be timeouts or retry delays. */
+/** If a lock sends no renewal for this many ms, its renewal has stopped. A shorter gap may be a retry delay. */
 const stoppedMs = 15_000;
 /** Time in ms that a command may take to reach the server. */
 const marginMs = 10;
 
-/** Returns when the lock of a job expired. Infinity if its key was removed before that, or if the time is unknown. */
+/**
+ * Returns the time at which a job's lock expired. Returns Infinity if the lock was deleted first or the time is
+ * unknown.
+ */
 function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }: Lease): number {
   const ends = lasts.map((last) => {
     const next = keys.find((one) => one.lock === call.lock && one.server === last?.server && one.atMs > last.atMs);
@@ -49,7 +52,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
   );
   const expiredMs = expiryOf(history, job, lease);
   const lostMs = Math.min(expiredMs, next?.enteredMs ?? Infinity);
-  // Losing the lease is not a bug if the job had finished, or if the lock had already thrown an error to its caller.
+  // Losing the lock is harmless after the job has finished. It is also allowed if the caller has already got an error.
   if (lostMs >= leftMs || (call.returnedMs <= lostMs && call.error !== null)) return null;
   if (facts.endsWithConnection === true && next !== undefined) {
     const isDisturbed = impairmentsOf(history, call.process, call.calledMs, lostMs).length > 0;
@@ -61,7 +64,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
   const sinceMs = isRenewed ? renewedMs - marginMs : Math.min(renewedMs, call.calledMs);
   const impairments = impairmentsOf(history, call.process, sinceMs - (isVirtual ? 0 : facts.leaseMs), lostMs);
   const requests = requestsOf(history, call.process, (isRenewed ? renewedMs : enteredMs) + 1, leftMs);
-  // Count the first error reply as part of the fault. For example, a script can be missing after a restart.
+  // The fault lasts at least until the first error reply. For example, Redis replies NOSCRIPT after a restart.
   const healthyMs =
     impairments.length === 0
       ? -Infinity
@@ -78,7 +81,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
       : undefined;
   if (impairments.length > 0) {
     const hadChance = lostMs === expiredMs && lostMs - healthyMs > 1.1 * everyMs + 2 * marginMs;
-    // Do not blame the lock if a request was lost, because the renewal may still be waiting for the reply.
+    // After a lost request, the lock may still be waiting for the reply. That does not count as a stopped renewal.
     const hasStopped =
       attempts.length === 0 &&
       leftMs > lostMs + stoppedMs &&

@@ -1,6 +1,7 @@
 /**
- * Searches for bugs in a lock by fault injection. It runs the base scenarios, then each single fault at each command,
- * then pairs of faults and random scenarios. A bug is reported only if it can be reproduced in fresh processes.
+ * Searches for bugs in a lock by fault injection. The search first runs a fixed set of base scenarios. It then repeats
+ * them with one fault, then with two faults, and finally runs random scenarios. A bug is reported only if fresh
+ * processes reproduce it.
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
@@ -39,11 +40,11 @@ export interface Runner {
 }
 
 export interface SearchOptions {
-  /** The fault categories to inject. Default: all that every lock should survive */
+  /** The fault categories to inject. Default: the faults that every lock should tolerate */
   readonly troubles?: readonly Trouble[];
   /** True to report only problems that the selected faults cause. Default: false */
   readonly isOnlyFaults?: boolean;
-  /** Number of test scenarios to run. Default: all single faults and a sample of the rest, up to the `work` limit */
+  /** Number of test scenarios to run. By default, the search decides, within the `work` limit. */
   readonly stories?: number;
   readonly pairs?: number | 'all';
   /** True for a quick search, which injects each fault only once per kind of command. Default: false */
@@ -51,9 +52,7 @@ export interface SearchOptions {
   /** Limit for the total cost of the search, roughly in Redis commands. Default: no limit */
   readonly work?: number;
   readonly seed?: number;
-  /**
-   * True if only the verdict is needed. The search stops at the first bug and mostly skips shrinking. Default: false
-   */
+  /** Stops the search at the first bug, and spends less time on minimising the failing scenario. Default: false */
   readonly isUnread?: boolean;
   /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
@@ -101,10 +100,7 @@ const mostUnproven = 8;
 
 export class Search {
   readonly #findings = new Map<LockFindingName, LockFinding>();
-  /**
-   * Counts the attempts to confirm each kind of finding. Attempts are limited, because shrinking a scenario can keep
-   * leading to a finding that is already known.
-   */
+  /** Number of attempts to confirm each kind of suspected bug. Used to limit these attempts. */
   readonly #suspicions = new Map<LockFindingName, number>();
   readonly #played: Record<string, number> = {};
   readonly #counts = {
@@ -120,7 +116,7 @@ export class Search {
   };
   readonly #kinds: readonly string[];
   readonly #plots: PlayedPlot[] = [];
-  /** Single-fault scenarios that the lock passed, each with the points at which a second fault can be injected. */
+  /** Scenarios with one fault that the lock passed. `steps` lists the points at which to inject a second fault. */
   readonly #firsts: { readonly candidate: Candidate; readonly steps: Outcome['steps'] }[] = [];
   readonly #random: Random;
   #allSingles = 0;
@@ -168,7 +164,7 @@ export class Search {
     const plots = plotsFor(facts).filter(
       ({ story, targets }) => runner.canPlay(story) && (targets.length > 0 || options.isOnlyFaults !== true),
     );
-    // Run only some base scenarios now. The rest are slow, and a short search must still get to inject faults.
+    // Postpone the slow base scenarios, so that even a short search has time to inject faults.
     const early =
       runner.time === 'real'
         ? Math.min(plots.length, Math.ceil((options.stories ?? Infinity) / 2))
@@ -246,7 +242,7 @@ export class Search {
     const candidates = plots.map((plot) => ({ ...plot, plot: plot.name }));
     return this.#play('plots', candidates, (plot, { names, steps }) => {
       const isCalm = plot.story.faults.length === 0 && plot.story.clients.every(({ end }) => end === undefined);
-      // A crash is acceptable if the job outlives its lease, because a lock may exit the process to stop such a job.
+      // A lock may exit the process to stop a job whose lease has expired. Such an exit is not a bug.
       const isWithinLease =
         this.runner.facts.renewal !== null || plot.story.clients.every(({ jobMs }) => jobMs < plot.story.ttlMs);
       if (names.includes('crashes') && isCalm && isWithinLease && plot.targets.length > 0) this.#crashesEarly = true;
@@ -306,8 +302,8 @@ export class Search {
         const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
         for (const name of [candidate.plot ?? [], kinds].flat()) this.#played[name] = (this.#played[name] ?? 0) + 1;
         onOutcome(candidate, outcome);
-        // If the user asked only about certain faults, ignore findings in the base scenarios. The first two scenarios
-        // still count, because they show whether the lock works at all.
+        // With `isOnlyFaults`, report only problems that the selected faults cause. The first two scenarios are an
+        // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const name of outcome.names) await this.#followUp(name, candidate.story, phase);
         if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, false)).story;
@@ -321,7 +317,7 @@ export class Search {
     const { runner, options } = this;
     const isRandom = phase === 'random';
     const suspicions = this.#suspicions.get(name) ?? 0;
-    // Never give up during the base scenarios. A bug may be flaky in many of them and reliable in a later one.
+    // Always try to confirm a bug in a base scenario. A bug that was flaky so far may be reproducible in this one.
     const hasGivenUp = phase !== 'plots' && this.#counts.unproven >= mostUnproven;
     if (this.#findings.has(name) || suspicions >= 3 || hasGivenUp) return;
     this.#suspicions.set(name, suspicions + 1);
@@ -355,7 +351,8 @@ export class Search {
   ): Promise<{ story: StoryPlan; name: LockFindingName }> {
     let shortest = { story, name };
     let work = 0;
-    // Real-time runs take seconds each, so only try removing faults. An unneeded fault could mislead the reader.
+    // A real-time run takes seconds, so shrink it only by removing faults. Irrelevant faults make the report
+    // misleading.
     const shorterThan = (one: StoryPlan): StoryPlan[] =>
       shorterStories(one).filter(({ faults }) => this.runner.time === 'virtual' || faults.length < one.faults.length);
     for (let rest = shorterThan(story); rest.length > 0 && work < shorteningWork;) {

@@ -11,7 +11,7 @@ const isFalse = ({ answers }: Request): boolean => /^\+(f|false|0|no row)\r/.tes
 const succeeds = (what: RegExp, request: Request): boolean =>
   does(what, request) && request.executedMs < Infinity && !hasFailed(request) && !isFalse(request);
 
-/** Returns the later requests on the same connection as `request` that the server has answered by `untilMs`. */
+/** Returns the requests that follow `request` on its connection. Includes only requests executed by `untilMs`. */
 function laterOnConnection({ requests }: History, request: Request, untilMs: number): readonly Request[] {
   return requests
     .slice(requests.indexOf(request) + 1)
@@ -37,14 +37,14 @@ export function holdsInSession(history: History, job: Job): boolean {
   return takes.some((take) => isStillHeld(history, take, job.enteredMs));
 }
 
-/** For a lock that is tied to a connection, returns when a fault may have broken that connection. Infinity if never. */
+/** Returns the earliest time at which a fault may have broken the lock holder's connection, or Infinity if none did. */
 export function connectionEndOf(history: History, { call, enteredMs, leftMs }: Job): number {
   const last = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1);
   const isAlone = !history.calls.some(
     (one) =>
       one !== call && one.process === call.process && one.calledMs <= enteredMs && one.returnedMs >= call.calledMs,
   );
-  // A failed acquire request is no excuse, because the client then knows that it does not hold the lock.
+  // If the acquire request itself failed, the client should not have started the job. Blame the lock, not the fault.
   if (isAlone && last !== undefined && hasFailed(last)) return Infinity;
   const troubles = impairmentsOf(history, call.process, call.calledMs, leftMs).filter(
     ({ kind, fromMs }) => kind !== 'pause' && fromMs >= call.calledMs,
@@ -53,8 +53,8 @@ export function connectionEndOf(history: History, { call, enteredMs, leftMs }: J
 }
 
 /**
- * Checks whether two clients held a PostgreSQL lock at once because they shared a session, or because the transaction
- * had already ended. Returns null if neither is the cause.
+ * Explains why two clients held the same PostgreSQL lock. Either they shared a session, or the transaction had already
+ * ended. Returns null for any other cause.
  */
 export function explainBySessions(
   history: History,

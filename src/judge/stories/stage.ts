@@ -9,7 +9,9 @@ export interface StoredKey {
   readonly expiresInMs: number | null;
 }
 
-/** Controls the clock, the client processes and the servers of a test. Processes count from 1, and servers from 0. */
+/**
+ * Controls the clock, the client processes and the servers of a test. Process numbers start at 1, server numbers at 0.
+ */
 export interface Stage {
   readonly isVirtual: boolean;
   nowMs(): number;
@@ -30,7 +32,7 @@ export interface Stage {
   /** Breaks all connections from a process to a server, and returns how many there were. */
   disconnect(process: number, server: number): number;
   forgetScripts(server: number): void;
-  /** Resets the uptime that a server reports, as if it started `ms` milliseconds from now. */
+  /** Makes a server report its uptime as if it restarted in `ms` milliseconds. */
   restarts?(server: number, ms: number): void;
   /** Injects faults into the servers themselves. Null in real time, because concurrent tests share the servers. */
   readonly servers: ServerFaults | null;
@@ -55,8 +57,8 @@ export interface StageListener {
   /** Called when a process opens a connection. Returns false if the connection must be refused. */
   connects(process: number, server: number): boolean;
   /**
-   * Called when a request reaches a server. In the result, `request.fate` says whether to drop, delay or refuse the
-   * request, and `forMs` is the length of the delay.
+   * Called when a request reaches a server. Decides whether to drop, delay or refuse the request. Returns the decision
+   * in `request.fate`, and the delay in `forMs`.
    */
   arrives(
     process: number,

@@ -24,7 +24,9 @@ export interface FaultPlan {
   /** Name of the fault, such as `pause-holder`. It is a key of `faultKinds`. */
   readonly kind: string;
   readonly process: number;
-  /** When to inject the fault: at the nth command or job start of the process, from 1. Zero means at startup. */
+  /**
+   * The step at which to inject the fault. Each command and each job start is one step. Step 0 is the process startup.
+   */
   readonly step: number;
   readonly forMs: number;
 }
@@ -35,8 +37,8 @@ export interface StoryPlan {
   readonly seed: number;
   readonly clients: readonly ClientPlan[];
   /**
-   * The process number of each rival. A rival is an extra client that requests the lock at risky moments: when a fault
-   * starts, or when the lock looks free although another client is still working.
+   * The processes that run a rival. A rival is an extra client that tries to get the lock at risky moments, for example
+   * when a fault starts.
    */
   readonly rivals: readonly number[];
   readonly faults: readonly FaultPlan[];
@@ -71,7 +73,7 @@ export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): 
 
 const mostClients = 20;
 
-/** Aliases for fault names. They are accepted because scenarios that users have saved may contain them. */
+/** Aliases for fault names, kept for compatibility with saved scenarios. */
 const otherNames = new Map<string | undefined, string>([
   ['die', 'crash-holder'],
   ['pause', 'pause-holder'],

@@ -60,7 +60,7 @@ function answerText(answer: string): string {
   return (first.startsWith('$') ? shortTokens(second) : first.slice(1)).slice(0, maxCommandLength);
 }
 
-/** Abbreviates long hex tokens to their first and last four characters. The end is kept because it may be a counter. */
+/** Shortens long hex tokens to the form "1a2b…3c4d". Keeps the last digits, because they may be a counter. */
 function shortTokens(text: string): string {
   return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{4})[\da-f-]{16,}([\da-f-]{4})/g, '$1…$2');
 }
@@ -193,7 +193,7 @@ function requestEvents(
   const { process, sender, executedMs, atMs, server } = request;
   const change = changes.get(request);
   const isCause = request === finding?.request;
-  // With several servers, each command repeats on all of them, so show only the request that caused the problem.
+  // With several servers, the client sends each command to all of them. Show only the request that caused the bug.
   const isSeveral = history.facts.servers > 1;
   if (isSeveral && !isCause) return [];
   const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
@@ -317,7 +317,7 @@ function conclusionOf({ name, clients: [first = 'Nobody', second], ms = 0 }: Fin
   }
 }
 
-/** Time in ms that the timeline drawing continues after the last event. */
+/** Padding after the last event in the timeline chart, in ms. */
 const shownAfterMs = 25;
 
 export function drawingOf(history: History, untilMs: number): Omit<Scene, 'steps'> {

@@ -9,10 +9,7 @@ const patterns = {
    * vary.
    */
   isSetup: /^(HELLO|CLIENT|INFO|AUTH|SELECT|SCRIPT|PING|QUIT|COMMAND)$/i,
-  /**
-   * Commands that the simulation handles in part itself, for example because they wait in real time or close the
-   * connection.
-   */
+  /** Commands that need special handling in the simulation. For example, WAIT would block in real time. */
   needsSimulation: /^(B[LRZ]|XREAD|WAIT|INFO|QUIT|SELECT|P?SUBSCRIBE|MULTI|EXEC|DISCARD)/i,
   /** Blocking commands, whose reply can come much later or never. */
   blocks: /^(B(LPOP|RPOP|LMOVE|RPOPLPUSH|LMPOP|ZPOPMIN|ZPOPMAX|ZMPOP)|XREAD(GROUP)?)$/i,
@@ -53,8 +50,8 @@ export function isGreeting(words: readonly string[]): boolean {
 }
 
 /**
- * Returns the index of a blocking command's timeout argument, and the unit of that argument in ms. Returns null if the
- * command does not block.
+ * Finds the timeout argument of a blocking command. Returns null if the command does not block. `at` is the argument's
+ * index. `unitMs` is 1000 if the timeout is in seconds, and 1 if it is in ms.
  */
 export function timeoutIn(words: readonly string[]): { readonly at: number; readonly unitMs: number } | null {
   if (!kindOf(words).blocks) return null;

@@ -8,7 +8,7 @@ type RangeMs = readonly [least: number, most: number];
 interface ServerFault {
   /** Index of the server. The index wraps around if there are fewer servers. */
   readonly server: number;
-  /** `restart-empty`: the server loses its data. */
+  /** The type of server failure. With `restart-empty`, the server also loses its data. */
   readonly kind: 'restart' | 'restart-empty' | 'freeze';
   readonly atMs: RangeMs;
   readonly forMs: RangeMs;
@@ -27,7 +27,7 @@ export interface Conditions {
   readonly clockRates?: readonly number[];
   readonly serverFaults?: readonly ServerFault[];
   readonly flushScriptsEveryMs?: RangeMs;
-  /** Pauses of a worker: their length, the time between them, and the probability of a pause after each command. */
+  /** Random pauses of a worker. `afterCommand` is the probability of a pause after each command. */
   readonly pauses?: { readonly lengthMs: RangeMs; readonly everyMs: RangeMs | null; readonly afterCommand: number };
   /** One worker dies when it gets the lock for the nth time. */
   readonly deathAtGrant?: number;
@@ -54,7 +54,7 @@ const shortLease = { duration: '1600ms', ttl: '200ms', wait: '500ms', retry: 'fu
 const calmWith = (options: RawOptions): { readonly options: RawOptions } => ({
   options: { ...calm.options, ...options },
 });
-/** Holders often try to work longer than their lease of 200 ms. */
+/** Clients hold the lock for up to 400 ms, so they often exceed the lease of 200 ms. */
 const overtime = { ...calm, ...calmWith(shortLease), holdMs: [0, 400] } as const;
 
 export const conditionSets = {
@@ -118,7 +118,7 @@ export const conditionSets = {
     delays: { slowShare: 0.01, slowMs: [40, 400] },
     pauses: { lengthMs: [20, 300], everyMs: [100, 600], afterCommand: 0 },
   },
-  /** Several faults at the same time, for contenders that share the connections of their worker. */
+  /** Combines several faults. The three clients in each worker share their connections. */
   sharedUnderFaults: {
     ...calm,
     name: 'sharedUnderFaults',
@@ -175,7 +175,7 @@ export function randomConditions(seed: number): Conditions {
       atMs: [0, 600] as const,
       forMs: [5, 300] as const,
     })),
-    // With late answers, a release can fail, and the lock stays until its TTL ends.
+    // Never combine script flushes with slow replies. Together they can make a release fail.
     ...(!hasLateAnswers && withChance(0.5) ? { flushScriptsEveryMs: [5, 100] as const } : {}),
     ...(hasPauses ? { pauses: { lengthMs: [5, 400] as const, everyMs: [20, 500] as const, afterCommand: 0.03 } } : {}),
   };

@@ -1,7 +1,4 @@
-/**
- * Adapts a built-in lock design or a published library to the interface of a user's own lock, so that it can be
- * simulated.
- */
+/** Wraps a built-in lock or a lock library in the `LockModule` interface, so that the simulator can run it. */
 import { noCancel } from '../../base/cancel.js';
 import { after, nowMs, sleep, wallClock } from '../../base/clock.js';
 import { loadStrategy } from '../../base/plugins.js';

@@ -2,7 +2,7 @@ import { LockbenchError, severeTroubles, type Trouble } from '../../contract/ind
 import { nearest } from '../../base/plugins.js';
 import { faultKinds, severeFaults } from '../stories/faults.js';
 
-/** Values of `--fault` that have a simulated fault with the same name. */
+/** Faults that have the same name in the `--fault` option and in the simulator. */
 const sameName = ['restart', 'pause-holder', 'crash-holder', 'cut-replies'];
 
 /** Maps other values of `--fault` to the most similar simulated fault. */
@@ -20,7 +20,7 @@ const troubleOfFault: Readonly<Record<string, Trouble>> = Object.fromEntries(
   ),
 );
 
-/** Returns whether a fault can be simulated and tests only the safety of a lock, not its availability. */
+/** Returns true for simulated faults that test a lock's safety. Returns false for faults that test its availability. */
 export function decidesSafety(fault: string): boolean {
   const { [fault]: trouble } = troubleOfFault;
   return trouble !== 'silent-server' && trouble !== 'cut-off' && severeTroubles.some((severe) => severe === trouble);

@@ -1,6 +1,6 @@
 /**
- * Emulates the Lua script cache of a Redis server, so that each simulation appears to start with an empty cache. The
- * real cache is kept, because flushing and recompiling the scripts takes as long as ten commands.
+ * Emulates the Lua script cache of a Redis server, so that each simulation starts with an empty cache. Flushing the
+ * real cache would be slow, because the server would have to compile the scripts again.
  */
 import { hashOf } from '../stories/recorder.js';
 import { kindOf } from './command-kinds.js';
@@ -9,7 +9,7 @@ import { kindOf } from './command-kinds.js';
 const unknownHash = '0'.repeat(40);
 
 export class KnownScripts {
-  /** Maps the source of each script that was sent to the real server to its hash. */
+  /** Hashes of the scripts that the real server has received, keyed by script source. */
   readonly #loaded = new Map<string, string>();
   /** The emulated script cache. Maps each hash to the source of its script. */
   readonly #known = new Map<string, string>();
@@ -38,7 +38,7 @@ export class KnownScripts {
     if (/^EXISTS$/i.test(first)) return words.map((word, at) => (at < 2 || this.#knows(word) ? word : unknownHash));
     if (!/^FLUSH$/i.test(first)) return words;
     this.forget();
-    // Replaces SCRIPT FLUSH with a command that also replies OK, but keeps the real script cache.
+    // Do not flush the real script cache. Send a harmless command that also replies OK.
     return ['SCRIPT', 'DEBUG', 'NO'];
   }
 

@@ -34,7 +34,7 @@ export interface SentCommand {
 /** The fault to apply to one request, such as losing or delaying it. */
 export interface Interference {
   readonly fate: Fate | null;
-  /** Time in ms for which a request, its answer or its connection is held. Default: 0 */
+  /** Duration of the fault in ms, for example how long a reply is delayed. Default: 0 */
   readonly forMs?: number;
   executed?(answers: readonly string[]): void;
 }
@@ -93,8 +93,8 @@ export class Network implements SocketNetwork {
   accepts: (process: SimProcess) => boolean = always;
   onCommand: (command: SentCommand) => void = nothing;
   /**
-   * Returns the client and the source line that send the current command. By default both are null, because finding
-   * them is slow.
+   * Hook that returns which client and which source line sent the current command. The lookup is slow, so the default
+   * hook skips it.
    */
   senderOf: () => Sender = () => unknownSender;
   readonly sockets = new Set<SimSocket>();
@@ -108,10 +108,7 @@ export class Network implements SocketNetwork {
     private readonly random: () => number,
   ) {}
 
-  /**
-   * Drops all references to the finished simulation. V8 keeps old Redis clients until its next full garbage collection,
-   * and would keep copying every object that they reference.
-   */
+  /** Clears all references to the finished simulation, so that the garbage collector can free it sooner. */
   close(): void {
     this.#changes.length = 0;
     this.sockets.clear();
@@ -254,7 +251,7 @@ export class Network implements SocketNetwork {
     execute();
   }
 
-  /** @param bytes The commands, encoded in the Redis protocol. Null if they are only a part of the original request. */
+  /** @param bytes The commands, encoded in the Redis protocol. Null if the original request was split. */
   #execute(socket: SimSocket, commands: Commands, bytes: string | null, interference: Interference): void {
     if (socket.isBroken || !this.sockets.has(socket) || commands.length === 0) return;
     const at = blockingAt(commands, socket.isInTransaction);
@@ -279,8 +276,8 @@ export class Network implements SocketNetwork {
   }
 
   /**
-   * Executes a blocking command, such as BLPOP. The real server gets no timeout, because a virtual timer ends the wait.
-   * @param later The commands that follow the blocking one in the same request.
+   * Executes a blocking command, such as BLPOP. Its timeout is simulated with a virtual timer.
+   * @param later The remaining commands of the same request.
    */
   #block(socket: SimSocket, words: readonly string[], later: Commands, interference: Interference): void {
     if (socket.isBroken) return;
@@ -318,8 +315,7 @@ export class Network implements SocketNetwork {
   }
 
   /**
-   * Simulates the effects of a command that involve real time or the connection, such as WAIT or QUIT. Returns the
-   * command to send to the real server.
+   * Simulates commands that cannot run unchanged, such as WAIT or QUIT. Returns the command to send to the real server.
    */
   #adapt(socket: SimSocket, words: readonly string[]): readonly string[] {
     const { time } = this;
@@ -336,7 +332,7 @@ export class Network implements SocketNetwork {
       case 'INFO':
         return ['ECHO', this.#info()];
       case 'QUIT':
-        // QUIT is not forwarded, because the real connection is reused. UNWATCH also replies OK.
+        // The real connection must stay open for reuse. Send UNWATCH instead of QUIT, because it also replies OK.
         time.schedule(0, null, () => socket.hangUp());
         return ['UNWATCH'];
       case 'WAIT':
@@ -370,7 +366,7 @@ export class Network implements SocketNetwork {
         this.#blocked.get(socket)?.(message);
         this.#blocked.delete(socket);
       }
-    // Checks again at the next key expiry, because clients with client-side caching must get an invalidation message.
+    // Run again when the next key expires. Redis then sends invalidation messages for client-side caching.
     const ms = this.server.nextExpiryInMs();
     if (this.#nextExpiry !== null) this.#nextExpiry.isCancelled = true;
     if (ms < Infinity)

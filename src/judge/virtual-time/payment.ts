@@ -33,7 +33,7 @@ const restartMs = 40;
 /** Downtime of a failed server. It is longer than the lease, so all locks expire before the server returns. */
 const awayMs = 1.1 * ttlMs;
 const leastRetryMs = 140;
-/** Time for which the timeline continues after its last event. */
+/** Padding after the last event in the timeline chart, in ms. */
 const afterMs = 60;
 const limitMs = 10_000;
 
@@ -72,10 +72,7 @@ export class Payment {
   #newestToken = -1n;
   #newestHolder: Worker | null = null;
   #hasPaused = false;
-  /**
-   * Number of workers that have not finished, plus servers that have not restarted. The scenario ends when it reaches
-   * 0.
-   */
+  /** Number of running workers plus number of servers that are down. The scenario ends when this count is 0. */
   #awaited = 2;
   #hasEnded = false;
 
@@ -103,7 +100,7 @@ export class Payment {
     for (const worker of this.#workers)
       time.schedule(0, worker.process, () => void this.#live(worker, beginMs[worker.lane]!));
     if (choice.server === 'none') return;
-    // Limits worker A to a bare majority of the servers. With the lock on all servers, losing one would do no harm.
+    // Let worker A reach only a minimal majority of the servers. One server failure is then enough to lose the lock.
     if (this.#servers.length > 1) time.schedule(connectedMs, null, () => this.#cut(this.#workers[0]!));
     time.schedule(hitMs, null, () => this.#hit(this.#servers[majorityOf(this.#servers.length) - 1]!));
   }
@@ -255,7 +252,7 @@ export class Payment {
     await this.setup.time.sleep(prepareMs);
     if (lane === 0 && this.setup.choice.worker === 'before-charge') {
       this.#pause(worker);
-      // The pause takes effect only at the next timer of the process, so this short sleep lasts for the whole pause.
+      // A pause only delays timers. This 1 ms sleep therefore returns when the pause ends.
       await this.setup.time.sleep(1);
       this.#tell(`${name} goes on, and does not notice how late it is`, 'trouble');
       await this.setup.time.sleep(1);

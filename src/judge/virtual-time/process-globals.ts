@@ -1,6 +1,6 @@
 /**
- * Gives each simulated process its own variables on `globalThis`. Variables that npm packages set stay shared, because
- * each package is loaded only once for all simulated processes.
+ * Gives each simulated process its own variables on `globalThis`. This applies only to the user's code. All simulated
+ * processes share the npm packages and their global variables.
  */
 import { isUserCode } from '../../base/user-code/user-code.js';
 import type { VirtualTime } from './virtual-time.js';
@@ -13,10 +13,7 @@ export class ProcessGlobals {
   readonly #variables = new Map<number, Map<string | symbol, unknown>>();
   readonly #original = Object.getPrototypeOf(globalThis) as object;
 
-  /**
-   * Installs a proxy as the prototype of `globalThis`. The proxy sees only names that `globalThis` itself does not
-   * define.
-   */
+  /** Intercepts access to new global variables by installing a proxy as the prototype of `globalThis`. */
   constructor(time: VirtualTime) {
     const own = (): Map<string | symbol, unknown> | undefined => this.#variables.get(time.current?.number ?? -1);
     const prototype = new Proxy(this.#original, {

@@ -1,7 +1,7 @@
 /**
- * Handles real asynchronous work that a lock starts during a simulation. Virtual time stops during short work, such as
- * an import or a hash, so that results do not depend on the speed of the machine. Independent work, such as a thread,
- * is rejected with an error.
+ * Handles real asynchronous work that a lock starts during a simulation. Virtual time stops during short tasks, such as
+ * an import, so that results do not depend on the speed of the machine. Starting a background task, such as a thread,
+ * throws an error.
  */
 import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
@@ -37,10 +37,7 @@ function countRequests(): number {
  */
 const listRequests = (process as unknown as { readonly _getActiveRequests?: () => unknown[] })._getActiveRequests;
 
-/**
- * Returns a function that tells whether any I/O request is pending. That function must be fast, because it runs after
- * every simulated event.
- */
+/** Returns a function that checks for pending I/O requests. The check runs after every event, so it must be fast. */
 function watchRequests(globals: Replacements): () => boolean {
   const ownPorts = process.getActiveResourcesInfo().filter((type) => type === 'MessagePort').length;
   let mayWait = true;

@@ -17,7 +17,7 @@ export interface Requests {
   readonly bytes: number;
 }
 
-/** Parses the integer in a Redis protocol line, such as ":42" or "$5", that begins at `start`. Faster than `Number`. */
+/** Parses the integer in the RESP line at offset `start`. For example, ":42" gives 42. Faster than `Number()`. */
 export function numberAt(buffer: string, start: number): number {
   const isNegative = buffer[start + 1] === '-';
   let number = 0;
@@ -76,7 +76,7 @@ export function endOfReply(buffer: string, start: number): number {
   return at;
 }
 
-/** Splits bytes into replies and pushes. A push is a message of RESP3 that answers no command. */
+/** Splits the server's output into individual replies and RESP3 push messages. */
 function partsOf(bytes: string): readonly string[] {
   const parts: string[] = [];
   for (let at = 0; at < bytes.length; at += parts.at(-1)!.length) {

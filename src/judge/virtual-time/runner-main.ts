@@ -31,7 +31,7 @@ export interface RunnerSetup {
   readonly strategy: StrategyPlan;
   readonly servers: readonly VirtualServer[];
   readonly strict: StrictRules;
-  /** The lock's behaviour as an earlier process detected it. Null if this process must detect it. */
+  /** Cached facts about the lock from an earlier child process. If null, this process detects them itself. */
   readonly known: Knowledge | null;
   /** Maximum number of client connections to each server. Default: `usualConnections` */
   readonly connections?: number;
@@ -49,8 +49,8 @@ export type RunnerAnswer =
   /** The field `clients` contains the version of each Redis client library that the lock uses. */
   | { readonly kind: 'opened'; readonly known: Knowledge; readonly clients: Readonly<Record<string, string>> }
   /**
-   * `isFull` is true if the child process must be replaced, for example because it uses too much memory. In that case,
-   * `outcomes` may lack the last test scenarios.
+   * If `isFull` is true, the child process must be replaced, for example because it uses too much memory. It may then
+   * have skipped some scenarios, so `outcomes` can be incomplete.
    */
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
   | { readonly kind: 'told'; readonly telling: Telling }
@@ -66,8 +66,8 @@ interface PackageFile {
 
 const clientFolder = /^.*[\\/]node_modules[\\/](ioredis|@redis[\\/]client)(?=[\\/])/;
 /**
- * Memory growth, in bytes, after which the child process is replaced. Node.js never frees the reloaded copies of the
- * lock's module.
+ * Restart the child process when its memory has grown by this many bytes. Node.js never frees imported modules, and the
+ * lock's module is imported many times.
  */
 const mostGrowth = 150e6;
 
@@ -85,7 +85,7 @@ async function open({ strategy, servers, strict, known, connections }: RunnerSet
     strategy,
     strict,
     servers: await Promise.all(servers.map((server) => ServerLink.open(server, connections))),
-    // The field `env` is set only if the file is a user's lock module, and not if it defines a complete lock design.
+    // Only a user's lock module has `env`. Every other lock is wrapped with `moduleOfDesign`.
     load: async () =>
       (file !== null && env !== undefined ? await loadLockModule(file, true) : null) ?? moduleOfDesign(strategy),
   });

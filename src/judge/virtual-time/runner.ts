@@ -42,12 +42,14 @@ export interface Knowledge extends Learned {
 }
 
 /**
- * Limits for the length of one simulation, in about the number of Redis commands. `waiting` replaces `usual` while
- * clients wait for a lock that nobody uses. `impatient` replaces `waiting` if the caller wants to cut such waits short.
+ * Maximum length of one simulation, measured roughly in Redis commands.
+ * - `usual`: the default limit.
+ * - `waiting`: the limit while clients wait and no job runs.
+ * - `impatient`: used instead of `waiting` if the option `isImpatient` is set.
  */
 const mostWork = { usual: 30_000, waiting: 80_000, impatient: 3_000 } as const;
 const eventsPerCommand = 3;
-/** Cost of loading the lock's module, expressed as the number of Redis commands that take the same time. */
+/** Loading the lock's module takes about as long as this many Redis commands. */
 const workOfLoading = 20;
 /** Number of event loop turns that a Redis client needs to open its connection. */
 const turnsBeforePause = 4;
@@ -63,10 +65,7 @@ interface Played {
 interface PlayOptions {
   readonly isTold?: boolean;
   readonly isImpatient?: boolean;
-  /**
-   * Set for trial runs that only detect how the lock behaves. Called before the run starts, with the object that
-   * controls it.
-   */
+  /** Marks the run as a probe, which only detects how the lock behaves. Called just before the run starts. */
   readonly onProbe?: (director: Director) => void;
 }
 
@@ -79,8 +78,8 @@ export class StoryRunner {
   #isStateful = false;
   #facts!: LockFacts;
   /**
-   * True if a simulation ended while a call to the lock was pending. The call may have left state in an npm package,
-   * and all simulations share the packages.
+   * True if a simulation ended during a call to the lock. That call may have left state in an npm package, which can
+   * affect later simulations.
    */
   #hasLeftovers = false;
 
@@ -173,7 +172,7 @@ export class StoryRunner {
     return again;
   }
 
-  /** The simulation and the module loader that the measurements of round trips, leaks and load use. */
+  /** Returns the setup for the round-trip, leak and load measurements. */
   get costSetup(): CostSetup {
     const forget = (isClean: boolean): void => {
       if (this.#isStateful || !isClean) this.#modules.clear();
@@ -202,8 +201,8 @@ export class StoryRunner {
     if (this.#isStateful) this.#modules.clear();
     let loads = 0;
     const load = async (process: SimProcess): Promise<LockModule> => {
-      // Only reloads of a stateful module count towards the work limit. Other modules are cached, so counting their
-      // loads would make the result depend on earlier scenarios.
+      // Count the loading cost only for stateful modules, which are always reloaded. For cached modules, the cost would
+      // depend on earlier scenarios.
       loads += Number(this.#isStateful);
       return this.#modules.get(process.number) ?? this.#load(process);
     };
@@ -214,8 +213,8 @@ export class StoryRunner {
     const isTooLong = (): boolean =>
       work() > limit &&
       (director.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
-    // Ends the scenario before a lock that leaks connections runs out of them. A lock that needs too many connections
-    // from the start gets an error instead.
+    // If the lock leaks connections, end the scenario before the connection limit is reached. A lock that reaches the
+    // limit in its first calls gets an error instead.
     const isFull = (): boolean =>
       director.history.calls.length > leakingCalls &&
       world.servers.some(({ sockets }) => sockets.size > usualConnections - 3);
@@ -237,8 +236,8 @@ export class StoryRunner {
   async #load(process: SimProcess): Promise<LockModule> {
     const { time, servers, globals } = this.#world;
     const hasSocket = (): boolean => servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
-    // Fires the module's timers immediately while it loads, until it opens a connection. Loading must take no virtual
-    // time, so that a cached module gives the same result.
+    // While the module loads, fire its timers immediately. Stop when it opens a connection. Loading must take no
+    // virtual time, so that cached and fresh modules give the same result.
     const hurry = (turn: number): TimedEvent =>
       time.schedule(0, null, () => {
         if (hasSocket() || turn > mostLoadingTurns) return;

@@ -1,18 +1,16 @@
-/**
- * Records a simulation as a timeline drawing: which client held the lock, which servers stored it, and what happened.
- */
+/** Records a simulation as a timeline chart. The chart has one row for each client and each server. */
 import type { Scene, SceneBar, SceneLane, SceneMark, SceneStep, SceneTone } from '../../contract/index.js';
 import type { Network } from './network.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** A bar in the timeline drawing whose start and end can still be changed. */
+/** A mutable `SceneBar`: one time span in the timeline chart. */
 export type OpenBar = { -readonly [Key in keyof SceneBar]: SceneBar[Key] };
 
 export class SceneRecorder {
   readonly #bars: OpenBar[] = [];
   readonly #marks: SceneMark[] = [];
   readonly #steps: SceneStep[] = [];
-  /** For each server, the timeline bar of the lock that it currently stores. */
+  /** For each server, the time span during which it stores the current lock. */
   readonly #stored = new Map<Network, OpenBar>();
 
   constructor(
@@ -22,7 +20,7 @@ export class SceneRecorder {
     private readonly lockKey: string | null,
   ) {}
 
-  /** Adds a bar to the timeline, from the current time to `untilMs`. The caller may change the returned bar. */
+  /** Adds a time span to the chart, from now until `untilMs`. The caller may modify the returned object. */
   begin(kind: SceneBar['kind'], lane: number, untilMs = Infinity, of = lane): OpenBar {
     const bar = { kind, lane, of, fromMs: this.time.nowMs, untilMs };
     this.#bars.push(bar);
@@ -38,8 +36,8 @@ export class SceneRecorder {
   }
 
   /**
-   * Reads the lock's expiry from a server, and updates that server's bar in the timeline.
-   * @param by The timeline row of the client that has just sent a command.
+   * Reads the lock's expiry time from a server, and updates the server's row in the chart.
+   * @param by Row index of the client that sent the last command.
    */
   look(server: Network, lane: number, by: number): void {
     const { nowMs } = this.time;
@@ -52,7 +50,7 @@ export class SceneRecorder {
     if (untilMs > nowMs) this.#stored.set(server, this.begin('stored', lane, untilMs, by));
   }
 
-  /** Returns how many servers currently store the lock for the client in the timeline row `lane`. */
+  /** Returns how many servers currently store a client's lock. `lane` is the client's row index in the chart. */
   countStoredBy(lane: number): number {
     return [...this.#stored.values()].filter(({ of, untilMs }) => of === lane && untilMs > this.time.nowMs).length;
   }

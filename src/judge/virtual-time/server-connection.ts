@@ -16,18 +16,18 @@ const chunk = Buffer.allocUnsafe(65_536);
 
 export class ServerConnection {
   /**
-   * The connection setup commands that the client has sent, such as `HELLO 3`. Null once the client has sent a command
-   * whose reply cannot be cached.
+   * The client's setup commands so far, such as `HELLO 3`. Used as a cache key for their replies. Becomes null after
+   * the first command that cannot be cached.
    */
   settings: string | null = '';
   /**
-   * True if lockbench may append its own queries to the client's requests. False once a command such as SELECT has
-   * changed the state of the connection.
+   * True while the connection is in its default state, for example before any SELECT. Only then may lockbench add its
+   * own queries to the client's requests.
    */
   isPlain = true;
   /** True if the client has enabled client-side caching (`CLIENT TRACKING`). */
   isTracking = false;
-  /** The commands since `MULTI`, including it. Null outside of a transaction. */
+  /** The commands of the open transaction, starting with `MULTI`. Null if no transaction is open. */
   transaction: Commands | null = null;
   /** The ID that the server returns for `CLIENT ID`. */
   readonly id: number;

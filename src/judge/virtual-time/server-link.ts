@@ -16,18 +16,18 @@ import type { VirtualServer } from './virtual-servers.js';
 const listKeys = `local found = redis.call('keys', '*')
 for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key end
 return found`;
-/** A key that lives longer than this counts as one that never expires. */
+/** A TTL of more than one year is treated as no expiry. */
 const yearMs = 365 * 86_400_000;
 export const usualConnections = 24;
 /**
- * Number of cached Lua scripts and handshake replies at which both caches are cleared. They can grow without limit if a
- * lock puts a unique token into each script or handshake.
+ * Size limit for the caches of Lua scripts and handshake replies. Without a limit, they would grow forever if every
+ * script contained a unique token.
  */
 const mostStored = 200;
 /** Fields of `INFO` that are the same in every run. */
 const fixedFields = /^((redis|valkey)_version|(redis|server)_mode|loading|role|maxmemory_policy|cluster_enabled):/;
 
-/** Returns whether a new connection always gets the same answer to a command. */
+/** Returns true if the reply to this command is the same on every new connection, and can therefore be cached. */
 function hasFixedAnswer([name = '', first = '']: readonly string[]): boolean {
   return /^(HELLO|PING|ECHO|COMMAND)$/i.test(name) || /^(CLIENT (SET|MAINT)|SCRIPT LOAD)/i.test(`${name} ${first}`);
 }
@@ -117,7 +117,7 @@ export class ServerLink {
 
   /** Sets the virtual time, in ms since 1970, at which the server executes the next commands. */
   setTime(epochMs: number): void {
-    // The time is rounded to microseconds, so that the server and `statesOf` agree on the millisecond.
+    // Round to microseconds. Otherwise the server and `statesOf` could compute different milliseconds.
     this.#epochMs = Math.round(epochMs * 1000) / 1000;
   }
 
@@ -129,7 +129,7 @@ export class ServerLink {
 
   #write(connection: ServerConnection, bytes: string): void {
     const before = this.#time.prepare(this.#epochMs);
-    // A subscribed or blocked connection cannot run the expiry script, so the control connection runs it instead.
+    // A subscribed or blocked connection cannot run the script that deletes expired keys. Use the control connection.
     const preparing = before !== '' && this.#listening.has(connection) ? this.control : connection;
     this.#contents = null;
     if (this.#hasOldKeys) preparing.defer(request('FLUSHALL'));
@@ -146,8 +146,8 @@ export class ServerLink {
   }
 
   /**
-   * Returns the time in ms until the next key may expire. Returns Infinity if no client uses client-side caching,
-   * because only such clients are notified of an expiry.
+   * Returns the time in ms until the next key may expire. Only client-side caching needs this time. Returns Infinity if
+   * no client has enabled it.
    */
   nextExpiryInMs(): number {
     if (![...this.#listening.keys()].some(({ isTracking }) => isTracking)) return Infinity;
@@ -165,8 +165,7 @@ export class ServerLink {
   }
 
   /**
-   * Sets the keys whose value and expiry are read along with each client command. This saves a round trip in
-   * `statesOf`.
+   * Sets the keys to watch. Their values and expiry times are fetched with every client command, to save a round trip.
    */
   watch(keys: readonly string[]): void {
     if (keys.join() === this.#watched.join()) return;
@@ -214,7 +213,7 @@ export class ServerLink {
     while (!this.#answersSoFar(connection).endsWith('+RESET\r\n'));
   }
 
-  /** Ends a blocking command, as its timeout does. */
+  /** Unblocks a connection as if its blocking command had timed out. */
   unblock(connection: ServerConnection): void {
     this.#ask('CLIENT', 'UNBLOCK', connection.id);
   }
@@ -265,7 +264,7 @@ export class ServerLink {
       // A blocking command that is sent with other commands is part of a transaction, where it does not block.
       else if (blocks && commands.length === 1 && !this.#listening.has(connection))
         this.#listening.set(connection, 'answer');
-      // Flushes the queued setup commands of all connections, because CLIENT LIST and CLIENT KILL must see their names.
+      // CLIENT LIST and CLIENT KILL need the names of all connections. Send the queued setup commands first.
       if (about === 'LIST' || about === 'KILL') for (const other of [...this.#used, ...this.spare]) other.write('');
       connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
@@ -279,7 +278,7 @@ export class ServerLink {
   }
 
   #answersSoFar(connection: ServerConnection): string {
-    // After two round trips on the control connection, the server has written all pending replies to other connections.
+    // Send two PINGs to make sure that the server has flushed its replies to all other connections.
     this.#ask('PING');
     this.#ask('PING');
     return this.#received(connection);

@@ -1,6 +1,6 @@
 /**
- * Pins a simulation process and its Redis servers to one CPU core. They never run at the same time, and waking another
- * core takes longer than executing a command. This is only an optimisation, so it is skipped if `taskset` is missing.
+ * Pins a simulation process and its Redis servers to one CPU core. These processes take turns, so sharing a core is
+ * faster than waking another one. This optimisation is skipped if `taskset` is missing.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -19,8 +19,8 @@ export function coresIn(list: string): readonly number[] {
 }
 
 /**
- * Returns a CPU core that no other simulation of this process uses. Prefers the core on which `pid` last ran, because
- * other programs may be using the remaining cores.
+ * Returns a CPU core that is not yet assigned to a simulation. Prefers the core on which process `pid` last ran,
+ * because the other cores may be busy.
  */
 function freeCore(pid: number): number | undefined {
   try {

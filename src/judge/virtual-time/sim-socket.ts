@@ -24,7 +24,7 @@ export interface SocketNetwork {
 
 type Chunk = Buffer | string;
 
-/** Returns a string with one character for each byte. Most commands are ASCII text, which already is such a string. */
+/** Converts a chunk to a latin1 string, with one character per byte. ASCII strings need no conversion. */
 function bytesOf(chunk: Chunk, encoding: BufferEncoding): string {
   if (typeof chunk !== 'string') return chunk.toString('latin1');
   const isAscii = (encoding === 'utf8' || encoding === 'latin1') && Buffer.byteLength(chunk) === chunk.length;
@@ -54,7 +54,7 @@ export class SimSocket extends Duplex {
   /** Requests that are queued behind a delayed or blocking request. Null if no request is delayed or blocking. */
   held: (() => void)[] | null = null;
   #connection: ServerConnection | null = null;
-  /** The server that this socket first used. It does not change after a failover to a replica. */
+  /** The server that this socket belongs to. It stays the same after a failover. */
   #link: ServerLink | null = null;
   #sentMs = 0;
   #answeredMs = 0;
@@ -103,7 +103,7 @@ export class SimSocket extends Duplex {
   }
 
   /**
-   * Closes the connection immediately. The client's handlers run as part of its simulated process, so a killed process
+   * Closes the connection immediately. Runs in the simulated process that owns the socket, so that a killed process
    * cannot reconnect.
    */
   abort(): void {
@@ -234,7 +234,7 @@ export class SimSocket extends Duplex {
   }
 
   override _read(): void {
-    // Data is pushed when it arrives.
+    // Nothing to do here. Replies are pushed into the stream as they arrive.
   }
 
   /** Parts that a client writes between `cork` and `uncork` arrive together. */
@@ -254,7 +254,7 @@ export class SimSocket extends Duplex {
     const sender = network.senderOf();
     this.#touch();
     this.#sentMs = Math.max(this.#sentMs, time.nowMs + network.delayMs());
-    // The delivery event has no owning process, so the request arrives even if its sender has died or disconnected.
+    // Schedule the delivery without an owner (null), so that the request arrives even if the sender is killed.
     if (this.isSilent) network.swallow(this, bytes);
     else
       time.scheduleAt(this.#sentMs, null, () => {
@@ -272,7 +272,7 @@ export class SimSocket extends Duplex {
     const { network } = this;
     const { time } = network;
     if (this.#idle !== null) this.#idle.timer.isCancelled = true;
-    // The server notices the end of the connection after all messages that were sent before.
+    // The server sees the disconnect only after it has received all pending requests.
     const noticedMs = Math.max(time.nowMs, this.#sentMs, network.silentUntilMs);
     time.scheduleAt(noticedMs + 0.1, null, () => this.#close());
     done(error);

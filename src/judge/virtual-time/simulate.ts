@@ -25,9 +25,7 @@ import { VirtualRunner } from './virtual-runner.js';
 
 export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'stories' | 'pairs' | 'seed' | 'isUnread'> {
   readonly strategy: StrategyPlan;
-  /**
-   * The fault categories that the user chose with `--fault`. Only failures that they cause are reported. Default: null
-   */
+  /** The fault categories from `--fault`. If set, failures with other causes are not reported. Default: null */
   readonly asked?: readonly Trouble[] | null;
   /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
@@ -58,7 +56,7 @@ function noteOf(leak: Leak): LockFinding {
   return { name: 'leak', isMistake: false, leak };
 }
 
-/** Default size of the search for bugs, in about the number of Redis commands. */
+/** Default budget for the bug search, measured roughly in Redis commands. */
 const usualWork = 150_000;
 
 export async function simulate(request: SimulationRequest): Promise<Simulated> {
@@ -152,7 +150,7 @@ function simulatedOf(
   return { simulation, test: test && costs ? { ...test, costs } : test };
 }
 
-/** Returns why the faults chosen with `--fault` could not have revealed a bug, or null if they could. */
+/** Checks that the faults chosen with `--fault` had an effect. Returns the reason if they had none, otherwise null. */
 function whyNoEffectIn(
   { strategy, asked, story }: SimulationRequest,
   { findings, coverage, stories }: SearchResult,
@@ -189,8 +187,7 @@ export function simulationOf(
 }
 
 /**
- * Throws if the lock cannot run in virtual time, or if a requested failover fault needs replicas that the lock does not
- * have.
+ * Throws if the lock cannot run in virtual time. Also throws if a failover is requested for a lock without replicas.
  */
 export function checkSimulation(strategy: StrategyPlan, asked: readonly Trouble[]): void {
   const { label, backend } = strategy;

@@ -11,7 +11,7 @@ export class Transactions {
   /** Caches which commands the server accepts inside a transaction, by command name and argument count. */
   readonly #accepted = new Set<string>();
 
-  /** @param tryOut Returns the server's reply to queueing a command in a transaction, without executing the command. */
+  /** @param tryOut Queues a command in a trial transaction, and returns the server's reply. Does not execute it. */
   constructor(private readonly tryOut: (words: readonly string[]) => string) {}
 
   /**

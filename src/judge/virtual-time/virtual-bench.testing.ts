@@ -1,6 +1,5 @@
 /**
- * Redis servers for tests in virtual time. The workers, clients, records and checks are those of any other benchmark, but
- * each run repeats exactly.
+ * Test helper that runs benchmarks in virtual time. It uses the normal benchmark code, but every run is deterministic.
  */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { loadBackend } from '../../backends/open-client.js';
@@ -26,8 +25,8 @@ export interface Outcome extends Recorded {
 }
 
 /**
- * Maps the name of each failed check to its first failing seed and its evidence. The extra name `settles` means that a
- * call such as `acquire` never returned.
+ * The failed checks by name, each with the first seed that failed. The special name `settles` means that a call such as
+ * `acquire` never returned.
  */
 export type Findings = ReadonlyMap<string, { readonly seed: number; readonly evidence: readonly Evidence[] }>;
 
@@ -71,7 +70,7 @@ export class VirtualBench {
     }
   }
 
-  /** Runs the same benchmark with the seeds from 1 to `seeds`. Stops early when the check `until` fails. */
+  /** Runs the benchmark once for each seed from 1 to `seeds`. Stops early if the check named in `until` fails. */
   async sweep(strategy: string, conditions: Conditions, seeds: number, until = ''): Promise<Findings> {
     const found = new Map<string, { readonly seed: number; readonly evidence: readonly Evidence[] }>();
     for (let seed = 1; seed <= seeds && !found.has(until); seed += 1) {
@@ -99,7 +98,7 @@ export class VirtualBench {
     const { topology } =
       catalogue.files.get(first!.name)?.strategy ?? catalogue.strategies.find(({ name }) => name === first!.name)!;
     const { nodes, ...others } = options;
-    // Locks that use only one server refuse the number of servers.
+    // Pass the option `nodes` only to quorum locks. Other locks reject it.
     const plan = resolvePlan(topology === 'quorum' ? { ...others, nodes } : others, catalogue, seed);
     const strategy = plan.strategies[0]!;
     await Promise.all([

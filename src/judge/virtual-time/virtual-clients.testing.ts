@@ -74,7 +74,9 @@ export class VirtualClients {
     return this.settled(new Promise((resolve) => void this.world.time.schedule(ms, null, resolve)));
   }
 
-  /** Sends a command to a server, and returns the last line of the answer. Empty if there is no such key. */
+  /**
+   * Sends a command to a server, and returns the last line of the reply. Returns '' for a nil reply or an empty array.
+   */
   ask(server: Network, ...words: readonly (string | number)[]): string {
     const last = server
       .call(...words)

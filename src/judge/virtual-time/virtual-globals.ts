@@ -14,11 +14,11 @@ import { installTimers } from './virtual-timers.js';
 import type { VirtualTime } from './virtual-time.js';
 
 /**
- * Base of the simulated process IDs. It is above Linux's maximum PID, so that a lock cannot signal a real process with
- * its own ID.
+ * Simulated process IDs start here, above the maximum PID of Linux. A signal sent to such an ID cannot hit a real
+ * process.
  */
 const firstPid = 5_000_000;
-/** Number of clock reads without a simulated event in between at which the code counts as stuck in a busy loop. */
+/** Limit for detecting a busy loop: the maximum number of clock reads during one simulated event. */
 const mostReadings = 500_000;
 const machineUptimeSeconds = 86_400;
 
@@ -35,8 +35,8 @@ export interface VirtualWorld {
   readonly time: VirtualTime;
   random(): number;
   /**
-   * A separate random generator for crypto bytes and UUIDs. Some packages fetch bytes for many tokens at once, and this
-   * must not shift the other random numbers of the simulation.
+   * Random generator for crypto bytes and UUIDs. It is separate from `random`, because some packages prefetch many
+   * bytes. That would change all later random numbers of the simulation.
    */
   tokenRandom(): number;
   /** Opens a connection. Throws if the address cannot be simulated. */

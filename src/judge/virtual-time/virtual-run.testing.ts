@@ -26,7 +26,7 @@ import { keysOn } from './network.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
 
-/** A path that cannot be created. Workers keep their records in memory if they cannot write them to a file. */
+/** An unwritable path. It forces the workers to keep their records in memory. */
 const nowhere = join(fileURLToPath(import.meta.url), 'records');
 
 export interface Planned {
@@ -43,7 +43,7 @@ interface GrantedToken {
 
 export interface Recorded {
   readonly history: History;
-  /** Like `history`, but with the fencing token of each grant in place of the protected data. */
+  /** A copy of `history` for checking the order of fencing tokens. Its data operations are replaced by the tokens. */
   readonly withTokens: History;
   /** All commands that the servers have received, with their times. */
   readonly commands: readonly string[];
@@ -228,7 +228,9 @@ export class VirtualRun {
     });
   }
 
-  /** Calls `run` repeatedly, with a random delay from `everyMs`. `run` returns extra ms for the next delay. */
+  /**
+   * Calls `run` repeatedly at random intervals in the range `everyMs`. Its return value is added to the next interval.
+   */
   #again(everyMs: readonly [number, number], run: () => number): void {
     this.#later(everyMs, () => {
       const ms = run();

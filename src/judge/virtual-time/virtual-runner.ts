@@ -23,8 +23,8 @@ import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
 
 /**
- * Real-time timeout for a request to the child process, in case the lock hangs. Ordinary simulations end earlier, at an
- * event limit that does not depend on the machine.
+ * Fallback timeout for requests to the child process, in case the lock hangs. Normally, a simulation ends much earlier,
+ * because its number of events is limited.
  */
 const limitMs = (): number => 180_000 + loadLimitMs();
 const storiesPerGroup = 25;
@@ -122,7 +122,7 @@ export class VirtualRunner implements Runner {
 
   /** Starts the servers and detects how the lock behaves. Throws if the lock does not work or cannot be simulated. */
   static async open(setup: VirtualSetup): Promise<VirtualRunner> {
-    // Replicas are started as independent servers, because the simulation replays the primary's writes on them itself.
+    // Start the replicas as standalone servers. Replication is simulated by replaying the primary's writes.
     const { nodes, replicas } = setup.strategy.topology;
     const runner = new VirtualRunner([], setup.signal, setup.strategy);
     try {
@@ -187,8 +187,8 @@ export class VirtualRunner implements Runner {
   }
 
   /**
-   * Simulates a workload. Returns the measurements, or an error message if the jobs did not finish. Uses a new child
-   * process, because a lock design's retry delay is fixed at startup.
+   * Simulates a workload. Returns the measurements, or an error message if the jobs did not finish. Starts a new child
+   * process, because the retry delay can only be set at startup.
    */
   async load(trial: LoadTrial): Promise<LoadFigures | string> {
     const retry = { kind: 'uniform', minMs: trial.retryMs / 2, maxMs: 1.5 * trial.retryMs, limit: null } as const;

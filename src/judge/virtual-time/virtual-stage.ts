@@ -29,7 +29,7 @@ export interface StageSetup {
   load(process: SimProcess): Promise<LockModule>;
 }
 
-/** After a failover, the old primary becomes a replica after this time in ms. */
+/** Time from a failover until the old primary rejoins as a replica. */
 const rejoinMs = 3_000;
 
 /** Name of the client whose code is running. */

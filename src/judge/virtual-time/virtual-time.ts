@@ -52,7 +52,7 @@ export class VirtualTime {
   latest: SimProcess | null = null;
   /** Number of simulated events that have run so far. */
   steps = 0;
-  /** Receives the callback of each `setImmediate`, and returns the function that runs in its place. Default: none */
+  /** Hook that wraps every `setImmediate` callback. Default: none */
   wrapImmediate: ((run: () => void) => () => void) | null = null;
   /** Hook that is called for each timer that simulated code creates. Default: none */
   onTimer: ((timer: WatchedTimer) => void) | null = null;
@@ -78,9 +78,10 @@ export class VirtualTime {
   }
 
   /**
-   * Wraps `find` so that its result carries over into `setImmediate` callbacks. If `find` returns null in such a
-   * callback, the wrapper returns the result from when the callback was scheduled. This is needed to find the source
-   * line of a node-redis command, because node-redis writes its commands in `setImmediate`.
+   * Wraps `find` so that it also works inside `setImmediate` callbacks. If `find` returns null there, the wrapper falls
+   * back to the value that `find` returned when `setImmediate` was called.
+   *
+   * This lets lockbench find the caller of a node-redis command. node-redis sends its commands from `setImmediate`.
    */
   throughImmediates<T>(find: () => T | null): () => T | null {
     let starter: T | null = null;
@@ -158,7 +159,7 @@ export class VirtualTime {
     return true;
   }
 
-  /** Returns the event that happens next. Removes cancelled events before it, and delays those of paused processes. */
+  /** Returns the next event to run. Drops cancelled events, and postpones the events of paused processes. */
   #next(): TimedEvent | undefined {
     for (;;) {
       const event = this.#events[0];
@@ -204,8 +205,7 @@ export class VirtualTime {
 }
 
 /**
- * Compares two events by time. Events that a pause has postponed keep their original order, so that replies are not
- * reordered.
+ * Orders events by time. Ties are broken by the originally scheduled time, so that a pause does not reorder replies.
  */
 function isBefore(one: TimedEvent, other: TimedEvent): boolean {
   return (one.atMs - other.atMs || one.dueMs - other.dueMs || one.order - other.order) < 0;

@@ -9,9 +9,9 @@ interface WaitOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Timers that were converted to a number, because `clearTimeout` accepts this number, too. */
+/** Timers by numeric ID. `clearTimeout` accepts such an ID instead of the timer object. */
 const numberedTimers = new Map<number, VirtualTimer>();
-/** Node runs a timer with a longer delay after 1 ms. */
+/** The maximum timer delay. Node.js replaces larger delays with 1 ms. */
 const longestDelayMs = 2 ** 31 - 1;
 
 class VirtualTimer implements WatchedTimer {
@@ -126,8 +126,8 @@ export function installTimers(globals: Replacements, time: VirtualTime): void {
       );
       return timer;
     };
-  // A `setImmediate` callback runs even if its simulated process is paused or killed. Some packages, such as bluebird,
-  // batch the callbacks of all simulated processes into one `setImmediate`.
+  // Run `setImmediate` callbacks even for paused or killed processes. Packages such as bluebird share one
+  // `setImmediate` between all simulated processes, so skipping it would block them all.
   const immediate = (fn: Callback, ...args: unknown[]): VirtualTimer => {
     checkCallback(fn);
     const { current } = time;
@@ -150,10 +150,7 @@ export function installTimers(globals: Replacements, time: VirtualTime): void {
       }, ms);
       signal?.addEventListener('abort', abort, { once: true });
     });
-  /**
-   * Implements `setInterval` of `node:timers/promises`. As in Node.js, ticks that a busy consumer misses are delivered
-   * immediately afterwards.
-   */
+  /** Implements `setInterval` of `node:timers/promises`. As in Node.js, ticks are queued while the consumer is busy. */
   async function* ticks(ms: number, value?: unknown, { signal }: WaitOptions = {}): AsyncGenerator {
     let missed = 0;
     let wake = (): void => {};

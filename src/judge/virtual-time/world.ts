@@ -28,7 +28,7 @@ const runCallbacks = (process as unknown as { readonly _tickCallback?: () => voi
 
 /** Maximum number of events to run during cleanup, because callbacks can keep scheduling new ones forever. */
 const mostAtEnd = 1_000;
-/** Number of event loop turns to poll for pending real I/O without sleeping. After that, each turn sleeps for 1 ms. */
+/** While waiting for real I/O, busy-poll for this many event loop turns. After that, sleep 1 ms between polls. */
 const busyTurns = 200;
 
 export class World {
@@ -135,8 +135,8 @@ export class World {
   async end(): Promise<void> {
     this.#hasEnded = true;
     for (const { sockets } of this.servers) for (const socket of sockets) socket.abort();
-    // Runs pending `setImmediate` callbacks. Some packages set a flag while one is pending, and would hang in the next
-    // simulation if it never ran.
+    // Run the pending `setImmediate` callbacks. Otherwise, some packages would still wait for their callback in the
+    // next simulation, and hang.
     let left = mostAtEnd;
     await this.#runEvents(() => !this.time.isAnyDue || (left -= 1) < 0);
     await this.#finishRealWork();

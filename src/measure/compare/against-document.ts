@@ -9,12 +9,12 @@ import type { OverallVerdict } from './document.js';
 import type { Metric } from './judge.js';
 
 export const againstFile = 'against.json';
-/** Value for `--accept` that allows a slowdown in the benchmark on real servers. */
+/** With `--accept real-time`, a slowdown in the benchmark on real servers does not fail the comparison. */
 export const realTimeName = 'real-time';
 
 /** The bugs found in one version of the lock, and its costs, such as round trips per acquire. */
 export interface Version {
-  /** Costs such as round trips and commands. Null if the lock cannot run in the simulator, which counts them. */
+  /** Costs such as round trips and commands. Null if the lock cannot be simulated. */
   readonly costs: Costs | null;
   /** Names of the bugs that were found, except those that the user has accepted. */
   readonly mistakes: readonly string[];
@@ -39,7 +39,7 @@ export interface ExactPart {
 export interface RealTimePart {
   readonly keys: 'free' | 'contended';
   readonly verdict: OverallVerdict;
-  /** The reason why the comparison is invalid. Empty if it is valid, even if noise made the result inconclusive. */
+  /** The reason why the comparison is invalid. Empty for a valid comparison. */
   readonly why: string;
   readonly metrics: readonly Metric[];
   /** How often two clients held the lock at the same time. */
@@ -66,10 +66,7 @@ export interface AgainstDocument {
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
   readonly exact: ExactPart;
-  /**
-   * Benchmarks on real servers. Empty with `--budget 0`, or if the comparison of bugs and costs already gave the
-   * answer.
-   */
+  /** Results of the benchmarks on real servers. Empty if the benchmarks were skipped, for example with `--budget 0`. */
   readonly realTime: readonly RealTimePart[];
 }
 
@@ -85,8 +82,8 @@ export function lostCostsOf({ costs }: ExactPart): readonly CostChange[] {
 }
 
 /**
- * Returns whether only the new version violated mutual exclusion in the benchmark. Returns false if both versions share
- * a known bug, because that bug may be the cause.
+ * Returns true if the new version violated mutual exclusion in the benchmark and the old version did not. Returns false
+ * if both versions have the same known bug, which may explain the violation.
  */
 export function hasNewViolation({ exact, realTime }: Judged): boolean {
   const isNew = ({ violations }: RealTimePart): boolean => violations.candidate > 0 && violations.baseline === 0;

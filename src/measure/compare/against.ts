@@ -64,7 +64,8 @@ export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions)
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
   const judged = { exact, realTime, accepted, inconclusiveFails };
-  // Skip the benchmark if a cost got worse, even if the user accepted that. It would report the same slowdown again.
+  // Skip the benchmark if the simulation has already found a slowdown, even an accepted one. The benchmark would report
+  // that slowdown again.
   const isOpen = exitCodeAgainst(judged) === exitCodes.ok && exact.costs.every(({ verdict }) => verdict !== 'worse');
   for (const part of isOpen && exact.baseline !== null ? plan.realTime : [])
     if (!signal.aborted) realTime.push(await realTimePart(part, { ...options, out: store.where }));
@@ -109,8 +110,8 @@ async function exactPart(
   const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
   const mistakes = now.findings.filter(({ isMistake }) => isMistake);
   const oldMistakes: LockFinding[] = [];
-  // The search tries only a sample of test scenarios, so it can miss a bug in the old version. Replay the failing
-  // scenario there before calling the bug new.
+  // The search may have missed the bug in the old version. Before reporting the bug as new, replay the failing scenario
+  // on the old version.
   const isInStory = async ({ story }: LockFinding): Promise<boolean> =>
     before?.costs !== undefined && now.costs !== undefined && hasMistakeIn(baseline!, story!, signal);
   for (const mistake of mistakes) if (isKnown(mistake) || (await isInStory(mistake))) oldMistakes.push(mistake);

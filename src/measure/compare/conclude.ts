@@ -99,8 +99,8 @@ function disturbanceIn(
 }
 
 /**
- * Discards the mutual exclusion violations, and marks the affected lock as unchecked. Used if an outside event, such as
- * a clock jump, may have caused them.
+ * Discards the mutual exclusion violations, and marks each lock that had any as unchecked. Use this when the violations
+ * may be false alarms, for example after a clock jump.
  */
 function withoutViolations({ baseline, candidate, comparable }: OperationCounts): OperationCounts {
   const unchecked = (side: SideCounts): SideCounts =>

@@ -15,8 +15,8 @@ export interface CostChange {
 }
 
 /**
- * Minimum change for each cost. The larger value must be at least `times` times the smaller one, and at least `by`
- * higher.
+ * Thresholds for reporting a changed cost. `times` is the minimum ratio, and `by` is the minimum absolute difference. A
+ * change must reach both.
  */
 const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly by: number }>> = {
   'cost.roundTrips': { times: 1, by: 0.5 },
@@ -34,8 +34,8 @@ const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly
 };
 
 /**
- * Two means must differ by at least this many standard errors. With 8 random seeds, that happens by chance once in
- * 60,000 comparisons.
+ * A difference between two means is significant from this many standard errors. With 8 random seeds, the false positive
+ * rate is 1 in 60,000.
  */
 const leastErrors = 6;
 

@@ -17,7 +17,7 @@ export interface Confirmation {
   /** Metrics in which the candidate was worse than the baseline in the first measurement. */
   readonly alarmed: readonly MetricName[];
   readonly confirmed: boolean;
-  /** Number of times that the second measurement started new workers. */
+  /** Number of worker sets that the confirmation run used. Each set consists of newly started workers. */
   readonly generations: number;
   readonly metrics: readonly Metric[];
 }
@@ -59,10 +59,7 @@ export interface Ending {
   readonly inconclusiveFails: boolean;
 }
 
-/**
- * Returns the exit code of a comparison. Errors of the baseline are ignored, because the candidate may be the version
- * that corrects them.
- */
+/** Returns the exit code of a comparison. Bugs in the baseline are ignored, because the candidate may fix them. */
 export function exitCodeOf({ verdict, candidateViolations, interrupted, inconclusiveFails }: Ending): number {
   if (interrupted !== null) return interrupted;
   if (candidateViolations > 0) return exitCodes.violation;

@@ -6,8 +6,8 @@ import type { WindowResult } from '../run/window.js';
 
 export interface SideCounts {
   /**
-   * Number of acquired locks that were checked for a second holder. 0 if each client uses its own lock. Also 0 if an
-   * outside event, such as a clock jump, may have caused a second holder.
+   * Number of lock acquisitions that were checked for mutual exclusion. It is 0 if clients do not share locks. It is
+   * also 0 if the check was unreliable, for example after a clock jump.
    */
   readonly checked: number;
   readonly grants: number;
@@ -28,8 +28,8 @@ export interface OperationCounts {
   readonly baseline: SideCounts;
   readonly candidate: SideCounts;
   /**
-   * Whether the numbers of commands of baseline and candidate can be compared. False if clients share locks, because
-   * retries then add a random number of commands.
+   * True if the command counts of baseline and candidate are comparable. If clients share locks, retries make these
+   * counts random.
    */
   readonly comparable: boolean;
 }

@@ -177,8 +177,8 @@ async function onServers(
 }
 
 /**
- * Throws if the baseline and the candidate need different types of servers. All external servers of the user have the
- * same type, so only one of the two locks could use them.
+ * Throws if the baseline and the candidate need different server topologies. With `--redis`, both locks must use the
+ * same servers.
  */
 function refuseDifferentTopologies({ baseline, candidate }: ComparePlan): void {
   const topologies = [baseline.topology, candidate.topology] as const;

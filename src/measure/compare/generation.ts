@@ -42,7 +42,7 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
       }
       const results = { [first.side]: first.result, [side]: result } as Record<Side, WindowResult>;
       const pair: WindowPair = { first: first.side, ...results };
-      // Discard both measurements if the machine paused during one of them, because only that lock would look slower.
+      // Discard the pair if the machine stalled during either measurement. The stall would make one lock look slower.
       if (!isDisturbed && !first.isDisturbed) pairs.push(pair);
       first = null;
       onPair(pair);
@@ -70,8 +70,8 @@ function totalsOf(waits: readonly Float64Array[], cycles: readonly Float64Array[
 }
 
 /**
- * Latencies of one lock, over all measurements with one set of workers. A cycle is an acquire and its release. A
- * latency is null if there are too few samples.
+ * Latency percentiles of one lock, measured with one set of workers. "Cycle" means acquire plus release. A percentile
+ * is null if there are too few samples.
  */
 export interface Totals {
   readonly cycles: number;

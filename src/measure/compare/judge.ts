@@ -1,6 +1,7 @@
 /**
- * Calculates how much slower or faster the candidate is than the baseline. Throughput and median latency are compared
- * for each pair of short measurements. The p99 needs more data, so many measurements are combined.
+ * Calculates how much slower or faster the candidate is than the baseline. The two locks are measured in turns, in
+ * short intervals. Throughput and median latency are compared interval by interval. The p99 latency needs more samples,
+ * so it is calculated over many intervals.
  */
 import { seededRandom } from '../../base/random.js';
 import { clusteredBootstrap, type Interval, median } from '../../base/statistics.js';
@@ -17,14 +18,15 @@ export interface Metric {
   readonly name: MetricName;
   readonly unit: 'hz' | 'us';
   /**
-   * Whether this metric decides the verdict of the comparison. False for the time of acquire plus release, because
-   * judging the acquire time twice would cause more false alarms.
+   * Whether this metric affects the verdict. The `cycle` metrics do not, because they include the acquire time, which
+   * is already judged.
    */
   readonly gated: boolean;
   /** Median of all measurements of the baseline. Null if there is no value. */
   readonly baseline: number | null;
   /**
-   * The baseline value with `change` applied. If either of them is null, the median of the candidate's measurements.
+   * The candidate's value, calculated as `baseline * (1 + change.estimate)`. Falls back to the measured median if
+   * `baseline` or `change` is null.
    */
   readonly candidate: number | null;
   /**
@@ -47,7 +49,7 @@ type Figure = (window: WindowResult) => number | null;
 const perWindow: Readonly<
   Record<Exclude<MetricName, 'acquireP99' | 'cycleP99'>, { figure: Figure; better: Better; gated: boolean }>
 > = {
-  // If no lock was granted, count half a lock, because the logarithm of 0 is not defined.
+  // Count at least 0.5 acquisitions per interval, to avoid taking the logarithm of 0.
   throughput: {
     figure: ({ locks, windowMs }) => (Math.max(0.5, locks) * 1000) / windowMs,
     better: 'higher',
@@ -91,8 +93,7 @@ function judgeWindows(
   );
   const typical = (side: Side): number | null => {
     const windows = windowsOf(generations, side);
-    // Report no throughput if at least half of the intervals had no acquire, because their values are only
-    // placeholders.
+    // The median throughput is meaningless if half of the intervals or more had no successful acquire.
     const isMostlyEmpty =
       name === 'throughput' && 2 * windows.filter(({ locks }) => locks === 0).length >= windows.length;
     return isMostlyEmpty ? null : medianOf(windows.flatMap((window) => figure(window) ?? []));
@@ -131,8 +132,8 @@ function metric(
   const { baseline, candidate } = given;
   return {
     ...given,
-    // Derive the candidate's value from the paired measurements. Its own median could contradict the reported change,
-    // because the speed of the machine varies over time.
+    // Calculate the candidate's value from the baseline and the change, so that all three agree. The measured median
+    // could disagree, because the speed of the machine varies.
     candidate: baseline === null || candidate === null ? candidate : baseline * Math.exp(estimate),
     change: { estimate: ratioOf(estimate), low: ratioOf(low), high: ratioOf(high) },
     verdict: changeVerdict(interval, floor, better),
@@ -179,8 +180,8 @@ export function changeVerdict({ estimate, low, high }: Interval, floor: number, 
 }
 
 /**
- * Multiply half the width of a 95 % confidence interval by this factor to get the smallest change that a comparison
- * finds in 80 % of all cases. Formula: (1.96 + 0.84) / 1.96
+ * Converts the half-width of a 95 % confidence interval to the minimum detectable effect at 80 % statistical power.
+ * Formula: (1.96 + 0.84) / 1.96
  */
 const powerFactor = 1.43;
 

@@ -2,8 +2,8 @@ import { expect } from 'vitest';
 import type { CompareDocument } from './document.js';
 
 /**
- * Returns why other programs on the machine made a comparison invalid, or null if it is valid. Fails the test if it is
- * invalid for any other reason.
+ * Returns null for a valid comparison. If machine noise made it invalid, returns the reasons. Any other reason fails
+ * the test.
  */
 export function whyDisturbed({ verdict, invalid, noise, exitCode }: CompareDocument): string | null {
   if (verdict !== 'invalid') return null;

@@ -23,8 +23,8 @@ export interface Noise {
  */
 const stealLimit = 0.1;
 /**
- * Processes may wait for a free CPU core for at most 98 % of the time. This limit is high, because waiting makes the
- * result less exact, but not wrong.
+ * Maximum CPU pressure: the share of time in which processes wait for a CPU core. The limit is high, because this
+ * waiting adds noise but no bias.
  */
 const pressureLimit = 0.98;
 /**

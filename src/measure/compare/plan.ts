@@ -28,7 +28,7 @@ export interface ComparePlan extends Pick<Plan, CommonSettings | ServerSettings>
 
 export interface MeasurementSchedule {
   readonly generations: number;
-  /** Number of measurement intervals per lock for each set of workers. Stored files call these intervals slices. */
+  /** Number of measurement intervals ("slices") that each set of workers runs for each lock. */
   readonly slices: number;
   readonly sliceMs: number;
   readonly warmupMs: number;
@@ -36,9 +36,7 @@ export interface MeasurementSchedule {
 
 const usualGenerations = 10;
 const usualWindows = 20;
-/**
- * Number of measurement intervals per lock and set of workers if the time budget is short. A very short one gets fewer.
- */
+/** Preferred minimum number of measurement intervals. Only a very short time budget results in fewer. */
 const fewWindows = 10;
 const mostGenerations = 400;
 const usualWindowMs = 150;
@@ -55,10 +53,7 @@ export function contended({ keys, contenders }: Pick<ComparePlan, 'keys' | 'cont
   return keys !== null && contenders > 1;
 }
 
-/**
- * Returns the longest delay that the settings allow, in ms: either the retry delay, or the hold time plus the pause
- * between two operations.
- */
+/** Returns the longest time in ms that a client may sleep, either before a retry or during one job and its pause. */
 export function longestEventMs(plan: ComparePlan): number {
   const retryMs = contended(plan) ? Math.max(...sides.map((side) => longestRetryMs(plan[side].retry, plan.waitMs))) : 0;
   return Math.max(retryMs, plan.holdMs + plan.thinkMs);
@@ -102,8 +97,8 @@ export function designFor(budgetMs: number, longestMs: number): MeasurementSched
 }
 
 /**
- * Returns the schedule of the second measurement, which confirms a suspected regression. It is half as long as the
- * first one, but never too short for a confidence interval.
+ * Returns the schedule for confirming a suspected regression. The confirmation uses half as many sets of workers, but
+ * at least `minClusters`.
  */
 export function confirmingDesign(design: MeasurementSchedule): MeasurementSchedule {
   return { ...design, generations: Math.max(minClusters, Math.ceil(design.generations / 2)) };

@@ -22,7 +22,7 @@ const receiveS = 1;
 const clockSamples = 16;
 
 export interface ClockReading {
-  /** Time of the server minus the monotonic time of this machine, in ns. */
+  /** Clock offset in ns: the server's time minus this machine's monotonic time. */
   readonly aheadNs: number;
   /** Shortest round trip to the server. The error of `aheadNs` is at most half of it. */
   readonly roundTripNs: number;
@@ -62,7 +62,7 @@ export class Coordinator {
     private readonly sender: Redis,
     /** Connection for the blocking command that waits for messages. */
     private readonly receiver: Redis,
-    /** Connection with a pub/sub subscription, by which other machines detect that this process is alive. */
+    /** Pub/Sub connection. Its subscription shows other machines that this process is alive. */
     private readonly listener: Redis,
   ) {
     this.lost = Promise.race(
@@ -120,7 +120,7 @@ export class Coordinator {
   }
 
   /**
-   * Subscribes to a channel to show other machines that this process is alive. Redis drops the subscription when it
+   * Subscribes to a channel to show other machines that this process is alive. The subscription ends when this process
    * exits.
    */
   async announce(name: string): Promise<void> {
@@ -149,8 +149,7 @@ export class Coordinator {
   }
 
   /**
-   * Throws if the coordinating Redis server is also a server under test, because its messages would distort the
-   * results.
+   * Throws if the coordination server is also a server under test. The coordination traffic would distort the results.
    */
   async refuseIfTested(tested: readonly NodeEndpoint[]): Promise<void> {
     const ownId = await this.sender.info('server').then(runIdIn, () => null);
@@ -181,7 +180,7 @@ function openConnection({ host, port, tls, username, password }: NodeEndpoint): 
     connectTimeout: connectTimeoutMs,
     retryStrategy: () => null,
   });
-  // Ignores the event, because `connect` and the event `end` report the same error.
+  // Ignore 'error' events. `connect()` and the 'end' event already report connection failures.
   redis.on('error', () => {});
   return redis;
 }

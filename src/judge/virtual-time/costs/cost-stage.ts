@@ -15,7 +15,7 @@ export interface CostSetup {
   /** Loads the lock's module for a simulated process. */
   load(process: SimProcess): Promise<LockModule>;
   /**
-   * Discards cached copies of the lock's module that may contain leftover state.
+   * Clears the cache of lock modules if they may contain state from the last simulation.
    * @param isClean True if all calls to the lock have returned.
    */
   forget(isClean: boolean): void;
@@ -25,8 +25,7 @@ export interface Client {
   readonly process: SimProcess;
   readonly lock: ModuleLock;
   /**
-   * Random generator for lockbench's own delays. It is separate, so that the lock's calls to `Math.random()` do not
-   * affect them.
+   * Random generator for lockbench's own delays. The lock under test uses a different one, so it cannot affect them.
    */
   readonly random: Random;
 }
@@ -179,8 +178,7 @@ export class CostStage {
         }),
       );
       if (times.enteredMs < Infinity) return { ...times, returnedMs: this.nowMs };
-      // Retries less often if the lock stays held after its job, because the wait would otherwise take thousands of
-      // attempts.
+      // Some locks stay held long after the job ends. Use a longer retry delay for them, to avoid thousands of retries.
       await this.sleep((0.5 + random()) * Math.max(pauseMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
     }
   }

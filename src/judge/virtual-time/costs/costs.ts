@@ -10,10 +10,7 @@ import { findLeaks } from './leaks.js';
 
 type Values = Partial<Record<CostName, number>>;
 
-/**
- * The workload for measuring a contended lock. Each client pauses between jobs for a random time with the mean
- * `thinkMs`.
- */
+/** The workload for measuring a contended lock. `thinkMs` is a client's mean pause between two jobs. */
 export const contention = { clients: 8, holdMs: 10, thinkMs: 120, jobsOfClient: 25 } as const;
 const seeds = 8;
 const mostEvents = 150_000;
@@ -27,8 +24,8 @@ export async function measureCosts(setup: CostSetup): Promise<Costs> {
   const values: Partial<Record<CostName, number[]>> = {};
   let whyMissing: string | null = null;
   /**
-   * Runs a scenario once per random seed, and collects its measurements. Returns the first result, or null if a run
-   * fails.
+   * Runs a scenario once per random seed, and collects the measurements. Returns the result for the first seed. Returns
+   * null if any run fails.
    */
   const measure = async <T extends { readonly values: Values }>(
     jitterMs: number,
@@ -130,8 +127,8 @@ async function contended(stage: CostStage): Promise<{ values: Values }> {
     const { leftMs } = jobs[at]!;
     return jobs.slice(at + 1).some(({ askedMs }) => askedMs < leftMs) ? Math.max(0, enteredMs - leftMs) : [];
   });
-  // A job counts as overtaking only if a client that is still waiting requested the lock more than two round trips
-  // earlier.
+  // A job overtakes if it gets the lock before a client that asked earlier. Ignore differences of up to two round
+  // trips.
   const overtakes = ({ askedMs }: JobTimes, at: number): boolean =>
     jobs.slice(at + 1).some((later) => later.askedMs < askedMs - 2 * roundTripMs);
   return {
@@ -159,8 +156,8 @@ async function longWait(stage: CostStage): Promise<{ values: Values; retry: Cost
   const times = roundTripsOf(sent);
   const gaps = times.slice(1).map((atMs, at) => atMs - times[at]! - roundTripMs);
   const long = gaps.filter((ms) => ms > 0.1);
-  // Estimates the retry delay: 0 for a busy loop, null if the client does not poll. A few commands without a pause are
-  // not a busy loop, because a client that waits for a notification also starts that way.
+  // Estimates the retry delay: 0 for a busy loop, null if the client does not poll. A busy loop needs at least 20
+  // retries, because a client that uses notifications also sends a few commands in a row.
   const ms = long.length > 0 && gaps.length < 20 * long.length ? median(long) : gaps.length >= 20 ? 0 : null;
   const origin = (ms === 0 ? null : usualOrigin(pauses)) ?? usualOrigin(sent.slice(-100).map((one) => one.origin));
   return {

@@ -1,4 +1,4 @@
-/** Finds connections, listeners, timers and data in Redis that grow with the number of jobs. */
+/** Detects resource leaks in a lock: connections, event listeners, timers and Redis data. */
 import { getEventListeners, type EventEmitter } from 'node:events';
 import type { Leak, Origin } from '../../../contract/index.js';
 import { numberAt } from '../resp.js';
@@ -16,14 +16,14 @@ const idleMs = 65_000;
 const jobsOfRound = 2;
 const rounds = { quick: 5, long: 125 } as const;
 /**
- * Connection count above which the leak test checks for a leak early, before the simulated server runs out of
- * connections. Two clients never need this many.
+ * Above this many connections, the leak test checks for a leak early. Otherwise the server could run out of
+ * connections. The two test clients never need this many.
  */
 const mostConnections = 18;
 
 /**
- * Lua script that counts the long-lived keys if its argument is 'keys'. Otherwise it counts their elements, except the
- * first of each key.
+ * Lua script that measures the long-lived data in Redis. With the argument 'keys', it returns the number of keys.
+ * Otherwise it returns the number of extra elements: a list of 5 items counts as 4.
  */
 const countData = `local lengths = { list = 'llen', set = 'scard', zset = 'zcard', hash = 'hlen', stream = 'xlen' }
 local keys, entries = 0, 0
@@ -45,7 +45,7 @@ export async function findLeaks(setup: CostSetup, isThorough: boolean): Promise<
   const quick = await leaksAfter(setup, rounds.quick, 20_000);
   if (typeof quick === 'string' || (quick.length === 0 && !isThorough)) return quick;
   const long = await leaksAfter(setup, rounds.long, 150_000);
-  // Falls back to the short test's result, because leaked interval timers can exhaust the event limit of the long test.
+  // If the long test did not finish, use the result of the short test. Leaked interval timers can cause this.
   return typeof long === 'string' ? quick : long;
 }
 
@@ -137,8 +137,8 @@ class Census {
   }
 
   /**
-   * Adds up the listeners that each event emitter has gained since the previous count. New emitters are skipped,
-   * because they may be short-lived, such as closed connections.
+   * Counts the listeners that were added since the previous call. Skips event emitters that it sees for the first time,
+   * because they may be short-lived.
    */
   #countListeners(): void {
     for (const [target, listened] of this.#targets) {

@@ -1,7 +1,7 @@
 /**
- * Makes an unmodified Redis server follow virtual time. Each expiry is stored far in the future, so the server never
- * expires a key itself. Instead, a cleanup script (the sweep) deletes keys that have expired in virtual time. Commands
- * that set or read times run through Lua code that converts those times.
+ * Makes an unmodified Redis server follow virtual time. Lua wrappers move every expiry time far into the future, so the
+ * server never expires a key itself. Instead, a cleanup script (the sweep) deletes each key when it expires in virtual
+ * time.
  */
 import { numberAt, request } from '../resp.js';
 import { commandScript, farMs, sweepScript, timedLibrary, timedScript } from './lua.js';
@@ -15,10 +15,7 @@ const allDatabases = Array.from({ length: 16 }, (_, at) => String(at));
 export class FarExpiries implements ServerTime {
   readonly expiryCommand = 'PEXPIRETIME';
   #dueMs = Infinity;
-  /**
-   * Maps the source of a user's Lua script to the hash of its virtual-time version. Null if the script does not
-   * compile.
-   */
+  /** Hashes of the rewritten Lua scripts, keyed by their original source. Null if a script does not compile. */
   readonly #hashes = new Map<string, string | null>();
   /** Caches the arity of time-related commands, from `COMMAND INFO`. Null if the server does not have the command. */
   readonly #arities = new Map<string, number | null>();
@@ -26,7 +23,7 @@ export class FarExpiries implements ServerTime {
   #hasFieldExpiries = false;
   /** True if a command may have set an expiry since expired keys were last deleted. */
   #isChanged = false;
-  /** True if a command that has been rewritten, but not sent yet, may set an expiry. */
+  /** True if the next request to the server may set an expiry. */
   #willChange = false;
   #sweptMs = -1;
   #own = { command: '', sweep: '' };
@@ -107,8 +104,8 @@ export class FarExpiries implements ServerTime {
   }
 
   /**
-   * Records which databases, and whether hash fields, must be checked for expiry because of a command. Throws if the
-   * command needs the server's real clock.
+   * Updates the list of databases to scan for expired keys, based on a command. Also records whether hash fields can
+   * expire. Throws if the command needs the server's real clock.
    * @param words The command and its arguments, or null if the arguments are unknown.
    */
   #notice(name: string, words: readonly string[] | null): void {

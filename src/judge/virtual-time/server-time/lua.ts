@@ -81,8 +81,10 @@ const timed = `local function timed(call, name, ...)
 end`;
 
 /**
- * Lua code that wraps `redis.call` and `redis.pcall` to use virtual time. Its function `begin` reads the virtual time
- * from the last argument. The top level may use no global except `redis`, because no other exists during FUNCTION LOAD.
+ * Lua code that makes `redis.call` and `redis.pcall` use virtual time. The function `begin` reads that time from the
+ * script's last argument.
+ *
+ * Top-level code must not use any global except `redis`. Other globals do not exist during FUNCTION LOAD.
  */
 const replacement = `local lockbench, begin = {}
 do
@@ -126,8 +128,10 @@ export const timedLibrary = withPrelude(forLibrary);
 export const commandScript = timedScript('return redis.pcall(unpack(ARGV))');
 
 /**
- * Lua script that deletes expired keys and hash fields. Returns the next stored expiry, or -1 if there is none. Its
- * arguments are the virtual time plus `farMs`, then 1 if hash fields can expire, then the database numbers.
+ * Lua script that deletes expired keys and hash fields. Returns the earliest remaining expiry, or -1 if there is none.
+ * - ARGV[1]: the virtual time plus `farMs`.
+ * - ARGV[2]: 1 if hash fields can expire.
+ * - Remaining arguments: the database numbers.
  */
 export const sweepScript = `local now, soonest = tonumber(ARGV[1]), 2 ^ 53
 local function isOver(at)

@@ -18,8 +18,8 @@ export function preloadedClock(file: ClockFile, ask: Ask): ServerTime {
     setMs = nowMs;
     return '';
   };
-  // Verifies that the server follows the clock that is set. Some servers, such as Valkey 9, extrapolate the time
-  // between clock reads, so leases would expire too early or too late.
+  // Set the clock and check that the server reports exactly that time. Some servers, such as Valkey 9, estimate the
+  // time instead of reading the clock. Their leases would expire at the wrong time.
   for (const ms of [1_800_000_000_000, 1_800_000_003_456]) {
     prepare(ms);
     if (Math.floor(serverMs()) !== ms)

@@ -3,8 +3,8 @@ import { LockbenchError } from '../../../contract/errors.js';
 
 export interface ServerTime {
   /**
-   * Returns a raw request that brings the server to the virtual time `nowMs`. It must run before the next commands.
-   * Empty if none is needed.
+   * Returns the raw request that advances the server to the virtual time `nowMs`. Send it before any other command.
+   * Returns an empty string if no request is needed.
    */
   prepare(nowMs: number): string;
   /** Receives the server's reply to the request that `prepare` returned. */
@@ -34,7 +34,8 @@ const preloadHint =
   'It can if lockbench may set the clock of the server, which needs Linux and a C compiler or libfaketime.';
 
 /**
- * Returns the error for a lock that can be simulated only if lockbench can set the server's clock.
+ * Creates the error for a lock that needs the preloaded clock library. That library lets lockbench set the server's
+ * clock.
  * @param what Describes the lock, for example "a lock that uses XCLAIM".
  */
 export function needsPreloadedClock(what: string): LockbenchError {
