@@ -39,16 +39,14 @@ import { startLocalProcess, type ToProcess, type WorkerProcess } from '../worker
 const retryMs = 1000;
 const aliveEveryMs = 1000;
 const bytesPerMessage = 2 ** 20;
-/**
- * Sending records pauses while more than this many messages are unread. This limits the memory use of the Redis server.
- */
+/** Limit for unread messages, to save memory on the Redis server. Above this limit, the sender pauses. */
 const waitingLimit = 64;
 const idBytes = 6;
 const compress = promisify(deflateRaw);
 
 export interface AgentOptions {
   readonly endpoint: NodeEndpoint;
-  /** Lock files and commands that this machine's command line allows. A remote benchmark can run no others. */
+  /** The only lock files and commands that a remote benchmark may run here. They come from the local command line. */
   readonly ownLocks: readonly string[];
   readonly note: (text: string) => void;
   readonly signal: AbortSignal;

@@ -11,7 +11,7 @@ import type { ToProcess } from '../worker/start-workers.js';
 export const invitations = 'lockbench:invitations';
 
 /**
- * Asks an idle machine to join a run. It is sent as JSON, like its answer, so that every lockbench version can read it.
+ * Asks an idle machine to join a run. The invitation and its answer use JSON, so all lockbench versions can read them.
  */
 export interface Invitation {
   /** Key prefix of all Redis lists of this run. */
@@ -34,7 +34,7 @@ export type ToMachine =
   | {
       readonly kind: 'start';
       readonly process: number;
-      /** Time of the coordinating server minus the time of the machine that runs the benchmark, in ns. */
+      /** Clock offset in ns: the coordinating Redis server's time minus the main machine's time. */
       readonly aheadNs: number;
     }
   | { readonly kind: 'tell'; readonly process: number; readonly message: ToProcess }

@@ -30,7 +30,7 @@ import type { ProcessPlaces, ToProcess, WorkerProcess } from '../worker/start-wo
  * Timeout for all machines to join. It is long, because their containers may start at the same time as the benchmark.
  */
 const joinLimitMs = 60_000;
-/** Time for which connecting to a server is retried, because the server may still be starting. */
+/** Connection attempts are retried for this long, because the server may still be starting. */
 const connectLimitMs = 30_000;
 const retryMs = 500;
 const checkEveryMs = 1000;
@@ -40,10 +40,7 @@ const idBytes = 6;
 
 export interface Machine {
   readonly name: string;
-  /**
-   * Maximum error of the clock synchronisation with this machine. It follows from the round trips to the coordinating
-   * server.
-   */
+  /** Maximum error of the clock synchronisation with this machine. It is estimated from network round-trip times. */
   readonly clockErrorMs: number;
   /** Shortest round trip to each server in microseconds, by address. Null if the server did not answer. */
   readonly roundTripsUs: Readonly<Record<string, number | null>>;
@@ -192,8 +189,8 @@ export class Machines implements ProcessPlaces {
   }
 
   /**
-   * Marks machines as lost if they have sent nothing for too long. Restarts the timeouts if this process was blocked,
-   * because their messages may still be unread.
+   * Marks a machine as lost if it has been silent for too long. If this process was blocked, messages may still be
+   * unread, so all timeouts start again.
    */
   #check(): void {
     const now = nowMs();

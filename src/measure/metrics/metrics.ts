@@ -1,6 +1,7 @@
 /**
- * The table of all metrics. The summary, the thresholds and the reports read it, so a new metric needs only a row here.
- * If the row defines `ofRounds`, also add its field to `RunResult` and to `results/schema/summary.schema.json`.
+ * Defines all metrics in one table. The summary, the thresholds and the reports read this table.
+ * Add a row for each new metric. If the row has `ofRounds`, also add a field to `RunResult` and to
+ * `results/schema/summary.schema.json`.
  */
 import {
   costKinds,
@@ -33,8 +34,8 @@ export interface Metric {
   /** Layout of the metric's column in the detailed results table. Missing if the table does not show this metric. */
   readonly column?: MetricColumn;
   /**
-   * Calculates the metric from all measurements of a run. The value is stored in `summary.json` under the name `field`.
-   * Missing if the metric is derived from other fields of the summary.
+   * Calculates the value for `summary.json` from all measurements of a run. Not needed for a metric that is derived
+   * from other metrics.
    */
   readonly ofRounds?: (rounds: readonly Round[]) => number | null;
   /** Returns the value for a single measurement. Missing if the metric exists only for the whole run. */
@@ -152,10 +153,7 @@ export function metricNamed(name: string): Metric | undefined {
   return metrics.find((metric) => metric.name === name);
 }
 
-/**
- * Returns whether the run ended before the measurement with contention, for example after Ctrl-C. No metric has a value
- * in that case.
- */
+/** Returns true if the run ended before clients competed for the lock. Such a run has no metrics. */
 export function endedBeforeMetrics({ repeats, freeKey }: RunResult): boolean {
   return repeats.length === 0 && freeKey !== null;
 }
@@ -258,10 +256,7 @@ function costMetric(name: CostName): Metric {
   return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
 }
 
-/**
- * Returns a cost of the lock, such as its round trips, averaged over all random seeds. If the cost was not counted,
- * returns a text that explains why.
- */
+/** Returns the average of a cost metric, such as round trips. If there is no value, returns the reason as text. */
 export function costOrReason(name: CostName, costs: Costs | undefined): number | string {
   if (costs === undefined) return 'costs are counted only for a lock file that can run in virtual time';
   const values = costs.values[name];

@@ -1,7 +1,7 @@
 /**
- * Measures how much an injected fault reduced the throughput, and how long the recovery took. For some faults,
- * lockbench forces a holder to keep its lock. That period is ignored, unless another client gets the same lock during
- * it.
+ * Measures how much an injected fault reduced the throughput, and how long the recovery took.
+ * Some faults force a client to keep its lock, which blocks the other clients. Unless another client takes over the
+ * lock, the measurement begins after this forced wait.
  */
 import { rowFlags, type FaultRecord, type GrantRows } from '../../contract/index.js';
 
@@ -14,7 +14,7 @@ const rateMs = 500;
  * for a comparison.
  */
 const leastGrants = 20;
-/** If a client got the lock in the last 100 ms of the fault, locks were available despite the fault. */
+/** A successful acquire in the last 100 ms of a fault shows that the lock stayed available. */
 const pauseMs = 100;
 
 type Flow = 'longestGap' | 'firstGrantMs' | 'dipped' | 'recoveredMs';
@@ -50,14 +50,9 @@ export class Recovery {
   readonly #record: FaultRecordBase;
   readonly #sleep: TakeoverSearch | null;
   readonly #kept: TakeoverSearch | null;
-  /**
-   * Throughput since the start of the fault. Used unless lockbench blocked all clients by making a holder keep the
-   * lock.
-   */
+  /** Throughput, measured from the start of the fault. */
   readonly #whole: Throughput;
-  /**
-   * Throughput since the end of the period in which lockbench forced a holder to keep the lock and block other clients.
-   */
+  /** Throughput, measured from the end of a forced wait. In a forced wait, lockbench makes one client keep the lock. */
   readonly #afterHolder: Throughput;
 
   constructor({ record, preparationStartMs, sleep, kept }: CompletedFault, windowNs: readonly [openNs: number, closeNs: number]) {
@@ -117,7 +112,8 @@ class Throughput {
   readonly #closeMs: number;
   readonly #startedMs: number;
   /**
-   * Time at which lockbench stopped forcing a holder to keep the lock. Without such a holder, the start of the fault.
+   * Start time for measuring the throughput. This is the start of the fault, unless the fault makes a client keep its
+   * lock. In that case, it is the time at which the client may release the lock.
    */
   readonly #undisturbedMs: number;
   /** Time at which the fault ended. Null if the fault did not end during the measurement. */
@@ -135,8 +131,7 @@ class Throughput {
   #before = 0;
   #duringFault = 0;
   /**
-   * Ring buffer with the times of the latest grants after the fault. Throughput has recovered when all these grants
-   * happened within a short time.
+   * Ring buffer with the times of the latest successful acquires. It is used to detect when the throughput recovers.
    */
   #latestMs: Float64Array | null = null;
   #after = 0;
@@ -159,7 +154,7 @@ class Throughput {
   rows({ count, enterNs, flags }: GrantRows): void {
     const [openNs, closeNs] = this.windowNs;
     for (let row = 0; row < count; row += 1) {
-      // If a contender crashed, the remaining contenders cannot reach the earlier throughput.
+      // After a client has crashed, the remaining clients cannot reach the earlier throughput.
       this.#hasCrash ||= (flags[row] & rowFlags.open) !== 0;
       if ((flags[row] & rowFlags.unknown) !== 0 || enterNs[row] < openNs || enterNs[row] >= closeNs) continue;
       this.#granted((enterNs[row] - openNs) / 1e6);

@@ -27,8 +27,8 @@ export function hasLostTooManyServers({ unreachable, claims }: RunResult): boole
 const refusesWrites: ReadonlySet<FailureCode> = new Set(['READONLY', 'OOM', 'MISCONF', 'NOREPLICAS', 'NOPERM']);
 
 /**
- * Returns the errors of servers that refused all writes, if there were more such servers than the lock design
- * tolerates. Returns an empty list if the run has faults, because a fault may have caused the errors.
+ * Returns the errors of servers that refused all writes. The list is empty if the lock tolerates that many failed
+ * servers. It is also empty in runs with injected faults, where such errors are expected.
  */
 export function refusedWrites({ nodeFailures, faults, claims }: RunResult): readonly NodeFailure[] {
   const refusing = nodeFailures.filter(({ code }) => refusesWrites.has(code));
@@ -36,14 +36,14 @@ export function refusedWrites({ nodeFailures, faults, claims }: RunResult): read
   return faults.length === 0 && servers > claims.toleratesDown ? refusing : [];
 }
 
-/** Returns whether the throughput is unknown, because clients got locks only outside the measurement interval. */
+/** Returns true if clients got locks only before or after the measured time. The throughput is then unknown. */
 export function hasNoRate({ grants, repeats, faults }: Pick<RunResult, 'grants' | 'repeats' | 'faults'>): boolean {
   return (
     grants > 0 && faults.length === 0 && repeats.length > 0 && repeats.every(({ throughputHz }) => throughputHz === 0)
   );
 }
 
-/** Returns whether the throughput without contention is unknown, although clients got locks in that part of the run. */
+/** Returns true if the measurement without contention has successful acquires, but no throughput value. */
 export function hasNoFreeRate({ freeKey }: RunResult): boolean {
   return freeKey !== null && freeKey.grants > 0 && !freeKey.throughputHz;
 }
@@ -63,14 +63,14 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
       ),
     ...[standstillEvidence(freeKey?.standstillMs ?? 0) ?? []].flat(),
     ...(rateReached(run) ? [] : [count('arrivals-per-second', load.achievedHz!, load.targetHz!)]),
-    // Report a run in which no client got a lock. This does not apply to an interrupted run that completed only the
-    // measurement without contention (`freeKey`).
+    // The run is invalid if no client got a lock. Exception: the run was interrupted after the phase without contention
+    // (`freeKey`), and that phase worked.
     ...(grants === 0 && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)
       ? [because('nothing-granted')]
       : []),
     ...(grants > 0 && (hasNoRate(run) || hasNoFreeRate(run)) ? [because('too-short')] : []),
-    // Report single measurements in which no client got a lock. Runs that also measure without contention (`freeKey`)
-    // are exempt, because their measurements are so short that this is normal.
+    // Each measurement must have at least one successful acquire. Runs with a phase without contention (`freeKey`) skip
+    // this check, because their measurements are very short.
     ...(grants > 0 && freeKey === null && repeats.length > 1 && empty.length > 0
       ? [because('nothing-granted', empty)]
       : []),

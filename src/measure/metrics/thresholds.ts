@@ -1,14 +1,11 @@
 /**
- * Compares the result of a run with the limits that the user has set, such as a maximum latency. If a value could not
- * be measured, its limit counts as exceeded.
+ * Checks the result of a run against the user's thresholds, such as a maximum latency. A threshold also fails if its
+ * metric could not be measured.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { metricNamed, valueOrReason } from './metrics.js';
 
-/**
- * Returns the thresholds that apply to a strategy. The strategy `none` has no lock, so general thresholds do not apply
- * to it.
- */
+/** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
   { thresholds }: Pick<Plan, 'thresholds'>,
   { label, topology }: Pick<StrategyPlan, 'label' | 'topology'>,
@@ -21,8 +18,8 @@ export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): Thresh
   const figure =
     metric === undefined ? `lockbench has no metric with the name ${threshold.metric}` : valueOrReason(metric, run);
   const judged = judgeFigure(threshold, figure);
-  // With a rising request rate, the fast early requests can hide a failure at the end. Use the value at which the
-  // threshold failed during the run.
+  // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
+  // the value from the moment of the failure.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
   return limit !== undefined && (judged.ok || judged.observed === null)
     ? judgeFigure(threshold, limit.observed)
@@ -39,9 +36,7 @@ export function judgeFigure(threshold: ThresholdPlan, figure: number | string): 
   return { ...shown, observed: figure, ok: holds(threshold, figure), why: '' };
 }
 
-/**
- * Returns whether the value is already too high and can only increase, so that the threshold cannot be met any more.
- */
+/** Returns true if a count or a maximum has exceeded its limit. Such values never decrease, so the failure is final. */
 function isPermanentlyCrossed({ metric, unit, operator, limit }: ThresholdPlan, figure: number): boolean {
   if (unit !== 'count' && !metric.endsWith('.max')) return false;
   if (operator === '<') return figure >= limit;

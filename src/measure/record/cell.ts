@@ -19,8 +19,8 @@ import {
 
 const never = 0x7fffffff;
 /**
- * Maximum number of attempts to read the end of another client's lease. A client writes this time shortly after it gets
- * the lock, so the first attempts may find nothing.
+ * Maximum number of attempts to read a lease's expiry time from shared memory. The holder writes this time just after
+ * it gets the lock, so the first attempts may find nothing.
  */
 const maxReads = 1000;
 
@@ -53,8 +53,8 @@ export class ConflictDetector {
     const { owner, deadline } = this.#keys;
     const inside = Atomics.compareExchange(owner, key, 0, contender + 1);
     if (inside !== 0) {
-      // Check that the new lease is still valid. It may have ended while this thread waited for a CPU core, and an
-      // expired lease is not a conflict.
+      // Report a conflict only if the new lease is still valid. The lease may have expired while this thread waited for
+      // a CPU core.
       const now = this.clockNs();
       if (validUntilNs > now) this.#conflict(key, inside - 1, contender, now);
       Atomics.store(owner, key, contender + 1);
@@ -80,8 +80,8 @@ export class ConflictDetector {
       if (Atomics.load(this.#keys.owner, key) !== inside + 1) return;
       until = Atomics.load(this.#keys.deadline, key);
     }
-    // The current holder has not written the end of its lease yet, so the conflict is not counted here. After the
-    // measurement, a check of the recorded times finds all leases that overlap.
+    // The holder has not stored its expiry time yet, so skip this conflict. Overlapping leases are still detected after
+    // the measurement.
     if (until === 0) return;
     const insideValid = until > this.#tenthsOfMs(atNs);
     if (!insideValid && this.guarded) return;

@@ -11,12 +11,12 @@ export interface RowRange {
   /** Position in the file where the rows begin, in bytes. */
   readonly at: number;
   readonly count: number;
-  /** Lower bound in ns for the grant times of all later rows in the file. -Infinity if no bound is known. */
+  /** No later row in the file has a lock acquisition time before this time, in ns. -Infinity if unknown. */
   readonly openNs: number;
 }
 
 /**
- * Returns the file positions of each worker's recorded rows. The field `cut` has one message for each incomplete file.
+ * Finds the rows of each worker in the files. Returns their positions, and an error message for each truncated file.
  */
 export function findPlaces(sources: readonly ChunkSource[]): {
   readonly workers: ReadonlyMap<number, readonly RowRange[]>;

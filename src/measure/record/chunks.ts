@@ -52,7 +52,7 @@ export class Chunk {
 
   /**
    * Writes the header, and returns this block of rows as bytes.
-   * @param openNs Lower bound for the grant times of all rows that the worker writes later.
+   * @param openNs No later row of this worker has a lock acquisition time before this time.
    */
   seal(worker: number, openNs: number): Uint8Array {
     this.#words.set([magic, rowBytes, this.count, worker, openNs % two32, openNs / two32, 0, 0]);

@@ -34,8 +34,8 @@ export function noCounts(): Counters {
 }
 
 /**
- * Returns the sum of command counts or round-trip counts. Returns null if a count is missing. Also returns null if
- * locks were granted without any command, because the lock must have connections that lockbench cannot observe.
+ * Adds up counts of commands or round trips. Returns null (unknown) if a count is missing.
+ * A total of 0 also gives null if locks were acquired. The lock must then use connections that lockbench cannot see.
  */
 export function sumOfSent(counts: readonly (number | null)[], grants: number): number | null {
   if (counts.includes(null)) return null;

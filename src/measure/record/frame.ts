@@ -21,7 +21,7 @@ export interface Frame {
   readonly grantsOf: Float64Array;
   readonly requestsOf: Float64Array;
   readonly waitNsOf: Float64Array;
-  /** Number of times that a client got a lock while another client of this process still had a valid lease for it. */
+  /** Number of times that two clients of this process held a valid lease for the same lock. */
   readonly doubleGrants: number;
   readonly overstays: number;
   readonly added: SparseCounts | null;

@@ -60,8 +60,7 @@ export function mergedHistogram(parts: readonly Float64Array[]): Float64Array {
 }
 
 /**
- * Returns a histogram with only the values that were recorded after `before`. Their exact maximum is unknown, and is
- * set to 0.
+ * Returns the histogram `now` minus the histogram `before`. The maximum of the result is unknown, so it is set to 0.
  */
 export function subtractHistogram(now: Float64Array, before: Float64Array): Float64Array {
   const out = new Float64Array(histogramLength);

@@ -5,10 +5,7 @@ import { writeSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { Chunk, type Row } from './chunks.js';
 
-/**
- * Size limits for the recorded data. Records beyond these limits are dropped, and lockbench then reports that it cannot
- * decide whether the lock worked.
- */
+/** Size limits for the recorded data. Further records are dropped, which makes the correctness checks inconclusive. */
 export interface WriterLimits {
   readonly fileBytes: number;
   /** Maximum size of the records in memory that are not written to disk yet. */

@@ -26,15 +26,15 @@ export interface Round {
   /** Input for the correctness checks. The omitted fields are large and are stored in separate files. */
   readonly history: Omit<History, 'rows' | 'resource' | 'trace'>;
   /**
-   * For each lock: the number of updates that the clients made, and the number that arrived in the protected data. A
-   * difference means lost updates. Null if the data was not in shared memory.
+   * Expected and actual number of updates to the data that each lock protects. A difference means that updates were
+   * lost. Null if the data was not in shared memory.
    */
   readonly memory: Extract<ResourceHistory, { kind: 'memory' }> | null;
   /** Names of the servers, such as "master 3". */
   readonly nodeNames: readonly string[];
   readonly measured: Readonly<Counters>;
   readonly grantsInWindow: number;
-  /** Number of operations that started during the measurement, even if they were planned for an earlier time. */
+  /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */
   readonly startedInWindow: number;
   readonly handoffs: number;
   /** Number of times that each client got the lock during the measurement. */
@@ -54,7 +54,7 @@ export interface Round {
   readonly unheld: RunResult['unheld'];
   readonly resources: Resources;
   readonly series: readonly SeriesPoint[];
-  /** Start time, outages and the request rates at which thresholds failed. Missing in results of older versions. */
+  /** Timeline of the measurement, such as its start time and outages. Missing in results of older versions. */
   readonly course?: Course;
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;

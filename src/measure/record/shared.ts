@@ -44,8 +44,8 @@ export const controlIndex = { grantsLeft: 0, conflictCount: 1, doubleGrants: 2, 
 export const windowIndex = { openNs: 0, closeNs: 1, originNs: 2 } as const;
 
 /**
- * The current holder of each lock. Each array has one element per lock. Times are in units of 0.1 ms since the
- * measurement was set up, so that they fit into an Int32Array.
+ * The current holder of each lock. Each array has one element per lock. Times are relative and in units of 0.1 ms, so
+ * that they fit into 32 bits.
  */
 export interface KeyColumns {
   /** Number of the client that holds the lock, plus one. 0 if the lock is free. */
@@ -60,10 +60,7 @@ export interface WorkerColumns {
   /** Counters that the main thread reads during the measurement. `liveIndex` gives the position of each counter. */
   readonly live: Float64Array;
   readonly histograms: Readonly<Record<LatencyName, Float64Array>>;
-  /**
-   * Histogram of acquire time plus release time. It stays empty in the main process if the worker is a separate
-   * process.
-   */
+  /** Histogram of acquire time plus release time. Worker processes do not copy it to the main process. */
   readonly cycles: Float64Array;
   /** Number of times that each client of this worker got the lock during the measurement. */
   readonly grantsOf: Float64Array;
@@ -75,9 +72,7 @@ export interface WorkerColumns {
 
 export const liveIndex = {
   grantsInWindow: 0,
-  /**
-   * Index of a counter: operations that started during the measurement, even if they were planned for an earlier time.
-   */
+  /** Index of a counter: operations that started during the measurement, including delayed ones. */
   startedInWindow: 1,
   lastIntendedNs: 2,
   /** Index of a counter: measured lock requests that have no answer yet. */

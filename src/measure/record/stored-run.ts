@@ -61,7 +61,7 @@ function storedRound(folder: string): StoredRound {
   return { round, history: (onRows) => readHistory(folder, round, [], onRows) };
 }
 
-/** Reads and parses a file. If this fails, the error message asks the user for the folder of a finished run. */
+/** Reads and parses a file from a results folder. Throws a LockbenchError if this fails. */
 export function readStored<T>(path: string, parse: (text: string) => T): T {
   try {
     return parse(readTextFile(path));
@@ -97,8 +97,8 @@ export function readHistory(
 }
 
 /**
- * Returns the files with the recorded lock operations. If a worker could not write some of its records, they are in
- * extra files, which come last.
+ * Returns the files with the recorded lock operations. The workers' own files come first. Then come the files with
+ * records that were saved later, after a write error.
  */
 export function chunkFiles(folder: string): ChunkSource[] {
   let names: string[] = [];

@@ -4,10 +4,7 @@ import { backendOf, currentCheck, currentClaims, type Engine } from '../../base/
 import type { Round } from './round.js';
 
 interface OldVerdict extends Omit<Verdict, 'samples' | 'evidence'> {
-  /**
-   * The highest failure rate that is still likely after a test without failures: 3 / number of samples. Null if the
-   * check did not pass.
-   */
+  /** Upper bound for the failure rate (statistical rule of three: 3 / samples). Null if the check did not pass. */
   readonly upperBound: number | null;
   readonly evidence: readonly string[];
 }

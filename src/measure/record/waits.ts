@@ -1,7 +1,4 @@
-/**
- * Records the longest waits for a lock that began with a failed attempt. Consecutive attempts of one client for the
- * same lock count as one wait.
- */
+/** Records the longest waits for a lock. A wait begins with a failed attempt, and includes the retries that follow. */
 import type { Wait } from '../../contract/index.js';
 
 const maxWaits = 64;

@@ -14,15 +14,9 @@ export interface Group {
   readonly firstEnterNs: number;
   readonly lastEnterNs: number;
   readonly lastLeaveNs: number;
-  /**
-   * Lower time bound of this group of rows, in ns. Rows with an earlier grant time are sorted separately, in
-   * `LateRows`.
-   */
+  /** Start of this group's time range, in ns. Earlier rows are sorted separately, in `LateRows`. */
   readonly floorNs: number;
-  /**
-   * Upper time bound of this group of rows, in ns. Rows with a later grant time are sorted together with the next
-   * group.
-   */
+  /** End of this group's time range, in ns. Later rows move to the next group. */
   readonly watermarkNs: number;
 }
 
@@ -155,8 +149,8 @@ class RowSorter {
 }
 
 /**
- * Collects rows that are far behind their sorted position in the file. This happens if a lock was held for very long,
- * because a row is written only when its lock is released.
+ * Collects rows that are far out of order in the file. Rows are sorted by acquire time but written at release time, so
+ * a long-held lock appears late.
  */
 export class LateRows {
   /** Maximum number of rows in memory. Further rows are dropped, and the records are then reported as incomplete. */

@@ -97,8 +97,8 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   try {
     await benchmark.run();
   } catch (cause) {
-    // Ctrl-C also kills child processes, such as starting servers, and their errors can arrive before the signal. Let
-    // Node.js handle the signal first, so that such errors are ignored.
+    // Ctrl-C also kills child processes, which causes errors. Yield to the event loop first, so that the signal handler
+    // can mark the run as aborted.
     await yieldTurn();
     if (!context.signal.aborted) {
       const error = explainSystemError(cause);
@@ -167,8 +167,7 @@ class Benchmark {
   async run(): Promise<void> {
     const { plan, signal, observer, faults } = this.context;
     const opened = this.hosts.all(plan.strategies).then((all) => refuseForeignServers(all, faults));
-    // `opened` is awaited later. Without this line, Node.js would report an unhandled rejection if `opened` fails
-    // before that.
+    // Prevent an unhandled rejection. `opened` is awaited later, but it can fail before that.
     opened.catch(() => {});
     const groups = groupsOf(plan);
     for (const [at, group] of groups.entries()) {
@@ -183,7 +182,7 @@ class Benchmark {
 
   /**
    * Starts the workers and servers for a group of locks, and measures the locks.
-   * @param opened Resolves when the server programs have been found. The workers start earlier, to save time.
+   * @param opened Resolves when the servers can be started. The workers do not wait for this promise.
    */
   async #measure({ strategies, repeat }: Group, opened: Promise<void>): Promise<void> {
     const { plan, faults, signal, observer, machines } = this.context;
@@ -277,8 +276,7 @@ class Benchmark {
       const unreachable = await servers.unreachable();
       this.serversOf.set(strategy.label, servers.servers);
       for (const round of measured) {
-        // The servers are searched for forgotten keys only after the last measurement, so `keysLeft` is null for all
-        // other measurements.
+        // Keys that the lock left on the servers are counted only once, after the last measurement.
         const left: ServersAfterRun = {
           keysLeft: round === measured.at(-1) ? keysLeft : null,
           hasWaiters,
@@ -295,8 +293,8 @@ class Benchmark {
     const { store } = this.context;
     const { judgeRound } = await lateModules();
     const { clientOptions } = data.round;
-    // Check the records before new files are written. If the disk is full, `store.write` moves the whole folder, and
-    // the records are no longer at their old path.
+    // Check the records first. On a full disk, `store.write` below moves the results folder, which changes the paths of
+    // the record files.
     if (!hasJustBegun(data.round)) {
       const earlier = this.judged.get(strategy.label) ?? [];
       this.judged.set(strategy.label, [...earlier, await judgeRound(this.context, strategy, data)]);
@@ -313,7 +311,7 @@ class Benchmark {
   }
 
   async #whyHopeless({ strategies }: Group, remaining: readonly Group[]): Promise<string | null> {
-    // A run with a rising request rate is not aborted as a whole, because each lock stops at its own limit.
+    // With a rising request rate, a failed threshold stops only that lock. The other locks are still measured.
     if (this.context.plan.rampToHz !== undefined) return null;
     if (!this.context.plan.abortOnFail || (remaining.length === 0 && !this.#reachedLimit)) return null;
     const [{ resultOf }, { whyHopeless }] = await Promise.all([lateModules(), import('./early-end.js')]);
@@ -330,7 +328,7 @@ class Benchmark {
 /** For runs of at least this length in ms, lockbench prints the path of `seconds.csv`, so that users can monitor it. */
 const longRunMs = 30_000;
 
-/** After an interruption, an uncontended measurement shorter than this time in ms is discarded as meaningless. */
+/** Minimum length in ms of a measurement without contention. A shorter one is discarded if the run was interrupted. */
 const leastFreeMs = 100;
 const leastBusyMs = 1000;
 

@@ -26,10 +26,7 @@ export interface Turns extends BenchmarkContext {
   /** Workers that are already running, one array for each strategy. If null, new workers are started. */
   readonly startedWorkers: readonly (readonly StartedWorker[])[] | null;
   readonly repeat: number;
-  /**
-   * Index of the current set of workers, starting at 0. Each repetition of the benchmark starts new workers several
-   * times.
-   */
+  /** The workers are restarted several times during a benchmark. This is the index of the current start, from 0. */
   readonly generation: number;
   readonly clock: RunClock;
   /**
@@ -40,10 +37,7 @@ export interface Turns extends BenchmarkContext {
   onRound(contestant: Contestant, round: MeasuredRound): void;
 }
 
-/**
- * Maximum warm-up time in ms before all measurements except the first one. It is short, because the same workers have
- * already run.
- */
+/** Maximum warm-up time in ms for workers that have already run a measurement. */
 const shortWarmupMs = 100;
 
 function warmupMs(plan: Plan, measurement: number, window: number): number {
@@ -74,8 +68,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
             observer: clock.observe(observer, measurement.name, plan.operations),
             plan: {
               ...own,
-              // The test with late releases uses its own keys, because clients of the previous measurement may still be
-              // waiting for the old ones.
+              // The measurement `late` gets its own key prefix. Clients of the previous measurement may still be
+              // waiting for locks with the normal prefix.
               keyPrefix: `${plan.keyPrefix}${keyPrefix}${measurement.name === 'late' ? 'late:' : ''}`,
               warmupMs: warmupMs(plan, due.indexOf(measurement), window),
             },

@@ -33,8 +33,7 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
       waits: reports.flatMap((report) => report.waits),
       windowNs: [openNs, closeNs],
       lost: [...measured.lost, ...missingFolder(spec, reports)],
-      // Also count the servers that failed lockbench's own health check, because a lock without timeouts reports no
-      // error.
+      // A lock without timeouts reports no error for an unresponsive server. So also use lockbench's own health checks.
       silentServers: Math.max(
         new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
         new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
@@ -113,8 +112,8 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
 }
 
 /**
- * Returns a message for each command that the user's own server does not know or does not permit. Failures after such
- * an error are not the fault of the lock.
+ * Returns an error message for each command that the user's server rejects as unknown or forbidden. Such an error is a
+ * problem of the server, not of the lock.
  */
 function missingCommands({ plan, strategy, servers }: RoundSpec, failures: readonly NodeFailure[]): readonly string[] {
   if (plan.external[strategy.backend] === undefined) return [];
@@ -126,10 +125,7 @@ function missingCommands({ plan, strategy, servers }: RoundSpec, failures: reado
     });
 }
 
-/**
- * Returns an error message if the folder with the records has disappeared. A missing folder is accepted if the workers
- * kept their records in memory.
- */
+/** Returns an error message if the records were lost because their folder has disappeared. */
 function missingFolder({ historyFolder }: RoundSpec, reports: readonly WorkerReport[]): readonly string[] {
   if (existsSync(historyFolder!) || reports.some(({ kept }) => kept.length > 0)) return [];
   const folder = dirname(dirname(historyFolder!));

@@ -82,8 +82,8 @@ export async function judgeRound(
 }
 
 /**
- * Returns an array with the result of one lock, or an empty array if the lock was not measured.
- * @param power Rate of violations that the checks found in a control run without any lock.
+ * Returns the result of one lock as a one-element array. The array is empty if the lock was not measured.
+ * @param power How often the checks found a violation in a control run without any lock.
  */
 export function resultOf(
   { plan, workload, machines }: BenchmarkContext,
@@ -101,8 +101,7 @@ export function resultOf(
   const lockTest = lockTests.get(strategy.label) ?? null;
   const judgedRun =
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
-  // Evaluate the thresholds last, because the metric `violations` includes the bugs found by the lock's correctness
-  // test.
+  // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
   const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
   const result = { ...judgedRun, thresholds };
   return [
@@ -110,7 +109,9 @@ export function resultOf(
   ];
 }
 
-/** Returns the servers to list in the result: for each server version, the largest set of servers that a lock used. */
+/**
+ * Returns the servers to list in the result. If several server groups have the same version, keeps only the largest.
+ */
 function mostServers({ serversOf }: Rounds): Environment['servers'] {
   const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
   return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();

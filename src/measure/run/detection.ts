@@ -16,7 +16,7 @@ import { runRound } from './run-round.js';
 
 const leastMs = 300;
 const mostMs = 2000;
-/** Minimum number of granted locks. With fewer locks, the calculated error rate is not reliable. */
+/** Minimum number of successful acquires for a reliable error rate. */
 const leastGrants = 20;
 
 function controlMs({ thinkMs, holdMs, rateHz }: Plan): number {
@@ -25,8 +25,8 @@ function controlMs({ thinkMs, holdMs, rateHz }: Plan): number {
 }
 
 /**
- * Measures how often the checks find an error if there is no lock. Returns null if this cannot be measured, for example
- * because too few locks were granted.
+ * Runs the benchmark without a lock, and returns how often the checks detect a violation. Returns null if there is too
+ * little data.
  */
 export async function detectionPower(parts: BenchmarkContext): Promise<RunResult['detectionPower']> {
   const [first] = parts.plan.strategies;
@@ -50,7 +50,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     redisKeys: {},
   };
   const measured = planFor(parts.plan, parts.plan.measurements.find(({ name }) => name !== 'free')!.name, strategy);
-  // Clients compete most at the end of a ramp.
+  // If the request rate rises during the run, use the final rate, because it causes the most contention.
   const own = { ...omit(measured, 'rampToHz'), rateHz: measured.rampToHz ?? measured.rateHz };
   const startedWorkers = startWorkers(own, strategy, parts.machines);
   const spec: RoundSpec = {

@@ -1,6 +1,6 @@
 /**
- * Implements `--abort-on-fail`, which ends a run as soon as it can no longer pass. With worker processes, this is
- * checked only between two measurements, because processes do not share memory.
+ * Implements `--abort-on-fail`, which ends a run as soon as it can no longer pass. Violations between different worker
+ * processes are detected only after each measurement, because processes do not share memory.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { formatFigure } from '../../base/units.js';
@@ -10,10 +10,7 @@ import type { JudgedRound } from './summarise.js';
 const shownRounds = 5;
 const recheck = 'mutual-exclusion-recheck';
 
-/**
- * Returns the number of violations (two clients hold the same lock) at which the next measurement ends early, because
- * the run has then certainly failed.
- */
+/** Returns how many more violations make the run fail. A violation means that two clients hold the same lock. */
 export function doubleGrantLimit(plan: Plan, strategy: StrategyPlan, before: readonly JudgedRound[]): number {
   const earlier = before
     .flatMap(({ verdicts }) => verdicts)

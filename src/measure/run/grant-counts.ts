@@ -6,8 +6,8 @@ import { type GrantRows, type SeriesPoint, rowFlags, type RunResult } from '../.
 import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';
 
 /**
- * Counts how often two clients held the same lock, for each interval of the measurement. This count is more exact than
- * the one that is shown during the run.
+ * Counts the violations (two clients hold the same lock) in each time interval. It uses the recorded operations, so it
+ * is more exact than the live progress display.
  */
 export class ViolationSeries {
   readonly #sweep: OverlapSweep;

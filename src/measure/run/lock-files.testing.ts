@@ -18,7 +18,7 @@ export const flawless: LockTest = {
 export interface LockFiles {
   /** Writes a file, and returns its path. */
   readonly file: (name: string, source: string) => string;
-  /** Runs a short benchmark. Skips the slow correctness test of each lock file, and uses `test` as its result. */
+  /** Runs a short benchmark. `test` is a stub result that replaces the slow correctness test of the lock files. */
   readonly measure: (options: RawOptions, test?: LockTest, change?: (plan: Plan) => Plan) => Promise<Result>;
   readonly remove: () => void;
 }

@@ -16,10 +16,7 @@ const pollMs = 20;
 const openingMs = 20;
 /** Extra warm-up time in ms for remote workers. It is longer, because the start message takes longer to reach them. */
 const remoteOpeningMs = 150;
-/**
- * If a measurement must end early, the workers get a message this many ms before the new end. All of them then stop at
- * the same time.
- */
+/** Advance notice in ms when a measurement ends early. It gives all workers time to receive the new end time. */
 const noticeMs = 20;
 const remoteNoticeMs = 150;
 /** Maximum time in ms to wait for unfinished operations after the measurement. */
@@ -39,10 +36,7 @@ export interface Measured {
   readonly standstillMs: number;
   readonly disturbances: readonly string[];
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
-  /**
-   * True if `--abort-on-fail` ended the measurement: after too many violations, or when a rising rate broke a
-   * threshold.
-   */
+  /** True if `--abort-on-fail` ended the measurement early. */
   readonly reachedLimit: boolean;
 }
 
@@ -126,8 +120,8 @@ function hasReachedLimit(spec: RoundSpec, watcher: Watcher, window: Float64Array
 }
 
 /**
- * Returns whether the workers have reached the number of locks from `--operations`. Always false with threads, because
- * threads check this limit themselves.
+ * Returns true if the workers have acquired as many locks as `--operations` requests. Always false for worker threads,
+ * which check this limit themselves.
  */
 function allGranted({ isolate, operations }: Plan, shared: SharedBuffers): boolean {
   if (isolate === 'thread' || operations === null) return false;

@@ -14,7 +14,7 @@ import { serverUseText } from '../../base/user-code/server-use.js';
 import { testLock } from '../../judge/own-lock/lock-test.js';
 import type { Contestant } from './by-turns.js';
 
-/** Results of the correctness tests, by lock name. Files that export a complete `LockStrategy` are not tested. */
+/** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;
 
 export async function testOwnLocks(

@@ -1,6 +1,6 @@
 /**
- * Finds the fastest lock, and calculates how much faster it is than each of the others. Only compares measurements that
- * were made directly after each other, because the speed of the machine can change during a run.
+ * Finds the fastest lock, and calculates how much faster it is than each of the others.
+ * The speed of the machine can change during a run. Therefore, only measurements from about the same time are compared.
  */
 import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
 import { meanInterval, median } from '../../base/statistics.js';
@@ -8,8 +8,8 @@ import { meanInterval, median } from '../../base/statistics.js';
 interface ContestantRates {
   readonly strategy: string;
   /**
-   * Speed of the lock in each measurement interval, in operations per second. Without contention, this is the inverse
-   * of the median acquire time. Each inner array contains the intervals that used the same workers.
+   * Operations per second in each measurement, grouped by the set of workers that ran it. For measurements without
+   * contention, the value is 1 / median acquire time.
    */
   readonly ratesHz: readonly (readonly number[])[];
 }
@@ -52,11 +52,11 @@ function compareToFastest(contestants: readonly ContestantRates[], measurement: 
 }
 
 /**
- * Returns how many times faster one lock is than another, with a 97.5 % confidence interval. A run makes two such
- * comparisons, so two equally fast locks are reported as different in at most 5 % of runs.
+ * Returns the speed ratio of two locks, with a 97.5 % confidence interval. A run makes two comparisons, so the overall
+ * confidence is 95 % (Bonferroni correction).
  */
 function ratioOf(fastest: ContestantRates, other: ContestantRates): Comparison['ratio'] {
-  // Measurements with the same workers are not independent of each other, so their mean counts as one value.
+  // Measurements that used the same workers are correlated. Average them, and treat the average as one sample.
   const differences = fastest.ratesHz.flatMap((rates, generation) => {
     const each = rates.flatMap((rate, at) => {
       const otherRate = other.ratesHz[generation]?.[at] ?? 0;

@@ -46,8 +46,8 @@ export interface BenchmarkContext {
 }
 
 /**
- * Returns the benchmark settings with the overrides of one measurement applied. Settings from schema version 1 list no
- * measurements, and are returned unchanged.
+ * Returns the settings for the measurement `name`. Returns `plan` unchanged if it has no such measurement, as in
+ * results with schema version 1.
  */
 export function planFor(
   plan: Plan,
@@ -66,7 +66,7 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
   return Array.from({ length: machines }, (_, at) => workers.slice(at * each, (at + 1) * each));
 }
 
-/** Returns the number of measurement intervals per lock in which every lock operation is recorded. */
+/** Returns how many measurements each lock gets. Measurements without contention (`free`) are not counted. */
 export function recordedRounds({ measurements, repeat }: Plan): number {
   const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
   return repeat * (each.length === 0 ? 1 : each.reduce((sum, count) => sum + count, 0));

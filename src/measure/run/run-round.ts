@@ -28,8 +28,8 @@ import type { ServerLinks } from '../../faults/shared/server-links.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
-  // Runs on several machines always need the process that stores the protected data. Its clock decides which client had
-  // the lock first.
+  // A separate process can store the data that the lock protects. Runs on several machines always start this process,
+  // because it also provides their common clock.
   const isUsed = plan.resource === 'server';
   if (historyFolder === null || (!isUsed && plan.machines === undefined)) return roundWith(spec, null);
   const note = (text: string): void => observer.note(`${strategy.label}: ${text}`);

@@ -63,8 +63,7 @@ export function summarise(
     rounds[0];
   const combined = combineRounds(rounds.map(({ round }) => round));
   const faults = rounds.flatMap(({ round }) => round.history.faults);
-  // Report a count of 0 as unknown (null) if the lock threw errors, because an error does not say why an attempt
-  // failed.
+  // If the lock threw errors, a count of 0 is unreliable, because errors hide why attempts failed. Report null instead.
   const known = (count: number): number | null => (count === 0 && counters.errors > 0 ? null : count);
   return {
     strategy: strategy.label,
@@ -110,7 +109,7 @@ export function summarise(
     errors: sumErrors(rounds),
     nodeFailures: mergeNodeFailures([
       ...rounds.map(({ round }) => round.nodeFailures),
-      // Also include error replies from the measurements without contention and with late releases.
+      // Also include the servers' error replies from the additional measurements `free` and `late`.
       [...(free?.windows ?? []).map(({ result }) => result), ...late.map(({ round }) => round)].flatMap(
         ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
       ),
@@ -162,8 +161,8 @@ export function summarise(
 }
 
 /**
- * Returns whether the correctness checks of a measurement count. The test with late releases (`late`) does not count if
- * it produced only errors, because some locks and servers reject its TTL.
+ * Returns whether to use the correctness checks of a measurement. The measurement `late` is skipped if it produced only
+ * errors. This happens when a lock or server rejects the TTL of that measurement.
  */
 export function isJudged({
   measurement,
@@ -175,7 +174,7 @@ export function isJudged({
   return measurement !== 'late' || counters.grants > 0 || (counters.errors === 0 && nodeFailures.every(isUnanswered));
 }
 
-/** Several measurements are joined into one chart if each of them has fewer data points than this. */
+/** If all measurements have fewer data points than this, they share one chart. */
 const leastPoints = 5;
 const mostJoinedPoints = 120;
 

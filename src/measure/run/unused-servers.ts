@@ -2,7 +2,7 @@ import type { LockTest, StrategyPlan } from '../../contract/index.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { CompletedFault } from '../metrics/recovery.js';
 
-/** Marks an injected fault as ineffective if it affected only servers that the user's lock never connects to. */
+/** Marks an injected fault as ineffective if the lock uses none of the affected servers. */
 export function withoutUnusedServers(
   faults: readonly CompletedFault[],
   { topology }: StrategyPlan,
@@ -10,8 +10,7 @@ export function withoutUnusedServers(
   test: LockTest | undefined,
 ): readonly CompletedFault[] {
   const used = test?.usedServers ?? null;
-  // With a cluster or replicas, the list of used servers may be incomplete, because the client can connect to more
-  // later.
+  // With a cluster or replicas, the client can connect to more servers later. The list `used` may then be incomplete.
   const isComplete = used?.length === 0 || topology.kind === 'single' || topology.kind === 'quorum';
   if (used === null || !isComplete) return faults;
   const names = used.map((at) => controls[at]!.name);

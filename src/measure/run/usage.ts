@@ -118,7 +118,7 @@ function limitedBy(
   return generator === null && utilisation === null ? 'unknown' : 'lock';
 }
 
-/** Limits a share of waiting time to 1. It can exceed 1, because the waiting times of several threads are added up. */
+/** Caps a ratio at 1. A ratio of waiting time can be higher, because it is a sum over several threads. */
 function atMostOne(ratio: number | null): number | null {
   return ratio === null ? null : Math.min(1, ratio);
 }

@@ -7,8 +7,8 @@ import type { WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 
 /**
- * Results of one measurement interval (window). `locks` and the latencies cover only this interval. The other counts,
- * such as `grants`, also include the warm-up and the time after the interval.
+ * Results of one measurement. The field `locks` and the latencies cover only the measured time. The other counters also
+ * include the warm-up and the shutdown.
  */
 export interface WindowResult {
   readonly windowMs: number;
@@ -108,8 +108,8 @@ export function mergeErrors(reports: readonly WorkerReport[]): Record<string, nu
 }
 
 /**
- * Collects the results without contention, where each client uses its own lock. A measurement interval in which
- * lockbench was paused is discarded, unless all intervals had such a pause.
+ * Collects the results without contention, where each client uses its own lock. Discards a measurement if the lockbench
+ * process was paused during it. If all measurements had a pause, they are kept.
  */
 export class UncontendedResults {
   windows: { readonly generation: number; readonly result: WindowResult }[] = [];

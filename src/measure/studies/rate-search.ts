@@ -1,12 +1,13 @@
 /**
- * Searches for the highest request rate at which locks meet their thresholds (`--rate max`). Doubles the rate until a
- * lock fails, and then bisects between the passing and the failing rate. Locks that need the same rate share a run.
+ * Implements `--rate max`, which finds the highest request rate at which a lock meets its thresholds.
+ * The search doubles the rate until the lock fails, and then continues as a binary search. If several locks need a test
+ * at the same rate, one run measures all of them.
  */
 import { exitCodes, mostSeriousExitCode, type Plan, type Result, type RunResult } from '../../contract/index.js';
 import { invalidity } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
 
-/** The first rate of the search, in requests per second. Ten seconds give enough requests for a p99. */
+/** Initial request rate, per second. At this rate, a run of ten seconds has enough samples for the 99th percentile. */
 export const firstHz = 200;
 /** First request rate on the user's own servers. It is low, because other programs may depend on these servers. */
 const firstOwnHz = 25;
@@ -21,9 +22,7 @@ export interface RatedRun {
   readonly result: Result;
 }
 
-/**
- * The current bounds of the search for one lock's highest request rate. A field is null if there is no such run yet.
- */
+/** Bounds of the binary search for a lock's highest request rate. Each field is null until a matching run exists. */
 export interface RateRange {
   /** The run with the highest request rate that met all thresholds. */
   readonly met: RatedRun | null;
@@ -111,7 +110,7 @@ export function rateSearch(id: string, plan: Plan): PlannedStudy {
       return { options: [{ name: 'rate', values: runs.map(({ settings }) => settings['rate']) }], runs };
     },
     exitCode(runs: readonly StudyRun[]) {
-      // The search expects that some rates are too high, so these runs are no failures.
+      // The search tries rates that are too high on purpose. The exit codes of such runs do not count as errors.
       const expected: readonly number[] = [exitCodes.threshold, exitCodes.invalid];
       const isFound = labels.every((label) => rateRangeOf(runs, label).met !== null);
       return mostSeriousExitCode([

@@ -1,6 +1,6 @@
 /**
- * Runs a long series of benchmarks or tests, and shows the progress. Each result is handed over for saving as soon as
- * it is complete, so that an interrupted series can be resumed.
+ * Runs a long series of benchmarks or tests, and shows the progress. The caller receives each result immediately and
+ * can save it, so an interrupted series can be resumed.
  */
 import { nowMs, yieldTurn } from '../../base/clock.js';
 import { silent, type Observer } from '../../base/observer.js';
@@ -20,8 +20,8 @@ const minuteMs = 60_000;
 
 /**
  * Runs all steps, and reports the progress and the remaining time.
- * @param lanes Sequences of steps. The sequences run concurrently, and may share one iterator.
- * @param options.finished Number of steps that an earlier, interrupted run has already completed.
+ * @param lanes Lists of steps. The lists run concurrently. Pass the same iterator several times for a shared queue.
+ * @param options.finished Number of steps that were completed before an interruption.
  */
 export async function runSteps<T>(
   lanes: readonly Iterable<Step<T>>[],
@@ -33,7 +33,7 @@ export async function runSteps<T>(
   let ended = 0;
   const begin = ({ title, total, expectedMs }: Step<T>): Observer => {
     begun += 1;
-    // Use the measured average only after enough steps have ended, because the shortest parallel steps end first.
+    // Short steps finish first, so an early average would be too low. Use the estimate until enough steps have ended.
     const stepMs = ended >= lanes.length ? (nowMs() - startMs) / ended : expectedMs;
     const leftMs = total === null || stepMs === null ? null : (total - finished - ended) * stepMs;
     const position = total === null ? `run ${begun}` : `${begun} of ${total}`;
@@ -60,7 +60,7 @@ export async function runSteps<T>(
         const result = await step.run(begin(step));
         if (!signal.aborted) step.keep(result);
       } catch (error) {
-        // Ctrl-C also ends child processes, such as servers. Their errors can be noticed before the signal itself.
+        // Ctrl-C also kills child processes, which causes errors. Yield first, so that the signal handler can run.
         await yieldTurn();
         if (!signal.aborted) throw error;
       }

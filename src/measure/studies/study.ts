@@ -107,8 +107,8 @@ export function usesOwnServers({ external }: Plan): boolean {
 }
 
 /**
- * Returns a series of benchmarks that executes each of the given runs once, in random order. On the user's own servers,
- * the runs are sorted by increasing load instead.
+ * Creates a study (a series of benchmarks) from a fixed list of runs. The runs execute in random order. On the user's
+ * own servers, they execute from the lowest to the highest load.
  */
 export function allRuns(
   { id, seed, options }: Pick<Study, 'id' | 'seed' | 'options'>,

@@ -1,6 +1,6 @@
 /**
- * Runs a lock with a simulated clock, which an injected fault can speed up or slow down. Times that the lock returns,
- * such as the end of a lease, are converted to real time. This makes them comparable with the times of other clients.
+ * Runs a lock with a simulated clock, so that a fault can make the clock faster or slower. Lease expiry times are
+ * converted back to real time, so they can be compared between clients.
  */
 import type { Grant, LockSession, StrategyEnv } from '../../contract/index.js';
 import { clientNowMs, clientTimers, toRealMs } from '../../base/client-clock.js';

@@ -84,7 +84,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   if (traffic !== null)
     traffic.onBreak = () => {
       brokenMs = nowMs();
-      // Treat all held locks as lost, because it is unknown which of them used the broken connection.
+      // Any of the held locks may depend on the broken connection, so treat all of them as lost.
       if (strategy.claims.lease === 'session') session.loseLocks?.();
     };
   return {
@@ -129,7 +129,8 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
 
 function watchLockFile({ logFile }: WorkerTask): void {
   if (logFile !== null) logInto(logFile);
-  // The replacement for `process.exit` throws, but the user's code could catch that. Throw again in the next tick.
+  // In the user's code, `process.exit` throws an error instead of exiting. That code could catch the error, so throw it
+  // again in the next tick.
   replaceExit((call) =>
     process.nextTick(() => {
       const place = placeIn(call);

@@ -14,8 +14,8 @@ import type { WorkerContext } from './worker-context.js';
 import type { ReleaseKind, Tally } from './tally.js';
 
 /**
- * A lock reports when it last checked that its lease was valid. A time more than 100 ms in the past is ignored, because
- * the lock's clock is probably wrong.
+ * Maximum delay in ms between the lock's own expiry check and the return of the acquire call. A longer delay suggests
+ * that the lock's clock is wrong, so its timestamp is ignored.
  */
 const deliveryLimitMs = 100;
 
@@ -51,8 +51,8 @@ export class ContenderLog {
   #startNs = 0;
   #leftNs = 0;
   /**
-   * Offset in ns from this client's clock to the clock of the process that stores the protected data. -Infinity if the
-   * lease expired before that process confirmed the start of the critical section.
+   * Offset in ns that converts local time to the central clock, in runs on several machines. -Infinity if the lease
+   * expired before the central timestamp arrived.
    */
   #aheadNs = 0;
   #grant: Grant | null = null;
@@ -76,8 +76,8 @@ export class ContenderLog {
     const { row, open } = this;
     const startNs = nowNs();
     this.#startNs = startNs;
-    // Without a fixed schedule, the wait for the lock begins now. The planned time would be wrong, because timers can
-    // be late.
+    // With a fixed request rate, measure from the scheduled time. Otherwise measure from now, because a late timer is
+    // not the fault of the lock.
     this.#intendedNs = open ? intendedNs : startNs;
     const measured = (this.measured = tally.inWindow(this.#intendedNs));
     row.key = key;
@@ -138,9 +138,8 @@ export class ContenderLog {
   }
 
   /**
-   * Replaces the recorded start of the critical section with a timestamp from the process that stores the protected
-   * data. Clients on different machines are then compared on one clock.
-   * @param atNs Timestamp from that process.
+   * Sets the start time of the critical section. The time comes from a central clock that all machines share.
+   * @param atNs Timestamp from the central clock.
    * @param sentNs Local time at which this client requested the timestamp.
    */
   entryConfirmed(atNs: number, sentNs: number, { validUntilMs }: Grant): void {
@@ -200,7 +199,7 @@ export class ContenderLog {
         row.releaseNs = 0;
         row.flags |= rowFlags.open;
         if (this.confirmed) {
-          // The central clock did not timestamp the end of this critical section, so it cannot prove an overlap.
+          // This critical section has no end time from the central clock. Do not use it as evidence of an overlap.
           row.flags |= rowFlags.leftLate;
           row.validUntilNs = row.enterNs;
         }
@@ -255,8 +254,8 @@ export class ContenderLog {
 const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreachable } as const;
 
 /**
- * Returns whether the lease had already expired when the client got the lock. `decidedMs` is the time at which the lock
- * implementation last checked that the lease was valid.
+ * Returns whether the lease had already expired when the client got the lock. If possible, uses the time of the lock's
+ * own expiry check (`decidedMs`).
  */
 function isLate({ grant, decidedMs }: Extract<AcquireOutcome, { kind: 'granted' }>, enterMs: number): boolean {
   if (decidedMs === undefined || enterMs - decidedMs > deliveryLimitMs) return grant.validUntilMs <= enterMs;

@@ -23,7 +23,7 @@ import type { ReleaseKind } from './tally.js';
 
 interface Schedule {
   readonly arrivals: Arrivals;
-  /** Whether operations start at planned times, even if the lock is too slow for them (open loop). */
+  /** True for open-loop load: operations follow a fixed schedule, even if the lock cannot keep up. */
   readonly open: boolean;
   /** Waits until a time on the monotonic clock, in ms. Resolves earlier if the run ends. */
   until(ms: number): Promise<void>;
@@ -152,8 +152,8 @@ export class Contender {
   }
 
   /**
-   * Releases a lock that this client still has after its recording has ended. Otherwise, a lock that renews its own
-   * lease would be held forever.
+   * Releases a lock after the benchmark has stopped recording this client. Without this, a lock with automatic renewal
+   * would be held forever.
    */
   async #giveBack(grant: Grant): Promise<void> {
     try {

@@ -22,7 +22,7 @@ export class LeaseGuard implements Guard {
   constructor(
     private readonly grant: Grant,
     private readonly guarded: boolean,
-    /** Whether to record the time at which the lease is lost, even if the holder ignores the loss. */
+    /** Whether to record when the lease is lost, even if `guarded` is false. */
     listening: boolean,
     private readonly cancel: Cancel,
   ) {

@@ -37,7 +37,7 @@ export class LockTraffic implements Meter {
   /** Called if a server or the network has ended a connection. */
   onBreak = (): void => {};
   readonly #failures: readonly FailureCounts[];
-  /** The latest data written to a server, and the index of that server. Null if a reply has arrived since. */
+  /** The last data that was sent, and the index of the receiving server. Reset to null when a reply arrives. */
   #last: { readonly text: string; readonly node: number } | null = null;
 
   /** Watches all new connections of this thread to `endpoints`. */

@@ -5,10 +5,7 @@
 export const wordAt = {
   /** Index of a counter that the timer thread waits on. The worker increments it to wake that thread. */
   alarm: 0,
-  /**
-   * Indexes of two counters: the number of planned operations that were removed from the ring buffer (`taken`) and
-   * added to it (`put`).
-   */
+  /** Indexes of the ring buffer's read counter (`taken`) and write counter (`put`). */
   taken: 1,
   put: 2,
   /**

@@ -10,8 +10,7 @@ import { pacerMemory, wordAt, type PacerMemory } from './pacer-clock.js';
 
 const initialLeadNs = 50_000;
 /**
- * The worker is woken 5 to 150 us before an operation is due. It busy-waits for the rest, so waking it earlier would
- * waste CPU time.
+ * The worker wakes up 5 to 150 us before an operation is due, and then busy-waits. A longer wait would waste CPU time.
  */
 const leadLimitsNs = [5_000, 150_000] as const;
 /**
@@ -19,7 +18,7 @@ const leadLimitsNs = [5_000, 150_000] as const;
  * 1/32 after a late wake-up, and shrinks by 1/32 otherwise.
  */
 const leadStep = 1 / 32;
-/** The worker is woken early by at most this share of the average time between two operations. */
+/** Upper limit for waking the worker early, as a fraction of the average time between two operations. */
 const leadShare = 0.5;
 /** Weight of the newest value in the moving average of the time between two operations. */
 const gapStep = 1 / 32;
@@ -101,8 +100,8 @@ export class Pacer {
     const { words } = this.memory;
     Atomics.store(words, wordAt.called, 0);
     const earlyNs = (this.#waiters[0]?.dueNs ?? Infinity) - nowNs();
-    // Adjust the timing only if the next operation starts soon. Otherwise, this wake-up was for an operation that has
-    // already started, and says nothing about the timing.
+    // Ignore an outdated wake-up, whose operation has already started. Only a current one shows if the timing was
+    // right.
     if (earlyNs <= words[wordAt.leadNs]) this.#adaptLead(earlyNs <= 0);
     if (!this.#isPolling) this.#poll();
   }

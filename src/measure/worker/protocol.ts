@@ -37,10 +37,7 @@ export interface WorkerTask {
   readonly logFile: string | null;
   /** True if an injected fault changes the speed of the clock that the lock implementation sees. */
   readonly hasClientClock: boolean;
-  /**
-   * Name of the measurement. It is part of the random seed, like `round`, so each measurement gets other random
-   * numbers.
-   */
+  /** Name of the measurement. It is part of the random seed, so each measurement uses different random numbers. */
   readonly measurement: Measurement['name'];
   readonly round: number;
 }

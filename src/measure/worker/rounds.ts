@@ -33,8 +33,8 @@ export class RoundRunner {
   }
 
   /**
-   * Returns whether the worker should continue after an uncaught exception. This is the case if a PostgreSQL connection
-   * has just broken, because the client library then throws. The error is recorded for the report.
+   * Returns true if an uncaught exception is expected, and records it for the report. PostgreSQL clients throw such
+   * exceptions when a connection breaks.
    */
   survives(error: unknown): boolean {
     if (this.#task?.strategy.backend !== 'postgres' || this.#connection?.hasJustBroken() !== true) return false;

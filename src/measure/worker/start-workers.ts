@@ -160,10 +160,7 @@ export interface StartedWorker {
 export interface WorkerHandle {
   tell(message: ToWorker): void;
   kill(): Promise<void>;
-  /**
-   * Time of the latest counters that the worker has sent, in ns. Infinity for a worker thread, because its counters are
-   * always up to date.
-   */
+  /** Returns when the worker last sent its counters, in ns. Infinity for threads, whose counters are always current. */
   countersNs(): number;
 }
 

@@ -38,7 +38,7 @@ export class TraceRecorder {
     this.#ring.add({ atNs, worker: this.worker, node: null, key, token, what, answer: null });
   }
 
-  /** Returns the token in the latest command, or null if this command was for another key. */
+  /** Returns the lock token from the most recent Redis command. Returns null if that command did not use `key`. */
   latestToken(key: string): string | null {
     return this.#latest.key === key && this.#latest.token !== '' ? this.#latest.token : null;
   }

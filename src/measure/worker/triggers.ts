@@ -36,8 +36,9 @@ interface FiredFault {
   readonly id: number;
   readonly contender: number;
   /**
-   * The event that ends this fault. With `acquire`, it ends when the client's acquire call returns. With `grant`, it
-   * ends when the client has released the lock.
+   * When the fault ends:
+   * - `acquire`: when the client's acquire call returns
+   * - `grant`: when the client has released the lock
    */
   readonly ends: 'acquire' | 'grant';
   /** How long the fault paused the client, in ms. Null until the pause has ended. */
@@ -84,7 +85,7 @@ export class Triggers {
   sent(event: 'acquire-sent' | 'extend-sent', subject: Subject): void {
     for (const armed of this.#takeMatching(event)) {
       const fired = this.#addFired(armed.id, subject, event === 'acquire-sent' ? 'acquire' : 'grant', null);
-      // Read the token of the latest command now. Later, the latest command may be from another client.
+      // Read the lock token now, before another client sends a command and replaces it.
       const asked = this.recorder?.latestToken(String(subject.key)) ?? null;
       const fire = (): void => this.#fire(armed, { ...subject, asked }, fired);
       if (sendsAtOnce(this.worker.strategy)) queueMicrotask(() => process.nextTick(fire));
@@ -120,8 +121,8 @@ export class Triggers {
   }
 
   /**
-   * Injects the given faults. A pause of the whole worker begins only after the current event loop iteration. This lets
-   * other clients that have just got a lock start their work first.
+   * Injects the given faults. A fault that pauses the worker waits for the end of the event loop iteration. Other
+   * clients may have just got a lock, and they should begin their work before the pause.
    */
   #fireAll(matching: readonly ArmedFault[], subject: Subject, guard: LeaseGuard | null): Promise<void> | null {
     let pause: Promise<void> | null = null;
@@ -214,8 +215,8 @@ const traceWords: Readonly<Record<ContenderAction['kind'], string>> = {
 };
 
 /**
- * Returns whether the lock writes each command to the socket immediately, as third-party libraries on ioredis do. Most
- * other locks batch their commands until the end of the event loop iteration.
+ * Returns true if the lock sends each command immediately. Third-party libraries that use ioredis do this. Most other
+ * locks batch their commands until the end of the event loop iteration.
  */
 function sendsAtOnce({ client, options: { profile } }: WorkerTask['strategy']): boolean {
   return client === 'ioredis' && (profile === 'tuned' || profile === 'default');

@@ -13,8 +13,8 @@ const resolutionMs = 10;
 const checkEveryMs = 20;
 const checksPerReport = 5;
 /**
- * A late timer means that the worker was either busy or paused. It counts as paused if the process used the CPU for
- * less than this share of the elapsed time.
+ * CPU usage that separates a busy worker from a paused one. If a timer fires late and the CPU usage was below this
+ * value, the worker counts as paused.
  */
 const busyShare = 0.5;
 /** The 99th percentile of the event loop delay is reported only if at least this many delays were recorded. */

@@ -96,8 +96,8 @@ const noHistory: WorkerContext['writer'] = {
 };
 
 /**
- * Returns a seeded random number generator for one purpose, such as choosing keys. Separate generators keep a change in
- * one purpose from shifting the random numbers of another.
+ * Returns a seeded random number generator for one purpose, such as choosing keys. Each purpose has its own generator,
+ * so the sequences do not affect each other.
  */
 export function randomOf({ plan, strategy, measurement, round, index }: WorkerTask, purpose: string): Random {
   return seededRandom(plan.seed, `${strategy.label}, ${measurement} ${round}, worker ${index}, ${purpose}`);
@@ -132,8 +132,8 @@ export function realEnv(task: WorkerTask): StrategyEnv {
  */
 export interface ContenderResource {
   /**
-   * Returns the data that the lock with this key protects.
-   * @param grant Number of times that this client got a lock before.
+   * Returns the protected data for the lock `key`.
+   * @param grant Number of this client's earlier successful acquires.
    */
   section(key: number, grant: number, fence: bigint | undefined): Resource;
 }
@@ -141,8 +141,8 @@ export interface ContenderResource {
 export interface WorkerResource {
   use(contender: number): ContenderResource;
   /**
-   * Fetches a timestamp in ns from the process that stores the protected data. Holders call this at the start and end
-   * of a critical section. Null if all workers run on this machine, because they already share a clock.
+   * Fetches the time in ns from a central clock, which all machines share. Clients call it when they enter and leave a
+   * critical section. Null if the run uses only one machine.
    */
   readonly visit: (() => Promise<number>) | null;
   /** Closes the connection to the protected data. Call this method when all clients have ended. */

@@ -4,11 +4,13 @@ import type { Observer } from '../../../base/observer.js';
 import { longestFirst } from '../../../base/outages.js';
 import { formatMs } from '../../../base/units.js';
 
-/** The servers get a health check when the next successful acquire is overdue by this time in ms. */
+/** If no client gets a lock for this many ms longer than expected, lockbench checks the health of the servers. */
 const suspectMs = 300;
 const askEveryMs = 1000;
 const leastOutageMs = 1000;
-/** If lockbench itself was paused for longer than this time in ms, a failed health check of a server is ignored. */
+/**
+ * A pause of lockbench itself can make a health check fail. After a pause of over this many ms, the check is ignored.
+ */
 const standstillMs = 200;
 /** Extra tolerance in ms for remote workers, because they send their counters only once per second. */
 const remoteLagMs = 1500;
@@ -44,7 +46,7 @@ export class OutageWatch {
       return;
     }
     this.#isWaiting = isWaiting;
-    // Skip the health check if the run injects faults, because outages are then expected, or if no acquire is overdue.
+    // Check the servers only if an acquire is overdue. Runs with injected faults expect outages and need no check.
     if (this.plan.faults.length > 0 || atMs < this.#sinceMs + this.#quietMs + suspectMs) return;
     if (atMs > this.#askedMs + askEveryMs) void this.#ask((this.#askedMs = atMs));
   }

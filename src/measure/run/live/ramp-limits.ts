@@ -1,6 +1,6 @@
 /**
- * Finds the request rate at which a threshold starts to fail while the rate rises (`--rate 50..2000`). Supports only
- * thresholds on percentiles and the maximum of the waiting time, because other metrics are not known during the run.
+ * Finds the request rate at which a threshold starts to fail, in runs with a rising rate (`--rate 50..2000`).
+ * Only thresholds such as `wait.p99` or `wait.max` are supported. Other metrics are not known during the run.
  */
 import { wantedHz } from '../../../base/ramp.js';
 import { judgeFigure, thresholdsFor } from '../../metrics/thresholds.js';

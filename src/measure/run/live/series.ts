@@ -13,8 +13,8 @@ const percentiles = [
 ] as const;
 
 /**
- * Start of a slice: consecutive chart points that are pooled to have enough samples for a percentile. All points of a
- * slice show the same value.
+ * Start of a group of chart points. A single point can have too few samples for a percentile, so consecutive points
+ * share their samples.
  */
 interface SliceStart {
   readonly snapshot: Snapshot;
@@ -24,7 +24,9 @@ interface SliceStart {
 export class Series {
   readonly points: { -readonly [Field in keyof SeriesPoint]: SeriesPoint[Field] }[] = [];
   #last: Snapshot;
-  /** For each percentile: where the last complete group of chart points begins, and where the current group begins. */
+  /**
+   * For each percentile: the start of the previous group of chart points (`complete`) and of the current one (`open`).
+   */
   readonly #starts: { complete: SliceStart; open: SliceStart }[];
 
   constructor(
@@ -64,7 +66,8 @@ export class Series {
   }
 
   /**
-   * Calculates percentiles for the final points, which have too few samples, by merging them with the preceding points.
+   * Fills in the percentiles of the last chart points. They have too few samples, so they share those of earlier
+   * points.
    */
   end(): void {
     for (const [at, { complete, open }] of this.#starts.entries())

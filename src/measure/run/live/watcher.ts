@@ -32,9 +32,7 @@ const curveSeconds = 16;
 
 /** State that is created when the warm-up ends and the measurement begins. */
 interface Open {
-  /**
-   * Counters at the start of the measurement. The number of acquired locks and the latency histogram are set to zero.
-   */
+  /** Baseline snapshot from the start of the measurement. Its lock count and its latency histogram are zero. */
   readonly first: Snapshot;
   readonly startedAt: Date;
   readonly series: Series;
@@ -96,10 +94,10 @@ export class Watcher {
     const snapshot = takeSnapshot(this.#workers, atMs);
     if (isSecondDue) {
       this.#addSecond(open, snapshot);
-      // Check thresholds only at full seconds. In the short last interval, one fast request could hide a failure.
+      // Check thresholds only after a full second. A shorter interval has too few requests, and could hide a failure.
       this.ramp?.look(open.first, snapshot);
     }
-    // Skip a chart point close to the end, because the final interval would be too short for a reliable rate.
+    // Add no chart point just before the end. The remaining interval would be too short for a reliable rate.
     if (isPointDue && atMs < this.spec.plan.durationMs - this.#intervalMs / 2) this.#addPoint(open, snapshot);
     if (isTickDue) this.#show(open, snapshot);
   }
