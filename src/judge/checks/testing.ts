@@ -1,4 +1,4 @@
-/** Creates recorded histories of runs for tests. Times are in ms since the start of the measurement. */
+/** Test helpers that build fake run histories. Times are in ms since the start of the measurement. */
 import {
   resourceOps,
   rowFlags,

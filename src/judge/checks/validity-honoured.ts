@@ -1,7 +1,4 @@
-/**
- * Checks that a lock does not disappear from the servers before its lease ends. If the holder releases the lock
- * earlier, the servers must still have it.
- */
+/** Checks that the servers keep a lock until its lease ends or its holder releases it. */
 import { rowFlags, type Check, type GrantRows, type LeaseEvidence } from '../../contract/index.js';
 import { because, judged, leaseEvidence, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
 
@@ -38,8 +35,7 @@ export default {
         if (missing !== null) return undecided(this.name, exclusion, missing);
         const mayLose = history.faults.some(({ lost, breaksClocks }) => lost.length > 0 || breaksClocks);
         if (vanished > 0 && toleratesLoss > 0 && mayLose) {
-          // A fault may have deleted the lock on some servers. The lock design tolerates this, so the missing lock is
-          // no proof of a bug.
+          // The missing lock does not prove a bug, because a fault may have deleted it on some servers.
           const reason = { what: 'locks-lost-with-data', seen: vanished, expected: toleratesLoss } as const;
           return undecided(this.name, exclusion, { kind: 'count', ...reason, key: null }, evidence.slice(0, 1));
         }

@@ -83,10 +83,7 @@ async function waitForReplicas(servers: readonly Server[]): Promise<void> {
     if (Number(await servers[0].call('WAIT', replicas, waitStepMs)) >= replicas) return;
 }
 
-/**
- * Redis Sentinel starts a failover if the primary does not answer for this time. One day is longer than any test run,
- * so there is no failover.
- */
+/** A value for Sentinel's `down-after-milliseconds` that is too long to trigger a failover during the tests. */
 const neverMs = 86_400_000;
 
 async function disableFailover(sentinel: ServerControl, masterName: string): Promise<void> {
@@ -122,8 +119,8 @@ class Server implements CaseServer {
   }
 
   /**
-   * Kills the server. By default, a Redis server loses its data. Other servers keep their data, because an etcd or
-   * ZooKeeper cluster cannot recover if most of its servers are empty.
+   * Kills the server. By default, only Redis loses its data. etcd and ZooKeeper keep theirs, because they cannot
+   * recover from data loss on most servers.
    */
   async crash(data: 'kept' | 'lost' = this.isRedis ? 'lost' : 'kept'): Promise<void> {
     if (data === 'kept' && this.isRedis) await this.call('SAVE');

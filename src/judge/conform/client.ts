@@ -1,6 +1,6 @@
 /**
- * Calls the lock that is tested. Each call has a time limit, and each result is checked. If the lock hangs or throws an
- * error, only the current test case fails, and the next test cases still run.
+ * Wraps the lock under test. The wrapper adds a timeout to each call and validates the result. A lock that hangs or
+ * throws therefore fails only the current test case.
  */
 import {
   LockbenchError,
@@ -79,8 +79,7 @@ class CheckedClient implements Client {
     const name = answerOption(options);
     const answerMs = name === null ? limits.unknownAnswerMs : Number(options[name]);
     const replicaMs = typeof options['waitTimeout'] === 'number' ? options['waitTimeout'] : 0;
-    // In the worst case, the lock sends its request to one server after another, and each server answers only just
-    // before the timeout.
+    // Worst case: the lock contacts the servers one by one, and each request takes the full timeout.
     this.boundMs = (answerMs + replicaMs) * Math.max(3, endpoints.length) + limits.spareMs;
   }
 

@@ -34,10 +34,7 @@ export interface ConformPlan {
   onResult(contestant: Contestant, result: CaseResult): void;
 }
 
-/**
- * Number of locks that are tested at the same time. On a machine with two CPU cores, more tests at the same time would
- * slow each other down.
- */
+/** Maximum number of locks to test in parallel. A higher number would overload a machine with two CPU cores. */
 const parallelContestants = 3;
 
 /** Tests all given locks. Rejects with NO_REDIS, NO_SERVER or SERVER_FAILED if the servers cannot be started. */
@@ -86,7 +83,7 @@ export async function conform(plan: ConformPlan): Promise<ConformDocument> {
   return { schemaVersion: conformSchemaVersion, partial, exitCode: exitCodeOf(results), results };
 }
 
-/** Expected time in seconds for all tests of a user's lock file. `caseSeconds` is for one test case of other locks. */
+/** Estimated durations in seconds: of all tests for a lock file, and of a single test case. */
 const lockFileSeconds = 6;
 const caseSeconds = 0.5;
 
@@ -103,16 +100,12 @@ function announce(plan: ConformPlan): void {
   plan.onStart(total(counts.map(({ count }) => count)), Math.max(...seconds, total(seconds) / parallelCores));
 }
 
-/**
- * Returns the selected tests for a user's lock file. `realJobs` always runs, because the other tests use its results.
- */
+/** Returns the tests to run on a user's lock file. Always includes `realJobs`, because the other tests depend on it. */
 function wantedForFiles({ lockFiles }: ConformPlan): readonly Described[] {
   return [realJobs, ...lockFileCases.filter(({ name }) => lockFiles.isWanted(name))];
 }
 
-/**
- * Returns the test cases that cannot run on a simple lock file, because they need the full `LockStrategy` interface.
- */
+/** Returns the test cases that need the full `LockStrategy` interface. */
 function casesForOthers(plan: ConformPlan, contestant: Contestant): readonly ConformCase[] {
   return plan.cases(contestant).filter(({ name }) => !lockFileCases.some((one) => one.name === name));
 }
@@ -169,10 +162,7 @@ async function runSuite(
   for (let left = cases; left.length > 0 && !signal.aborted;) left = await runInProcess(setup, left, signal, onResult);
 }
 
-/**
- * Runs the test cases in a new child process. If the process ends too early, returns the test cases that did not run.
- * Otherwise returns an empty array.
- */
+/** Runs the test cases in a new child process. Returns the remaining test cases if the process ends early. */
 async function runInProcess(
   setup: SuiteSetup,
   cases: readonly ConformCase[],
@@ -190,8 +180,7 @@ async function runInProcess(
       const isLast = i === cases.length - 1;
       const run = async (): Promise<CaseResult> => {
         const answer = await child.ask({ kind: 'run', case: one.name }, limits.silenceMs, 'ran');
-        // After the last test case, tell the child process to stop its servers. If the process crashes during this
-        // time, the last test case counts as failed.
+        // Stop the servers as part of the last test case, so that a crash during shutdown fails that test case.
         if (isLast) await child.ask({ kind: 'close' }, limits.startMs, 'closed');
         return answer.result;
       };
@@ -200,7 +189,7 @@ async function runInProcess(
         return lostResult(one, setup.contestant, error.message, nowMs() - startMs);
       });
       if (signal.aborted) return [];
-      // A timer that an earlier test case has left behind can throw the error. Only a new process shows its cause.
+      // The error may come from a leftover timer of an earlier test case. Retry this test case in a new process.
       if (i > 0 && failedInBackground(result)) return cases.slice(i);
       onResult(result);
       const others = cases.slice(i + 1);

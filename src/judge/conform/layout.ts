@@ -1,6 +1,6 @@
 /**
- * Finds out which Redis keys a lock uses, by acquiring and releasing it. A key that disappears after the release is the
- * lock itself. A key that stays contains other data, such as a counter for fencing tokens.
+ * Detects the Redis keys of a lock by acquiring and releasing the lock once. The key that disappears on release stores
+ * the lock. Other keys store extra data, such as a counter for fencing tokens.
  */
 import type { Client, ControlledServer } from './types.js';
 

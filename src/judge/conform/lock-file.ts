@@ -1,6 +1,6 @@
 /**
- * Runs the conformance tests for a user's lock file. It runs one fault-injection search, and derives the result of each
- * test case from it. A test case that also exists in `cases/` has the same name in both places.
+ * Runs the conformance tests for a user's lock file. All test results come from a single fault-injection search. Test
+ * cases have the same names as their counterparts in `cases/`.
  */
 import { nowMs } from '../../base/clock.js';
 import type { LockTest, StrategyPlan } from '../../contract/index.js';
@@ -30,7 +30,7 @@ export interface Described {
 }
 
 interface LockFileCase extends Described {
-  /** Names of scenarios and faults. The test case passes only if at least one of them was run. */
+  /** Names of the scenarios and faults that cover this test case. At least one must have run for it to pass. */
   readonly needs: readonly string[];
   readonly needsQuorum?: true;
 }

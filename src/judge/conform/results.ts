@@ -15,7 +15,6 @@ export type CaseVerdict = 'pass' | 'fail' | 'not-claimed' | 'not-applicable' | '
 /** Name of the main test of a user's lock file. `lockbench --strategy FILE` runs the same test. */
 export const realJobsName = 'real-jobs';
 
-/** Message for the test cases that are skipped because a simple lock file does not return detailed results. */
 export const needsCompleteStrategy =
   'this test needs the exact results of a complete strategy, but a lock file is tested with real jobs';
 
@@ -24,12 +23,9 @@ export interface CaseResult {
   readonly behaviour: string;
   readonly source: string;
   readonly verdict: CaseVerdict;
-  /** True if the lock failed the test, even if it does not promise the tested behaviour. */
+  /** True if the test failed. Unlike `verdict`, this ignores which guarantees the lock claims. */
   readonly fails: boolean;
-  /**
-   * Explains why the test case did not pass. For a passed test, lists any limitations of the lock, one per line. Empty
-   * if there is nothing to explain.
-   */
+  /** Why the test case did not pass. If it passed, the limitations of the lock, one per line. May be empty. */
   readonly evidence: string;
   /** Guarantees that the test case checks, but that the lock does not claim to give. */
   readonly missingClaims: readonly (keyof Claims)[];
@@ -41,7 +37,7 @@ export interface ContestantResult {
   readonly strategy: string;
   readonly options: Options;
   readonly backend: BackendName;
-  /** Same as `backend`, but `library` for a lock from a published library. Kept for scripts that read this field. */
+  /** The backend name, or `library` if the lock comes from a published library. Kept for backward compatibility. */
   readonly engine: BackendName | 'library';
   /** Name of the Redis client library. Null if the lock does not use Redis. */
   readonly client: ClientName | null;

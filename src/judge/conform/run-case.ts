@@ -21,7 +21,7 @@ const strayMs = 2;
 
 const backgroundError = 'the lock threw an error in the background, for example in a timer: ';
 
-/** Returns whether a test case failed only because of an error that was thrown outside of its calls. */
+/** Returns whether the test case failed because of an uncaught error, for example in a timer of the lock. */
 export function failedInBackground({ evidence }: CaseResult): boolean {
   return evidence.startsWith(backgroundError);
 }
@@ -38,10 +38,7 @@ export interface Surroundings {
   readonly control: boolean;
   reset(): Promise<void>;
   world(): CaseWorld;
-  /**
-   * Returns the errors that the lock has thrown in the background, for example in a timer, since the last call of
-   * `strayErrors`.
-   */
+  /** Returns the lock's uncaught errors since the previous call, such as errors in timers. */
   strayErrors(): readonly string[];
 }
 
@@ -114,7 +111,7 @@ async function attemptCase(
   return { found, stalledMs: stalls.max / 1e6 };
 }
 
-/** Returns the result of a test case that was not run, because the first test case has already failed. */
+/** Returns the result for a skipped test case. If the first test case fails, all others are skipped. */
 export function notTested({ name, behaviour, source }: ConformCase): CaseResult {
   const evidence = `this test did not run, because the first test (${firstCase}) failed`;
   const empty = { fails: false, missingClaims: [], durationMs: 0 };

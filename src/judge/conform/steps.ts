@@ -6,7 +6,7 @@ import { ensure, shown } from './verify.js';
 
 const pollMs = 2;
 
-/** Waits until `condition` returns true, and then returns true. Returns false after a timeout. */
+/** Polls until `condition` is true. Returns false on timeout. */
 export async function eventually(condition: () => boolean | Promise<boolean>): Promise<boolean> {
   const limitMs = nowMs() + limits.eventuallyMs;
   while (!(await condition())) {
@@ -31,8 +31,8 @@ export function isGranted(outcome: AcquireOutcome): outcome is Extract<AcquireOu
 }
 
 /**
- * Fails if the client can acquire the lock. Tries again if the result is not clear, for example after a timeout.
- * `situation` is a sentence without a final period. It is added to the error message.
+ * Asserts that the lock is busy. Retries after an unclear result, such as a timeout.
+ * @param situation Extra sentence for the error message, without a final period.
  */
 export async function ensureBusy(client: Client, key: string, situation = ''): Promise<void> {
   const tries = 3;
@@ -50,15 +50,15 @@ export async function ensureBusy(client: Client, key: string, situation = ''): P
 }
 
 /**
- * Fails if released locks have left keys on the servers. Ignores keys that a lock keeps on purpose, such as a counter
- * for fencing tokens. `event` is the first part of the error message, for example "the lock was released twice".
+ * Asserts that no keys of released locks remain on the servers. Ignores permanent keys, such as fencing counters.
+ * @param event Start of the error message, for example "the lock was released twice".
  */
 export async function ensureNothingLeft(world: CaseContext, clients: readonly Client[], event: string): Promise<void> {
   for (const client of clients) await client.quiesce();
   let left: readonly string[] = [];
   await eventually(async () => {
-    // First check whether releases are unfinished, and then read the keys. In the other order, a release could finish
-    // between the two steps, and its deleted key would still be reported.
+    // Check for pending releases before reading the keys. Otherwise, a release that finishes between the two steps
+    // would cause a false failure.
     const isPending = clients.some((client) => client.backlog().pending > 0);
     left = await world.keysLeft();
     return left.length === 0 || !isPending;
@@ -128,12 +128,12 @@ export async function ensureWithin<T>(
   return result;
 }
 
-/** Time in ms that a lock gets to send its request, for example after it has subscribed to a channel. */
+/** Time in ms to wait for a client to send its lock request. Some clients subscribe to a channel first. */
 export const apartMs = 25;
 
 /**
- * Waits until a lock request has reached the servers. The next client can then send its request, and the order of the
- * requests is known. A delay alone is not enough, because a busy machine can hold up a client or a server for longer.
+ * Waits until the client's lock request has reached the servers. Tests use this to queue clients in a known order. A
+ * fixed delay would be unreliable on a busy machine.
  */
 export async function enqueue<T>(client: Client, pending: Promise<T>): Promise<{ readonly pending: Promise<T> }> {
   // The caller awaits `pending` later. Without this line, Node.js would report an unhandled rejection if `pending`

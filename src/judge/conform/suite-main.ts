@@ -12,8 +12,7 @@ import { runCase, type Surroundings } from './run-case.js';
 import { createWorld, mastersOf } from './world.js';
 
 /**
- * Some test cases need 5 servers. A lock that needs a majority of servers therefore always gets at least 5, even if
- * --nodes is lower.
+ * Number of servers that the largest test cases need. Quorum locks get at least this many, even if --nodes is lower.
  */
 const maxNodes = 5;
 
@@ -43,8 +42,7 @@ async function open({ contestant, servers, image }: SuiteSetup): Promise<typeof 
 
 async function run(name: string): Promise<CaseResult> {
   const { contestant, lab } = opened!;
-  // Load the file of the lock as part of the first test case. If the file crashes the process, the first test case then
-  // fails.
+  // Load the lock during the first test case, so that a crash while loading counts as a test failure.
   environment ??= surroundings(contestant, await loadStrategy(contestant), lab);
   if (name !== firstCase) await environment.prepare();
   const known = await listCases();

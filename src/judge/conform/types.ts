@@ -51,14 +51,11 @@ export interface CaseContext {
   readonly topology: Topology;
   readonly claims: Claims;
   readonly options: Options;
-  /** True if a library or an external program manages the owner tokens, so changing a grant's token has no effect. */
+  /** True if the lock keeps its owner tokens internally. A test then cannot fake a token by changing the grant. */
   readonly hasOwnTokens: boolean;
   /** The servers that store the lock: several independent masters, or a single server. */
   readonly masters: readonly ControlledServer[];
-  /**
-   * All running masters. There can be more than the lock normally uses, because some test cases try other numbers of
-   * servers.
-   */
+  /** All running masters, including spare ones for test cases that need more servers. */
   readonly allMasters: readonly ControlledServer[];
   readonly replicas: readonly ControlledServer[];
   readonly quorum: number;
@@ -71,10 +68,7 @@ export interface CaseContext {
   relays(servers?: readonly ControlledServer[]): Promise<readonly Relay[]>;
   /** Starts a client in another process. The process is killed when the test case ends. */
   process(options?: Pick<OpenOptions, 'answerWaitMs'>): Promise<OtherProcess>;
-  /**
-   * Returns the guarantees of the lock with this number of masters, for example how many of them may fail. Returns null
-   * if the lock does not support this number.
-   */
+  /** Returns the lock's guarantees when it runs on `nodes` masters. Returns null if that number is not supported. */
   claimsWith(nodes: number): Claims | null;
   /** Simulates another client that holds the lock, by writing a different value to the lock's key. */
   occupy(server: ControlledServer, key: string): Promise<void>;

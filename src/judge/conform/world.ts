@@ -28,7 +28,7 @@ export function createWorld(
   const relays: Relay[] = [];
   const processes: OtherProcess[] = [];
   const keysBefore = keys;
-  /** Detects keys of earlier test cases. They are ignored, because a client may resend old commands on reconnect. */
+  /** A client may resend old commands when it reconnects, so keys from earlier test cases must be ignored. */
   const isFromEarlierCase = (key: string): boolean => Number(/conform:[^:]*:(\d+)/.exec(key)?.[1]) <= keysBefore;
 
   const open = async (wanted: OpenOptions = {}): Promise<Client> => {
@@ -92,8 +92,7 @@ export function createWorld(
     ttlsOf: async (key) =>
       (await callEach(masters.slice(0, mastersOf(topology)), 'PTTL', await lockKeyOf(key))) as readonly number[],
     async remove(key) {
-      // On servers other than Redis, deletes all locks and not only the lock `key`. This is safe, because only one test
-      // case runs at a time.
+      // On servers other than Redis, delete all locks. This is safe, because only one test case runs at a time.
       if (!lab.isRedis && claims.lease !== 'session') await lab.removeKeys();
       else await callEach(masters, 'DEL', await lockKeyOf(key));
     },
@@ -119,10 +118,7 @@ export function createWorld(
   };
 }
 
-/**
- * Returns the servers that can store the lock, without replicas. There can be more than the lock normally uses, because
- * some test cases need more servers.
- */
+/** Returns the masters that can store the lock, including spare ones for test cases that need more servers. */
 function lockServersOf(servers: readonly CaseServer[], { kind }: Topology): readonly CaseServer[] {
   const masters = servers.filter((server) => server.kind === 'master');
   return kind === 'quorum' || kind === 'cluster' ? masters : masters.slice(0, 1);

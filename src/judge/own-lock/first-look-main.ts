@@ -1,6 +1,6 @@
 /**
- * Uses a lock from a user's file once, and reports where it tries to connect. Only connections to local fake servers
- * are really opened. Runs in a child process, because it patches functions of Node.js.
+ * Calls a user's lock once, and reports the addresses that it tries to connect to. The lock can reach only local fake
+ * servers. This code runs in a child process, because it patches Node.js functions.
  */
 import { answerRequests, failOnEndlessLoop } from '../../base/child-process.js';
 import { after, delay } from '../../base/clock.js';
@@ -14,7 +14,7 @@ import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
 import { serverUrl } from '../../backends/registry.js';
 
-/** Time in ms to wait for the first use of the lock, and for further activity after a blocked connection. */
+/** Timeout in ms for observing the lock. It starts when the lock file is loaded or a connection is blocked. */
 const patienceMs = 500;
 /** Time in ms to wait at the end, because clients that the lock file has created may connect a moment later. */
 const settleMs = 20;
@@ -32,7 +32,7 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
   let endSoon = (): void => {};
   const onClient = (protocol: BackendName | null): void => {
     speaks ??= protocol;
-    // The fake server answers only Redis clients, so there is no point in waiting for other clients.
+    // Stop early for other protocols, because the fake server speaks only Redis.
     if (protocol !== 'redis') endSoon();
   };
   const named = await Promise.all(
@@ -70,7 +70,7 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
     const use = async (): Promise<void> => {
       const module = await loadLockModule(file!);
       after(patienceMs, done);
-      // Do not call the lock if it runs code whose connections cannot be intercepted, such as worker threads.
+      // Skip the call if some connections cannot be intercepted, for example those from worker threads.
       if (unseen !== null) return;
       isLoaded = true;
       const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy as StrategyPlan) : null);

@@ -1,4 +1,4 @@
-/** Finds out where a lock from a user's file connects, without sending anything there. */
+/** Detects the servers that a user's lock tries to connect to. No data is sent to those servers. */
 import { RequestChild } from '../../base/child-process.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
@@ -47,7 +47,7 @@ async function look(strategy: LockSource): Promise<FirstLook> {
     );
   } catch (error) {
     if (!child.isLost || isEndlessLoop(error)) throw error;
-    // The lock has crashed or blocked its process. The real tests report that later, and also check its connections.
+    // The lock crashed or hung. Return an empty result, because the main tests report this problem later.
     return { servers: [], speaks: null, unseen: null, standIns: [] };
   } finally {
     await child.kill();

@@ -48,7 +48,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
   const stories = storiesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = whyRealTime(strategy);
-  // Do not simulate a lock that uses other servers. It could mistake a simulated server for one of those.
+  // Do not simulate a lock that also connects to outside servers. Those connections could reach a simulated server.
   if (other !== undefined) reason ??= `a lock that connects to ${other.address} cannot run in virtual time`;
   if (reason === null)
     try {
@@ -125,7 +125,7 @@ export async function testInRealTime(
   }
 }
 
-/** Adds the likely cause to the error of a lock that does not work at all. */
+/** Adds a troubleshooting hint to a BAD_PLUGIN error. Returns other errors unchanged. */
 function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly string[]): unknown {
   if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
   const changed = (message: string, hint: string): LockbenchError =>

@@ -3,8 +3,8 @@ import { placeOfUrl, serverVariables } from '../../base/user-code/server-variabl
 import type { LockSource } from '../real-time/protocol.js';
 
 /**
- * Passes the server addresses to the lock through environment variables, and checks all later connections of this
- * process. Returns a live set of the addresses that the lock connects to.
+ * Sets the environment variables with the server addresses, and starts monitoring the connections of this process.
+ * Returns the set of addresses that the lock has connected to. The set grows with each new address.
  */
 export function nameServers(
   lock: LockSource,

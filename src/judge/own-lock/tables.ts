@@ -1,4 +1,4 @@
-/** Creates the tables that a user's lock on PostgreSQL needs, before its clients start. */
+/** Creates the PostgreSQL tables for a user's lock before the clients start. */
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { RequestChild } from '../../base/child-process.js';
 import { loadLimitMs } from '../../base/user-code/load-limit.js';

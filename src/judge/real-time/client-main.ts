@@ -14,7 +14,7 @@ import type { FromClient, OpenRequest, ToClient } from './protocol.js';
 /** Time limit in ms for the warm-up call, which opens the lock's connections. */
 const warmUpMs = 5_000;
 
-/** Extra methods of a lock that runs in external programs (`exec:`), for starting and signalling those programs. */
+/** Controls the external programs that implement an `exec:` lock. */
 interface Programs {
   signal(signal: NodeJS.Signals): void;
   start(count: number, name: string): Promise<void>;

@@ -27,16 +27,16 @@ export interface ClientSetup {
   onRefusal(error: LockbenchError): void;
 }
 
-/** Links a process to a test scenario that uses it. A process without faults can serve several scenarios at once. */
+/**
+ * Assigns a client process to a test scenario. Several scenarios can share a process if they inject no faults into it.
+ */
 export interface Part extends Role {
   readonly listener: StageListener;
 }
 
 /** Time limit in ms for the first lock call. It is added to the time limit for loading the lock file. */
 const warmUpLimitMs = 15_000;
-/**
- * Time in ms that the child gets to kill its external programs and exit. A paused child must finish its pause first.
- */
+/** Time limit in ms for the child process to shut down. It includes time for a paused child to resume. */
 const dieLimitMs = 5_000;
 const announced = new Set<string>();
 
@@ -108,7 +108,7 @@ export class ClientProcess {
 
   pause(ms: number): void {
     this.#child.send({ kind: 'pause', ms });
-    // Hold back the server's replies too, so that none reaches the child before the pause message does.
+    // Delay the server's replies too. Otherwise a reply could reach the child before the pause message.
     for (const relay of this.relays) relay.holdAnswers(ms);
   }
 

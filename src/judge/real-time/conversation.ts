@@ -10,7 +10,7 @@ export interface Sent {
   /** The parsed commands. Empty for connection setup, where no faults are injected. */
   readonly commands: Commands;
   readonly replies: number;
-  /** Bytes to send instead of `bytes` to make the server reply with errors. Null if the request must not be refused. */
+  /** A replacement request that makes the server reply with errors. Null if error injection is not allowed here. */
   readonly refused: string | null;
 }
 
@@ -36,7 +36,7 @@ export class RedisConversation implements Conversation {
   #unread = '';
   #unanswered = '';
 
-  /** @param scripts Returns the Lua scripts loaded since a simulated SCRIPT FLUSH, or null if there was no flush. */
+  /** @param scripts Returns the cached Lua scripts after a simulated SCRIPT FLUSH. Returns null before any flush. */
   constructor(private readonly scripts: () => KnownScripts | null) {}
 
   sent(chunk: string): readonly Sent[] {
@@ -50,7 +50,7 @@ export class RedisConversation implements Conversation {
     const { scripts } = this;
     return [
       {
-        // Computed lazily, because this very request may trigger a simulated SCRIPT FLUSH.
+        // This is a getter, because a simulated SCRIPT FLUSH can change the bytes before they are forwarded.
         get bytes() {
           const known = scripts();
           return known === null

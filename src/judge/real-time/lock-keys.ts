@@ -57,7 +57,7 @@ export class LockKeys implements StoredLocks {
     return Promise.all(this.clients.map(read)).catch(() => []);
   }
 
-  /** Moves timestamps in the lock's values back by years. Skips keys with a TTL, because they expire by themselves. */
+  /** Backdates the timestamps in the lock's keys, so that the lease looks expired. Skips keys that have a TTL. */
   async age(name: string): Promise<null> {
     for (const [server, keys] of (await this.find(name)).entries())
       for (const key of keys) if (key.endMs === Infinity) await ageKey(this.clients[server]!, key.name).catch(() => {});

@@ -29,13 +29,13 @@ export function lockRows(endpoint: NodeEndpoint): StoredLocks {
   };
 }
 
-/** Moves the timestamps in the lock's rows back by years. Returns null if it cannot be sure to find all of the rows. */
+/** Backdates the timestamps in the lock's rows. Returns null if the rows cannot be identified reliably. */
 async function ageRows(admin: Admin, name: string, commands: string): Promise<Aging['row']> {
   const rowsOf = async <T>(sql: string, ...values: string[]): Promise<readonly T[]> =>
     (await admin.call(sql, ...values)) as unknown as readonly T[];
   const words = new Set(commands.toLowerCase().split(/[^\w$]+/));
   const used = (await rowsOf<[string, string, number]>(tables)).filter(([plain]) => words.has(plain.toLowerCase()));
-  // Give up unless the lock uses exactly one small table. A second table could hold timestamps such as heartbeats.
+  // Support only locks with one small table. With more tables, we could miss timestamps such as heartbeats.
   if (used.length !== 1 || used[0]![2] !== 1) return null;
   const [, table] = used[0]!;
   const valuesOfLock = (): Promise<readonly [row: string, column: string, value: string][]> =>

@@ -12,7 +12,7 @@ import {
 import type { Answer, Conversation, Sent } from './conversation.js';
 
 const failing = 'SELECT "an error that lockbench causes on purpose"';
-/** The upper two bytes of the code with which a PostgreSQL client requests encryption. */
+/** In the PostgreSQL protocol, the code of an encryption request has this value in its upper 16 bits. */
 const encryptionCode = 1234;
 /** Matches statements that end a transaction. The tests never inject errors into these statements. */
 const endsTransaction = /^\s*(COMMIT|ROLLBACK|END|ABORT)\b/i;
@@ -117,9 +117,7 @@ function valueText(value: string): string {
   return Array.from(value).some((one) => one < '\t') ? `0x${Buffer.from(value, 'latin1').toString('hex')}` : value;
 }
 
-/**
- * Summarises a PostgreSQL reply in the Redis protocol: as its error, its count of changed rows, or a returned value.
- */
+/** Converts a PostgreSQL reply to a Redis reply. The result is an error, the number of changed rows, or a value. */
 function answerOf(reply: readonly WireMessage[]): string {
   const bodyOf = (type: string): string | undefined => reply.findLast((message) => message.type === type)?.body;
   const [error, row, done = ''] = ['E', 'D', 'C'].map(bodyOf);

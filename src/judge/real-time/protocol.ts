@@ -11,7 +11,7 @@ export interface OpenRequest {
   readonly urls: readonly string[];
   /** A unique lock name. The process acquires this lock once at startup, to open its connections. */
   readonly warmUpName: string;
-  /** Number of clients that can use the lock at the same time. An external lock program is started once for each. */
+  /** Maximum number of concurrent clients. For an `exec:` lock, each client gets its own external program. */
   readonly clients: number;
 }
 
@@ -37,7 +37,7 @@ export interface Opened {
 export type FromClient =
   | Opened
   | { readonly kind: 'crashed'; readonly error: LockError }
-  /** A notice for the user that the lock connects to a server other than the test servers. */
+  /** Warns the user that the lock connects to an outside server. */
   | { readonly kind: 'announced'; readonly text: string }
   | { readonly kind: 'refused'; readonly error: ErrorData }
   | { readonly kind: 'event'; readonly id: number; readonly event: CallEvent }

@@ -25,9 +25,12 @@ export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
 
 const startAttempts = 3;
 const storiesAtOnce = 14;
-/** Number of clients that a shared process serves at once. Each scenario needs its client only part of the time. */
+/**
+ * Number of concurrent clients in a shared process. One for every two scenarios is enough, because clients are often
+ * idle.
+ */
 const sharedClients = storiesAtOnce / 2;
-/** Maximum duration of each fault in ms. Two faults need longer than usual to show that a client is stuck. */
+/** Maximum fault duration in ms, by fault name. `usual` is the default. */
 const longestFaultMs: Readonly<Record<string, number>> = {
   usual: 3_500,
   'silent-connection': 10_500,
@@ -53,7 +56,7 @@ export class RealRunner implements Runner {
     for (const director of this.#running) director.end(true);
     for (const client of this.#all) void client.kill();
   };
-  // When this process stalls, its proxies stall too, so report the stall for every client process.
+  // The proxies run in this process, so a stall here affects every client process.
   readonly #stopWatching = watchStalls((fromMs) => {
     for (const { parts } of this.#all)
       for (const { listener, process } of parts) listener.stalled(process, fromMs, nowMs());
@@ -65,7 +68,7 @@ export class RealRunner implements Runner {
     private readonly others: readonly OtherServer[],
   ) {
     const { strategy, endpoints, signal } = setup;
-    // Proxies cannot be used with Sentinel, Cluster or TLS. Those clients bypass the proxy or encrypt the traffic.
+    // Proxies do not work with Sentinel or Cluster, whose clients bypass them. They also cannot read TLS traffic.
     this.#hasRelays =
       strategy.backend in conversations &&
       ['single', 'quorum'].includes(strategy.topology.kind) &&
@@ -175,7 +178,7 @@ export class RealRunner implements Runner {
     const history = await this.#play(story, facts, 'own', (director, prefix) => {
       director.onFirstJob = (moment) => {
         const dueMs = nowMs() + listedAfterMs[moment];
-        // Normalise the keys: remove the test's name prefix, and measure each TTL from the planned listing time.
+        // List the keys without the test's name prefix. TTLs are relative to `dueMs`.
         lists[moment] = delay(listedAfterMs[moment]).then(async () =>
           ((await this.stored.find?.(prefix + lockNames[0])) ?? []).map((keys) =>
             keys.map(({ name, endMs }) => ({
@@ -190,8 +193,8 @@ export class RealRunner implements Runner {
   }
 
   /**
-   * Runs one test scenario and returns its record.
-   * @param kind `shared`: may share processes with other scenarios. `own`: does not share. `new`: uses fresh processes.
+   * Runs one test scenario and returns its recorded events.
+   * @param kind Selects the client processes: shared with other scenarios, exclusive (`own`), or newly started (`new`).
    */
   async #play(
     story: StoryPlan,
@@ -248,7 +251,7 @@ export class RealRunner implements Runner {
     }
   }
 
-  /** Awaits `work`. Throws instead if the lock has tried to reach a forbidden server, or if the run was aborted. */
+  /** Returns the result of `work`. Throws if the lock contacted a forbidden server or the run was aborted. */
   async #checked<T>(work: Promise<T>): Promise<T> {
     await work.catch(() => {});
     if (this.#refusal !== null) throw this.#refusal;

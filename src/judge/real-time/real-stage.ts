@@ -10,7 +10,7 @@ import type { ClientProcess, Part } from './client-process.js';
 import type { StoredLocks } from './stored-locks.js';
 
 const lookEveryMs = 50;
-/** Key readings that take longer than this many ms are discarded, because the expiry time would be too imprecise. */
+/** Maximum time in ms for reading a key's TTL. Slower reads are too imprecise and are discarded. */
 const slowestLookMs = 40;
 
 export class RealStage implements Stage {

@@ -14,8 +14,8 @@ export interface StoredLocks {
   /** Returns the value and the remaining TTL of a key on each server. Returns an empty array if a server fails. */
   contentsOf?(key: string): Promise<readonly { readonly value: string | null; readonly leftMs: number }[]>;
   /**
-   * Moves the timestamps in a lock's data back by years, so that a test need not wait for a long lease to expire.
-   * @param commands The statements that the lock has sent. They show which table it uses.
+   * Backdates the timestamps in a lock's data by years. A test can then skip the wait for a long lease to expire.
+   * @param commands The SQL statements of the lock, used to find its table.
    */
   age?(name: string, commands: string): Promise<Aging['row']>;
   close?(): Promise<void>;
@@ -29,8 +29,8 @@ const timePattern =
   /(?<!\d)(?:(\d{4})(-\d\d-\d\d[T ]\d\d:[\d:.]+(?:Z|[+-]\d\d(?::\d\d)?)?)|(\d{10})((?:\d{3}){0,3})(?!\d))/g;
 
 /**
- * Moves all recent and upcoming timestamps in a text back by four years. `latestMs` in the result is the latest
- * original timestamp, on the monotonic clock, or -Infinity if there was none.
+ * Subtracts four years from each recent or future timestamp in `text`.
+ * Also returns the latest original timestamp as monotonic time, or -Infinity if there is none.
  */
 export function aged(text: string): { readonly text: string; readonly latestMs: number } {
   const todayMs = wallClock().getTime();

@@ -12,7 +12,7 @@ import type { StageListener } from '../stories/stage.js';
 import { RedisConversation, type Conversation, type Sent } from './conversation.js';
 import { PostgresConversation } from './postgres-conversation.js';
 
-/** Identifies the test scenario that a client process serves, and the number of the process in that scenario. */
+/** The place of a client process in one test scenario. */
 export interface Role {
   readonly process: number;
   readonly listener: Pick<StageListener, 'connects' | 'arrives'>;
@@ -20,7 +20,7 @@ export interface Role {
   readonly name: string;
 }
 
-/** Finds the test scenario that a request belongs to, from the text of the request. Pass null for a new connection. */
+/** Looks up the test scenario for a request. `words` is the text of the request, or null for a new connection. */
 type RoleIn = (words: string | null) => Role | undefined;
 
 /** Protocol parsers for the server types that the proxy supports. */
@@ -51,7 +51,7 @@ class Link {
   readonly requests = new Pipe();
   readonly answers = new Pipe();
   readonly #number = (links += 1);
-  /** The request for each outstanding reply, in order. Null for requests that the test does not record. */
+  /** Queue of the requests that are waiting for a reply. An entry is null if the request is not recorded. */
   readonly #open: (Request | null)[] = [];
   #isSilent = false;
 
@@ -70,7 +70,7 @@ class Link {
       for (const sent of conversation.sent(bytes)) if (!client.destroyed) this.#request(sent);
     });
     upstream.on('data', (bytes: string) => this.#answer(bytes));
-    // Close through the queue, so that a delayed command still arrives after its sender has disconnected.
+    // Close the server connection only after all delayed commands have been forwarded.
     client.on('close', () => this.requests.pass(() => upstream.end()));
     upstream.on('close', () => this.answers.pass(() => client.end()));
   }

@@ -41,7 +41,7 @@ export interface ScorecardCell {
   readonly simulated?: true;
   /** The events of the test, one sentence each. Missing if the test did not run, or if a simulation found nothing. */
   readonly story?: readonly string[];
-  /** True if the lock also failed without the fault. In that case, `command` repeats the run without the fault. */
+  /** True if the lock fails even without the injected fault. `command` then reproduces that failure. */
   readonly breaksWithoutFault?: true;
 }
 
@@ -135,16 +135,16 @@ async function repeatTest(test: Test, options: CellOptions): Promise<ScorecardCe
 }
 
 /**
- * Returns whether a result differs from the prediction and may be due to chance. The run may have missed a failure, or
- * a busy machine may have blocked all clients. A failure that was observed is never retested.
+ * Returns whether an unexpected result may be due to chance. `held` can mean that the run missed a rare failure. `no
+ * lock` can mean that the machine was too busy.
  */
 function mayHaveMissed({ outcome, prediction }: ScorecardCell): boolean {
   return (outcome === 'held' || outcome === 'no lock') && prediction !== null && prediction.outcome !== outcome;
 }
 
 /**
- * Precedence for merging the results of several runs: the first one in this list that occurred wins. A failure counts
- * even if it is rare. `held` beats `no lock`, because a busy machine can make a working lock look unavailable.
+ * Outcomes in order of priority, for merging several runs. One failed run outweighs any number of good runs. `no lock`
+ * comes last, because a busy machine can cause it.
  */
 const decisiveFirst = ['BROKEN', 'late write', 'refused', 'held', 'no lock'] as const;
 
@@ -189,7 +189,7 @@ export function outcomeOf(
 ): readonly [ScorecardCell['outcome'], why: string] {
   const wasGrantedLate = run.verdicts.some(({ check, verdict }) => check === 'granted-in-time' && verdict === 'fail');
   if (heldTwice(run) === 'BROKEN' || wasGrantedLate) return ['BROKEN', ''];
-  // If the benchmark itself stalled, overlapping holders are not counted, and would be misreported as a late write.
+  // A run in which lockbench stalled cannot detect overlapping holders reliably, so leave it undecided.
   const { evidence = [] } = run.verdicts.find(({ check }) => check === 'assumptions') ?? {};
   if (evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms'))
     return ['not decided', 'the machine was so busy that lockbench stood still'];
@@ -207,18 +207,18 @@ export function outcomeOf(
 /** A lock counts as stuck only if no client could get it for longer than this time, in ms. */
 const stuckMs = 1000;
 /**
- * A lock counts as stuck if no client could get it for this share of the fault's duration. The share is less than 1,
- * because requests in flight can still succeed when the fault starts.
+ * A lock counts as stuck if it is unavailable for this share of the fault's duration. The value is below 1, because
+ * pending requests can still succeed after the fault starts.
  */
 const stuckShare = 0.8;
 
-/** Returns whether no client could get the lock until the fault ended, or until the end of the run. */
+/** Returns whether the lock was unavailable during most of the fault, or never became available again. */
 function isStuck(
   { name, longestGap, startedMs, healedMs }: FaultRecord,
   { isInstant, plan }: Pick<Test, 'isInstant' | 'plan'>,
 ): boolean {
   if (longestGap === null || longestGap.ms <= stuckMs) return false;
-  // Limit the duration to the planned one, because a busy machine may notice the recovery of the servers late.
+  // Cap the fault's duration at the planned value, because the measured value can be too long on a busy machine.
   const plannedMs = plan.faults.find((one) => one.name === name)?.durationMs ?? Infinity;
   const faultMs = Math.min(plannedMs, (healedMs ?? Infinity) - startedMs!);
   return longestGap.untilMs === null || (!isInstant && longestGap.ms >= stuckShare * faultMs);

@@ -27,7 +27,7 @@ export function cellOf({ cells }: ScorecardRow, { faults }: Pick<Situation, 'fau
   return faults.flatMap((name) => cells.find(({ fault }) => fault === name) ?? [])[0];
 }
 
-/** Returns whether a failure can affect this lock in production, but lockbench cannot inject it for this lock. */
+/** Returns true for a failure that is possible in production but cannot be tested with this lock. */
 export function isOutOfReach(row: ScorecardRow, situation: Situation): boolean {
   const names = [row.backend, row.strategy.split('@')[0]];
   return cellOf(row, situation) === undefined && situation.alsoPossible?.some((name) => names.includes(name)) === true;
@@ -56,8 +56,8 @@ export function needsSynchronousReplicas(row: ScorecardRow): boolean {
 }
 
 /**
- * A lock counts as clearly slower only if it exceeds the fastest one both by this factor and by `clearUs`. The margin
- * is wide, because speed is measured for only two seconds and small differences hardly matter to a job.
+ * A lock is "clearly slower" if its latency is more than 10 times the best latency and more than 5 ms above it. The
+ * margin is wide, because the measurement is short and small differences rarely matter.
  */
 const clearFactor = 10;
 const clearUs = 5_000;
@@ -68,7 +68,7 @@ function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
   return rows.filter(({ freeLockUs }) => freeLockUs! <= fastestUs * clearFactor || freeLockUs! <= fastestUs + clearUs);
 }
 
-/** Warnings about a user's lock that are not bugs, but still prevent a recommendation. */
+/** lockbench does not recommend a user's lock that has one of these warnings. */
 const unwanted: ReadonlySet<LockFindingName> = new Set([
   'other-servers',
   'kept-after-failure',
@@ -81,8 +81,8 @@ const unwanted: ReadonlySet<LockFindingName> = new Set([
 ]);
 
 /**
- * Returns whether a fault breaks this lock but not `single`, the basic lock on one Redis server. A predicted failure
- * after the promotion of a lagging replica does not count, because `single` has no replica.
+ * Returns whether this lock fails a fault test that the basic one-server Redis lock (`single`) does not fail. Ignores
+ * predicted failures caused by replication lag, because `single` has no replica.
  */
 export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   const single = rows.find(({ strategy }) => strategy === 'single');
@@ -94,7 +94,7 @@ export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly Scorec
 
 function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   const { hasMistake, lockTest, freeLockUs, underLoad } = row;
-  // Only a simulated load test can rule out a lock, because real-time results depend on this machine.
+  // A failed load test counts only if it was simulated. Real-time results depend on the speed of this machine.
   if (hasMistake || freeLockUs === null || (underLoad?.carries === false && underLoad.time === 'virtual')) return false;
   if (lockTest === undefined) return true;
   return (
@@ -119,7 +119,7 @@ function isFenced(row: ScorecardRow): boolean {
 export function choose(rows: readonly ScorecardRow[]): Choice {
   const usable = rows.filter((row) => isUsable(row, rows));
   const fast = fastestOf(usable);
-  // Prefer a built-in lock to the user's own, which was tested only on servers that may be simpler than the real ones.
+  // Prefer a built-in lock. The user's lock was tested on servers that may be simpler than the production setup.
   const simplest = fast.find(({ lockTest }) => lockTest === undefined) ?? fast[0];
   return {
     ...(simplest === undefined ? {} : { simplest }),

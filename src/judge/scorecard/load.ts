@@ -58,9 +58,11 @@ export interface LoadOptions {
 /** Number of jobs to simulate. With 2,000 jobs, 20 samples lie above the 99th percentile. */
 const usualJobs = 2_000;
 const mostJobs = 10_000;
-/** The longest retry delay is chosen whose p99 waiting time is within this factor of the best one. */
+/**
+ * Retry delays count as equally good if their p99 waiting time is within this factor of the best. The longest one wins.
+ */
 const equalFactor = 1.25;
-/** Jobs longer than this many ms are not tested in real time, because each client must run a few dozen of them. */
+/** Maximum job duration in ms for a real-time test. With longer jobs, the test would take too long. */
 const longestRealJobMs = 500;
 
 /** Returns the TTL and the retry delay with which all locks are compared. */
@@ -153,7 +155,7 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
       : (await runBenchmark(resolve({ ...usual, ...more }), { out, signal, lockTests, control: false })).runs[0];
   const isSmall = ({ resources }: RunResult): boolean => ['generator', 'machine'].includes(resources.limitedBy);
   try {
-    // Aim for at least 1,000 jobs, which a 99th percentile needs, but run for only 3 to 10 seconds.
+    // A 99th percentile needs about 1,000 jobs. Run long enough for that, but between 3 and 10 seconds.
     const seconds = Math.ceil(Math.min(10, Math.max(3, 1_100 / load.rateHz, load.holdMs / 50)));
     const paced = await run({ rate: String(load.rateHz), duration: `${seconds}s` });
     const most = await run({ think: '0', duration: `${Math.ceil(Math.max(2, load.holdMs / 50))}s` });

@@ -16,7 +16,7 @@ export interface ScorecardRow {
   readonly freeLockUs: number | null;
   /** Result of the bug search for a lock from the user's own file. Missing for other locks. */
   readonly lockTest?: LockTest;
-  /** True if the lock ends with the connection of its holder, and has no TTL. Missing for other locks. */
+  /** True if the lock has no TTL and is released when its holder disconnects. */
   readonly endsWithSession?: true;
   /** Command line of a run in which the lock failed without any injected fault. Missing if there was no such run. */
   readonly breaksWithoutFault?: string;

@@ -45,10 +45,7 @@ export interface ScorecardOptions {
   readonly signal: AbortSignal;
 }
 
-/**
- * Number of real-time tests that run concurrently. They mostly wait and do not measure speed. One simulation runs
- * alongside them and needs a CPU core.
- */
+/** Number of real-time tests that run concurrently. These tests need little CPU time, because they mostly wait. */
 const atOnce = 3;
 
 export async function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
@@ -73,7 +70,8 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       missing.set(strategy, reasonOf(error));
     }
   }
-  // For a user's lock, use the guarantees that its test has shown. They decide which faults apply.
+  // Update the guarantees of a user's lock from its test result. The guarantees determine which faults apply.
+  // apply.
   const resolveTested: Resolve = (given) => {
     const plan = resolve(given);
     const test = measured.get(String(given['strategy']))?.lockTest;
@@ -204,7 +202,7 @@ async function measureFreeLock(strategy: string, { resolve, out, signal }: Score
   };
 }
 
-/** Returns a placeholder result if a test would be meaningless for the user's lock. Null if the test must run. */
+/** Returns a placeholder result if the test makes no sense for the user's lock. Otherwise returns null. */
 function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCell | null {
   if (mistakesOf(lockTest).length > 0)
     return emptyCell(test, 'this lock has a mistake, which breaks it without any fault. Correct it first');

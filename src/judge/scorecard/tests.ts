@@ -17,7 +17,7 @@ export interface Situation {
   readonly title: string;
   /** Describes the failure in one or two sentences. */
   readonly text: string;
-  /** Backends and locks that this failure can affect, although lockbench cannot inject it for them. Default: none */
+  /** Backends and locks for which this failure is possible but cannot be tested. Default: none */
   readonly alsoPossible?: readonly (BackendName | 'postgres-lease')[];
   /** Names of the faults that cause this failure. Each lock is tested with the first one that applies to it. */
   readonly faults: readonly string[];
@@ -65,8 +65,10 @@ export const situations: readonly Situation[] = [
 type RunOptions = Readonly<Record<string, string | number | readonly string[]>>;
 
 /**
- * Returns the command-line options that test a lock with a fault. For a quorum lock, the holder may first be cut off
- * from two of five servers. That leaves a bare majority, so losing the key on one more server breaks the lock.
+ * Returns the command-line options for testing a lock with a fault.
+ *
+ * Some tests of quorum locks first disconnect the holder from two of five servers. The holder then has only three, so
+ * the loss of one more key breaks the lock.
  */
 function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }: StrategyPlan): RunOptions {
   const { lasts, options } = fault.scorecard;
@@ -76,8 +78,8 @@ function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }
   const text = `${fault.name}${hitsLeader ? ':leader' : ''}@${needsBareMajority ? '1300ms' : '500ms'}${lasts === undefined ? '' : `+${lasts}`}`;
   return {
     fault: needsBareMajority ? ['cut:2@20ms', text] : text,
-    // Cutting off two servers also delays releases, so an old key can stay there for its TTL of 1 s. That is why the
-    // main fault starts only after 1300 ms in this case.
+    // With `needsBareMajority`, old keys can stay on the two disconnected servers for up to 1 s. The main fault starts
+    // at 1300 ms, after these keys have expired.
     duration: lasts === undefined ? '3s' : '5s',
     ...(needsBareMajority ? { ttl: '1s', contenders: 1, duration: '4s' } : {}),
     // Back off during long faults, because clients that retry quickly can keep each other from getting a majority.
@@ -109,7 +111,7 @@ export interface Test {
   readonly command: string;
   readonly plan: Plan;
   readonly prediction: Prediction | null;
-  /** True if the fault has no duration. Only its after-effects can then keep clients from getting the lock. */
+  /** True if the fault is a single event without a duration. */
   readonly isInstant: boolean;
 }
 
@@ -145,7 +147,7 @@ function testOf(strategy: string, design: StrategyPlan, fault: Fault, resolve: R
 function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<LockTrait> {
   return new Set([
     topology.kind,
-    // Predictions for PostgreSQL assume session-based advisory locks, so skip them for locks that need no session.
+    // The predictions for PostgreSQL apply only to locks that depend on a session, such as advisory locks.
     ...(claims.needsNoSession === true ? [] : [backend]),
     ...(claims.fences === true ? (['fences'] as const) : []),
     ...(claims.expires ? [] : (['never-expires'] as const)),
@@ -155,7 +157,10 @@ function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<Lock
   ]);
 }
 
-/** Plans the tests of one lock. From each list of fault names in `choices`, it uses the first fault that applies. */
+/**
+ * Plans the tests of one lock.
+ * @param choices One list of alternative faults for each test. The test uses the first fault that applies to the lock.
+ */
 export function testsOf(
   strategy: string,
   choices: readonly (readonly string[])[],

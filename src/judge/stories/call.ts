@@ -14,7 +14,7 @@ export interface CallOrder {
   readonly extendAfterMs: number | null;
 }
 
-/** Progress report from one use of the lock. `job` numbers the runs of the job from 0, because a lock may rerun it. */
+/** An event during one lock call. A lock may run the job more than once, so `job` is the index of the run. */
 export type CallEvent = { readonly atMs: number } & (
   | {
       readonly kind: 'entered';
@@ -49,8 +49,8 @@ export function fenceOf(held: unknown): bigint | null {
 }
 
 /**
- * Detects a result of `acquire` that may mean "the lock is busy", such as `{ acquired: false }`. Returns that result as
- * text, or null if it looks like a success.
+ * Detects an `acquire` result that looks like a failure, such as `{ acquired: false }`. Returns the result as text, or
+ * null if it looks like a success.
  */
 function doubtfulIn(held: unknown): string | null {
   const meansBusy = (value: unknown): boolean =>
@@ -108,7 +108,7 @@ export async function runCall(
       if (leftMs === 0 || extend === undefined) continue;
       report({ kind: 'extending', atMs: nowMs(), job });
       if (!(await extend.call(lock, held, ttlMs))) return;
-      // Most locks do not update `expiresAt` after an extension, so trust the value only if it has grown.
+      // Most locks do not update `expiresAt` in `extend`, so use the value only if it has increased.
       const isNew = reportedEndMs(held) > reportedMs + 2;
       reportedMs = reportedEndMs(held);
       report({ kind: 'extended', atMs: nowMs(), job, reportedMs: isNew ? reportedMs : Infinity });

@@ -1,7 +1,8 @@
 /**
- * Runs one test scenario against a lock and records what happens. The scheduled clients retry until they get the lock.
- * Extra clients ("rivals") try to take it at risky moments, such as the start of a fault. After the last fault, a few
- * clients use the lock once more to check that it still works.
+ * Runs one test scenario against a lock and records the events. There are three kinds of clients:
+ * - Planned clients start at fixed times and retry until they get the lock.
+ * - Rivals try to take the lock at risky moments, such as the start of a fault.
+ * - Final clients run after the last fault and check that the lock still works.
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import type { LockError } from '../../base/user-code/user-code.js';
@@ -68,9 +69,7 @@ export class Director implements StageListener {
   #busyMs: number;
   #extendedMs = -Infinity;
 
-  /**
-   * @param isProbe True if the run only observes how the lock works. It skips the final check that the lock is free.
-   */
+  /** @param isProbe True to only observe the lock, and skip the final check that it still works. */
   constructor(
     private readonly story: StoryPlan,
     facts: LockFacts,
@@ -127,10 +126,7 @@ export class Director implements StageListener {
     return isBusy ? 0 : this.stage.nowMs() - this.#busyMs;
   }
 
-  /**
-   * True if a client has waited long for a lock that nobody uses. False if the stored timestamps of the lock were
-   * already moved back during this wait.
-   */
+  /** True if a client has waited a long time for an unused lock. Resets when the test backdates the lock's data. */
   get isStalled(): boolean {
     const { idleMs, history } = this;
     const isAged = (history.agings.at(-1)?.atMs ?? -Infinity) > this.#busyMs;
@@ -149,7 +145,7 @@ export class Director implements StageListener {
   begin(): void {
     this.#faults.beginAt('load');
     const rivals = this.#clients.filter(({ role }) => role === 'rival');
-    // Start only the first standby client's process now. The others are rarely needed, and starting takes time.
+    // Start only one rival's process in advance. Starting is slow, and the other rivals are rarely needed.
     if (rivals.length > 0) this.#inProcess(rivals[0]!.plan.process, () => {});
     for (const client of this.#clients.filter(({ role }) => role === 'planned'))
       this.#after(client.plan.atMs, () => {
@@ -284,7 +280,7 @@ export class Director implements StageListener {
     if (this.#isWorking(lock, 'rival') || (isAtRisk && !isReleasing)) this.#wakeRival(lock, false);
   }
 
-  /** True if no fault other than a slow reply was injected. Slow replies only serve to set up a certain timing. */
+  /** True if the only faults so far are slow replies. Tests use slow replies just to control timing. */
   get #isQuiet(): boolean {
     return this.history.faults.every(({ kind }) => kind === 'slow-answer');
   }
@@ -293,7 +289,7 @@ export class Director implements StageListener {
     if (!isForced && !this.#isFree(lock)) return;
     const nowMs = this.stage.nowMs();
     const rivals = this.#clients.filter(({ role }) => role === 'rival');
-    // Do not wake a second competing client if one has started asking in the last 5 ms.
+    // Skip this if another rival has requested the lock in the last 5 ms.
     if (rivals.some(({ state, call, sinceMs }) => state !== 'idle' && call?.hasJob !== true && sinceMs > nowMs - 5))
       return;
     const rival = rivals.find(({ state }) => state === 'idle');
@@ -334,10 +330,10 @@ export class Director implements StageListener {
     const order = {
       ttlMs: this.story.ttlMs,
       waitMs: role === 'planned' && plan.once !== true ? 2 * leaseMs : 0,
-      // A job that ends in a crash gets extra time, so that it still runs when its process is killed.
+      // Make the job longer if its process will be killed, so that the job cannot finish first.
       jobMs: end === 'dies' ? jobMs + leaseMs : jobMs,
       fails: end === 'fails',
-      // These intervals keep `extend` from being called exactly when the first lease expires.
+      // Choose the interval so that no `extend` call coincides with the expiry of the first lease.
       extendAfterMs:
         plan.extends === undefined
           ? null
@@ -354,7 +350,7 @@ export class Director implements StageListener {
     const { atMs } = event;
     if (event.kind === 'returned') {
       Object.assign(call, { returnedMs: atMs, error: event.error });
-      // A job that stopped because `extend` failed sends no `left` event, so remove it here.
+      // Remove stopped jobs here, because a job sends no `left` event after a failed `extend`.
       for (const job of jobs) if (job.leftMs < Infinity) this.#working.delete(job);
       if (client.call === call) this.#returned(client, call);
     } else if (event.kind === 'entered') {
@@ -405,7 +401,7 @@ export class Director implements StageListener {
       Math.min(firstMs * 2 ** Math.max(0, refusals - quickRefusals), patienceOf(this.history) / 4);
     if (client.role !== 'rival') {
       if (hasJob || client.plan.once === true) client.state = 'done';
-      // Keep retrying at a steady rate. This exposes locks whose failed attempts extend the lease by mistake.
+      // Some buggy locks extend the lease on every failed acquire. Retry without backoff to expose this bug.
       else if (this.#isExtended && this.#working.size === 0) this.#sleep(client, 0.6 * leaseMs);
       else this.#sleep(client, backOff((knowsWriters(this.history, lock) ? 0.3 : 0.1) * leaseMs));
     } else if (hasJob) client.state = client.jobs < mostRivalJobs ? 'idle' : 'done';
@@ -438,8 +434,8 @@ export class Director implements StageListener {
   }
 
   /**
-   * Ends faults, starts the final clients and restarts the idle timer, as needed after an event.
-   * @param isProgress True if the event counts as activity, which resets the idle time.
+   * Updates the test after an event. May end faults and start the final clients. Restarts the idle timer.
+   * @param isProgress True to reset the idle time to zero.
    */
   #review(isProgress = false): void {
     if (isProgress) this.#busyMs = this.stage.nowMs();
@@ -453,8 +449,8 @@ export class Director implements StageListener {
   }
 
   /**
-   * Adds the final clients, which check that the lock still works. They run in the first client's process and in each
-   * process that had a fault. Other live processes are added until there are two.
+   * Adds the clients that check at the end whether the lock still works. The first process and each process that had a
+   * fault get one client. At least two processes are used if possible.
    */
   #addLastClients(): void {
     this.#hasLastClients = true;
@@ -475,7 +471,7 @@ export class Director implements StageListener {
       this.#clients.push(client);
       const askWhenFree = (): void => {
         const leftMs = this.#keys.freeMs(0) - this.stage.nowMs();
-        // Delay the call until the lock is free. A lock that polls would otherwise send thousands of commands.
+        // Wait until the lock is free. Otherwise the client could poll the server thousands of times.
         const waits = !this.#isFree(0) && leftMs < Infinity && !(at === 0 && this.#isWorking(0));
         if (waits) this.#after(Math.min(leftMs + 2, Math.max(rivalJobMs, leftMs / 8)), askWhenFree);
         else this.#inProcess(process, () => this.#ask(client));
@@ -509,7 +505,7 @@ export class Director implements StageListener {
       this.#stopWatch = this.#after(stage.isVirtual ? Math.max(tailMs, (nowMs - eventMs) / 8) : 100, check);
     };
     this.#stopWatch();
-    // Check at once if the idle timeout has passed, so that failing retries cannot postpone the end of the test.
+    // After the idle timeout, run the check without delay. Otherwise each retry would postpone the end of the test.
     this.#stopWatch = this.#after(this.idleMs >= patienceOf(history) ? 0 : tailMs, check);
   }
 }
@@ -519,10 +515,7 @@ function clientOf(name: string, role: Client['role'], plan: ClientPlan): Client 
   return { name, role, plan, state, call: null, sinceMs: Infinity, refusals: 0, jobs: 0, stopSleep() {} };
 }
 
-/**
- * Returns the process numbers of a test scenario. The list always includes a process without a scheduled client,
- * because all other processes may crash.
- */
+/** Returns the process numbers of a test scenario. Includes one spare process, in case all the others crash. */
 export function processesOf({ clients, rivals }: StoryPlan): readonly number[] {
   const named = [...new Set([...clients.map(({ process }) => process), ...rivals])];
   const hasSpare = rivals.some((process) => clients.every((client) => client.process !== process));

@@ -1,4 +1,4 @@
-/** Generates test scenarios by injecting each kind of fault at each command or job start of a base scenario. */
+/** Generates test scenarios. Each one takes a base scenario and injects a fault at one of its steps. */
 import type { Trouble } from '../../contract/index.js';
 import { faultKinds, severeFaults, usualFaults } from './faults.js';
 import type { LockFacts } from './history.js';
@@ -10,9 +10,7 @@ export interface Candidate {
   /** Name of the base scenario that this one is derived from. Null for a random scenario. */
   readonly plot: string | null;
   readonly story: StoryPlan;
-  /**
-   * True if this is the first scenario that injects its fault at this kind of command. A quick search runs only these.
-   */
+  /** False if an earlier scenario injects the same fault at a similar command. A quick search skips such scenarios. */
   readonly isFirstOfKind?: boolean;
 }
 
@@ -47,9 +45,8 @@ export function withFault({ plot, story }: Candidate, fault: FaultPlan): Candida
 }
 
 /**
- * Returns all test scenarios that add one fault to a base scenario. Scenarios that cover a new kind of command come
- * first.
- * @param isBrief True if only the first few scenarios will run. The order then makes them cover every kind of fault.
+ * Returns all scenarios that consist of a base scenario plus one fault. Near-duplicates come last.
+ * @param isBrief True for a quick search. The first few scenarios then cover every kind of fault.
  */
 export function singlesOf(
   plots: readonly PlayedPlot[],
@@ -85,8 +82,8 @@ export function singlesOf(
 }
 
 /**
- * Returns simpler variants of a test scenario, for shrinking a failure. Each variant drops one fault or one client, or
- * lets a failing job succeed.
+ * Returns smaller variants of a failed test scenario, to find a minimal example. Each variant removes one fault, one
+ * client or one job failure.
  */
 export function shorterStories(story: StoryPlan): readonly StoryPlan[] {
   const { clients, rivals, faults } = story;

@@ -1,6 +1,6 @@
 /**
- * Finds the cause when two clients held a lock at the same time. The cause only changes how the bug is named in the
- * report, not whether the lock fails.
+ * Diagnoses why two clients held a lock at the same time. The diagnosis appears in the report, but does not affect
+ * whether the test fails.
  */
 import type { Finding, Leases } from './finding.js';
 import { explainBySessions } from './sessions.js';
@@ -56,9 +56,8 @@ export function explainOverlap(history: History, leases: Leases, first: Job, sec
 }
 
 /**
- * Returns the last acquire request before a job if the server answered it with an error. The key alone cannot show this
- * failure when another client in the same process held the lock.
- * @param others The writes of the earlier holder. They are ignored, because they can come from the same process.
+ * Returns the job's last acquire request if that request got an error reply.
+ * @param others Writes to ignore. They belong to the previous holder, which may run in the same process.
  */
 function failedAttempt(
   history: History,
@@ -101,7 +100,7 @@ function withoutKey(history: History, leases: Leases, { call, enteredMs }: Job, 
   const request = requests.at(-1);
   const kinds = impairmentsOf(history, call.process, call.calledMs, enteredMs).map(({ kind }) => kind);
   const isCutOff = kinds.includes('connection') || kinds.includes('silence');
-  // The client may have timed out while a delayed command from its process was still in flight.
+  // Detect a client that timed out on a delayed command and then started its job anyway.
   const isHeldUp = impairmentsOf(history, call.process, enteredMs - 5, enteredMs).some(
     ({ kind, fromMs }) => kind === 'slow' && enteredMs - Math.max(fromMs, call.calledMs) > 50,
   );
@@ -176,7 +175,9 @@ function shortLease({ keys, ttlMs }: History, { call, enteredMs, extensions }: J
   return ms < 0.95 * ttlMs ? { name: 'short-lease', ms, request: state!.request ?? undefined } : { name: 'overlap' };
 }
 
-/** Guesses why two jobs held the lock at the same time, for runs that do not show which process wrote the lock key. */
+/**
+ * Guesses why two jobs held the lock at the same time. This is the fallback when the writer of the lock key is unknown.
+ */
 function fromOutside(history: History, first: Job, second: Job): Explanation {
   const atMs = second.enteredMs;
   for (const job of history.isVirtual && history.facts.servers === 1 ? [first, second] : []) {
@@ -214,7 +215,7 @@ function fromOutside(history: History, first: Job, second: Job): Explanation {
     ),
   );
   if (request !== undefined) return { name: 'late-release', request };
-  // If no commands were recorded, only timing can show the cause: a job outlived its lease and released late.
+  // Without recorded commands, guess from the timing. Look for a job that released the lock after its lease expired.
   const isReleasedLate = ({ call, enteredMs, leftMs }: Job): boolean =>
     call.lock === first.call.lock &&
     leftMs - enteredMs > history.facts.leaseMs &&

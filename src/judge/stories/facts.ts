@@ -16,7 +16,7 @@ export interface Probe {
   readonly history: History;
   /** The lock name that the first client used. */
   readonly name: string;
-  /** The keys on each server while the first client holds the lock. `left` has the keys after its release. */
+  /** The keys on each server. `held` is listed while the lock is held, and `left` after the release. */
   readonly held: readonly (readonly StoredKey[])[];
   readonly left: readonly (readonly StoredKey[])[];
 }
@@ -31,12 +31,12 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
   readonly notes: readonly LockFinding[];
 }
 
-/** Delay in ms before the keys are listed: `held` after the first job starts, and `left` after it ends. */
+/** Delays in ms for listing the keys. `held` counts from the start of the first job, and `left` from its end. */
 export const listedAfterMs = { held: 0, left: 150 } as const;
 const probeJobMs = 100;
 const usualTtlMs = 1_000;
 /**
- * A lock that renews at a fixed interval below this limit (in ms) is tested with a TTL long enough for the interval.
+ * If a lock renews too slowly for the test's TTL, the TTL is increased. This applies to renewal intervals below 60 s.
  */
 const rareMs = 60_000;
 /** Real-time tests skip the scenarios that wait for a lease to expire if the lease is longer than this, in ms. */
@@ -206,7 +206,7 @@ interface Lease {
 /** Measures how long a lock stays held after its holder crashes, and finds the Redis key that stores it. */
 async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: Probe): Promise<Lease> {
   const { held, left, history } = known ?? (await prober.probe(probeStory(ttlMs, {}), guess));
-  // Repeat with a second client, to rule out keys whose names contain a per-client token.
+  // Repeat the run with another client. A key whose name differs between the two runs is not the shared lock key.
   const other = prober.isVirtual
     ? (await prober.probe({ ...probeStory(ttlMs, { process: 2 }), seed: 1 }, guess)).held
     : held;
@@ -215,7 +215,7 @@ async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: 
     held.filter((keys) => keys.some((one) => one.name === name)).length >= majorityOf(held.length);
   const stays = ({ name }: StoredKey): number => Number(left.flat().some((one) => one.name === name));
   const distanceMs = (key: StoredKey): number => Math.min(Math.abs(lifeOf(key) - ttlMs), Number.MAX_SAFE_INTEGER);
-  // Prefer a key that is deleted on release and expires near the TTL. Other keys are usually counters or the like.
+  // The lock key is most likely the one that disappears on release and has about the requested TTL.
   const candidates = [...new Map(held.flat().map((key) => [key.name, key])).values()]
     .filter((key) => isOnMost(key) && other.flat().some(({ name }) => name === key.name))
     .toSorted((a, b) => stays(a) - stays(b) || distanceMs(a) - distanceMs(b) || (a.name < b.name ? -1 : 1));
@@ -253,8 +253,8 @@ async function leaseOf(prober: Prober, guess: LockFacts, ttlMs: number, known?: 
 }
 
 /**
- * Crashes a lock holder, and lets a second client try once at `atMs`. Returns whether that client gets the lock within
- * `slackMs`.
+ * Tests whether the lock is free at `atMs` after its holder has crashed. A second client makes one attempt, which must
+ * succeed within `slackMs`.
  */
 async function isFreeAt(
   prober: Prober,
@@ -269,7 +269,7 @@ async function isFreeAt(
   return job !== undefined && job.enteredMs - job.call.calledMs < slackMs;
 }
 
-/** For a lock whose key stays after the job, returns whether the key is extended or deleted later. */
+/** Runs one job, and returns whether the lock key is changed or deleted after its creation. */
 async function renewsKeptLock(prober: Prober, facts: LockFacts): Promise<boolean> {
   const { history } = await prober.probe(probeStory(facts.ttlMs, {}), facts);
   return history.keys.some(({ change }) => change !== 'taken');
@@ -308,7 +308,7 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
     extensions.length > 0
       ? extensions.flatMap(({ request }) => request ?? [])
       : requestsOf(history, 1, fromMs, job.leftMs).filter(isAttempt);
-  // An early release is not a renewal, even if it uses a script that could also extend the lock.
+  // Some locks use one script for both release and renewal. Count the request only if it did not release the key.
   if (
     attempts.length === 0 ||
     history.keys.some(({ request, change }) => request === attempts[0] && change !== 'extended')

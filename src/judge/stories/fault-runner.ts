@@ -23,14 +23,11 @@ interface Reconnection {
 /** Time in ms allowed for the handshake on a new connection. */
 const greetingMs = 30;
 /**
- * A process may reopen fewer connections than it lost. It counts as recovered at the latest this many ms after it sends
- * a command again.
+ * Timeout in ms for a process to reopen all its connections, counted from its next command. After the timeout, the
+ * process counts as recovered.
  */
 const restMs = 10_000;
-/**
- * A permanent fault ends after the affected process has made more than this many lock calls. Several calls are needed,
- * because some locks change their behaviour only after repeated failures.
- */
+/** Number of lock calls after which a permanent fault ends. Some bugs appear only after several failed calls. */
 const mostCalls = 8;
 
 export interface FaultListener {
@@ -69,8 +66,8 @@ export class FaultRunner {
   }
 
   /**
-   * Starts any fault that is scheduled for this command or job start, and returns what must happen to the command.
-   * @param server The server that receives the command. Null for the start of a job.
+   * Injects the fault that is scheduled for this step, if any. Returns its effect on the command, such as a lost reply.
+   * @param server The server that receives the command. Null if the step is the start of a job.
    */
   step(process: number, step: number, server: number | null): { readonly fate: Fate | null; readonly forMs: number } {
     const plan = this.plans.find((one) => one.process === process && one.step === step);
@@ -97,7 +94,7 @@ export class FaultRunner {
 
   /**
    * Ends long faults early when the affected clients have finished or given up.
-   * @param isDone Returns whether the clients of a process have finished. Null asks about all processes.
+   * @param isDone Returns whether all clients of a process have finished. Pass null to check all processes.
    */
   review(isDone: (process: number | null) => boolean): void {
     for (const fault of this.#running) {
@@ -120,7 +117,7 @@ export class FaultRunner {
     const { history, stage, listener } = this;
     const { facts } = history;
     const kind = faultKinds[plan.kind]!;
-    // By default, target the last server of the first majority. In a `bare-majority` partition, both sides reach it.
+    // Default to the middle server, such as the third of five. Both sides of a `bare-majority` partition can reach it.
     const server = at ?? majorityOf(facts.servers) - 1;
     const fault: RunningFault = { plan, kind, fromMs: stage.nowMs(), ends: [], isMinor: false };
     history.faults.push({ atMs: fault.fromMs, kind: plan.kind, process: plan.process, server, forMs: plan.forMs });

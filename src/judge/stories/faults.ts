@@ -14,9 +14,7 @@ export interface Target {
   readonly facts: LockFacts;
 }
 
-/**
- * Actions with which a fault disturbs processes and servers. They record the affected processes in the test history.
- */
+/** Operations for implementing a fault, such as cutting connections. They also record which processes are affected. */
 export interface Hit extends Target {
   readonly stage: Stage;
   readonly everyProcess: readonly number[];
@@ -33,7 +31,7 @@ export interface Hit extends Target {
   atEnd(run: () => void): void;
 }
 
-/** Remaining TTL of the lock key in ms, just before and just after a command. One full lease if there is no key. */
+/** Remaining TTL of the lock key in ms, before and after a command. Defaults to the lease time if there is no key. */
 export interface KeyLife {
   readonly beforeMs: number;
   readonly afterMs: number;
@@ -72,11 +70,13 @@ export interface FaultKind {
   text(who: string, server: string, time: string, target: Target): string;
 }
 
-/** Time in ms by which a delayed command or job overruns the lease. Another client takes the lock in that time. */
+/**
+ * A delayed command or job ends this many ms after the lease expires. This gives another client time to take the lock.
+ */
 export const lateMs = 250;
 /**
- * Time in ms before the lease expires at which "last moment" scenarios act. A short delay then makes a command late
- * without causing a timeout.
+ * Some scenarios act this many ms before the lease expires. A short delay is then enough to miss the expiry, and does
+ * not trigger a client timeout.
  */
 export const lastMomentMs = 100;
 const brieflyMs = 150;
@@ -288,7 +288,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
 };
 
-/** Faults that only set up a situation for a test scenario. The search does not inject them at every command. */
+/** Helper faults that base scenarios use for their setup. The search never adds these faults by itself. */
 const plotFaults: Readonly<Record<string, FaultKind>> = {
   'slow-answer': { ...usualFaults['late-answer']!, rival: 'never' },
   'bare-majority': {

@@ -12,9 +12,9 @@ export interface LockFacts {
   readonly leaseMs: number;
   /** True if the lock honours the requested TTL, even one of several minutes. */
   readonly followsTtl: boolean;
-  /** The Redis key for each of the test's lock names. Null if the lock has no key, or a different key for each call. */
+  /** The Redis key for each lock name in the test. An entry is null if the lock has no fixed key. */
   readonly keys: readonly (string | null)[];
-  /** True if the lock is held exactly as long as its key exists. False if, for example, the value stores the expiry. */
+  /** True if the lock is held exactly while its key exists. False for a lock that stores its expiry in the value. */
   readonly showsLease: boolean;
   /** Describes automatic lease renewal: its interval and the commands it sends. Null if the lock does not renew. */
   readonly renewal: { readonly everyMs: number; readonly requests: readonly string[] } | null;
@@ -55,11 +55,11 @@ export interface Call {
 export interface Job {
   readonly call: Call;
   readonly enteredMs: number;
-  /** Time at which the job stopped working. A job pauses while it calls `extend`, and stays stopped if that fails. */
+  /** Time at which the job last stopped working. A job also stops during `extend`, and resumes only on success. */
   leftMs: number;
   hasFailed: boolean;
   readonly fence: bigint | null;
-  /** The result of `acquire` as text if it may mean "busy", such as `{ acquired: false }`. Otherwise null. */
+  /** The `acquire` result as text if it looks like a failure, such as `{ acquired: false }`. Otherwise null. */
   readonly doubtful: string | null;
   /** End of the lease as the lock has reported it. Infinity if it reports none. */
   readonly reportedMs: number;
@@ -131,7 +131,7 @@ export interface Step {
   readonly atMs: number;
   /** The command that was sent. Null if this step is the start of a job. */
   readonly request: Request | null;
-  /** Says who owns the lock key and what the process is doing. Example: "own releases" */
+  /** The state of the key, followed by the activity of the process. Examples: "free asks", "own releases" */
   readonly situation: string;
 }
 
@@ -159,9 +159,9 @@ export interface History {
   readonly calls: Call[];
   readonly jobs: Job[];
   readonly requests: Request[];
-  /** All changes of the lock keys. Empty if the existence of a key does not show whether the lock is held. */
+  /** All changes of the lock keys. Empty if `facts.showsLease` is false. */
   readonly keys: KeyState[];
-  /** All changes of the lock keys, even if `keys` is empty. Used only to explain a failure. */
+  /** Like `keys`, but recorded for every lock. Used only to explain failures. */
   readonly writes: KeyState[];
   /** The time at which each process was launched, by process number. */
   readonly starts: Map<number, number>;

@@ -1,7 +1,6 @@
 /**
- * Checks the record of one test run for lock bugs, such as two holders at the same time. The checks are pure functions.
- * The verdict depends on when each process was disturbed, not on which fault was planned. The liveness checks are in
- * `progress.ts`.
+ * Checks the recorded events of one test run for lock bugs, such as two holders at the same time. The checks use only
+ * what actually happened, and ignore the test plan. The liveness checks are in `progress.ts`.
  */
 import type { LockFindingName } from '../../contract/index.js';
 import { explainOverlap } from './explain.js';
@@ -15,23 +14,24 @@ import { lostRenewal } from './renewal.js';
 export interface StrictRules {
   /** No client may get a lock whose lease has already ended. */
   readonly lateGrants?: boolean;
-  /** No client may still work after the next holder has started, unless it has a fencing token to guard its write. */
+  /** Fails a client that keeps working after the next holder has started. Clients with a fencing token are exempt. */
   readonly lateWrites?: boolean;
 }
 
 export interface Verdict {
-  /** The earliest bug only, because later ones may be its consequences. Without a bug, all minor warnings. */
-  readonly findings: readonly Finding[];
   /**
-   * Jobs that outlived their lease and whose write a fencing token would block. Each is paired with the next holder.
+   * Contains the first bug, or all warnings if there is no bug. Later bugs are omitted, because the first may cause
+   * them.
    */
+  readonly findings: readonly Finding[];
+  /** Pairs of an expired job and the next lock holder. A fencing token would block the write of the expired job. */
   readonly refusals: readonly (readonly [late: Job, newer: Job])[];
 }
 
 export function judge(history: History, strict: StrictRules = {}): Verdict {
   const leases: Leases = new Map(history.jobs.map((job) => [job, leaseOf(history, job)]));
   const late = strict.lateWrites === true ? lateJobs(history) : [];
-  // Ignore jobs that start after the test changed the lock's stored timestamps. That change can cause two holders.
+  // Backdating the lock's timestamps can itself cause two holders, so ignore all jobs that start afterwards.
   const agedMs = history.agings[0]?.atMs ?? Infinity;
   const untouched =
     agedMs === Infinity ? history : { ...history, jobs: history.jobs.filter((job) => job.enteredMs < agedMs) };
@@ -107,13 +107,13 @@ function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Findi
     ({ change, server, lock, endMs }) => change === 'extended' && server === 0 && lock === 0 && endMs < Infinity,
   );
   const [half, last] = [extensions[extensions.length >> 1], extensions.at(-1)];
-  // Compare with the extension halfway through the run. A lease with an upper limit has stopped growing by then.
+  // Compare the last lease with the one halfway through the run. A capped lease would have stopped growing by then.
   const grows =
     last !== undefined && lifeOf(last) > 10 * Math.max(ttlMs, facts.leaseMs) && lifeOf(last) > 1.5 * lifeOf(half!);
   return grows && last.atMs - extensions[0]!.atMs > 250_000 ? [found('lease-grows', last)] : [];
 }
 
-/** Finds a lock in a database row whose stored expiry is 1000 times the TTL, because ms were treated as seconds. */
+/** Detects a database lock that treats its TTL as seconds instead of ms. Its stored lease is 1000 times too long. */
 function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Finding[] {
   return agings.flatMap(({ atMs, row }) => {
     const holder = jobs.findLast(({ enteredMs }) => enteredMs < atMs);
@@ -132,8 +132,8 @@ function lateGrants(history: History, leases: Leases): readonly Finding[] {
 }
 
 /**
- * Returns whether another process may have handed the lock to this job, as queue-based locks do. For that, the key must
- * still be valid, and all earlier jobs that used the key must have ended before its last change.
+ * Returns whether the job may have received the lock directly from the previous holder. Queue-based locks pass the key
+ * on like this, without deleting it.
  */
 function isHandedOver(history: History, job: Job): boolean {
   const { call, enteredMs } = job;

@@ -22,7 +22,7 @@ export interface Span {
 export interface Lease {
   /** The periods in which the job may rely on the lock: first the initial lease, then one for each `extend` call. */
   readonly spans: readonly Span[];
-  /** The write that acquired the lock key, for each server. Null for a server without such a write. */
+  /** For each server, the write that acquired the lock. Null if the job did not acquire the lock on that server. */
   readonly takes: readonly (KeyState | null)[];
   /** The last state of the lock key while the holder still owned it, for each server. */
   readonly lasts: readonly (KeyState | null)[];
@@ -30,7 +30,7 @@ export interface Lease {
 
 /** Share of the TTL that a lock must guarantee. The rest allows for clock drift and network delay. */
 const promisedShare = 0.95;
-/** If the time of the acquiring write is unknown, assume that the lease began up to this share of the TTL earlier. */
+/** Safety margin as a share of the TTL. It is subtracted when the start time of a lease must be estimated. */
 const unknownShare = 0.25;
 
 export function leaseOf(history: History, job: Job): Lease {
@@ -83,10 +83,10 @@ function startOf(
   const impairments = impairmentsOf(history, call.process, call.calledMs, enteredMs);
   const impairedMs = Math.max(call.calledMs, Math.min(enteredMs, ...impairments.map(({ fromMs }) => fromMs)));
   if (!knowsWriters(history, call.lock)) {
-    // After a fault, a self-renewing lock may reuse a partly expired lease for a new job.
+    // After a fault, a lock with automatic renewal may give an old lease to a new job.
     const mayBeOld =
       facts.renewal !== null && impairmentsOf(history, call.process, call.calledMs - ttlMs, leftMs).length > 0;
-    // Count from the last request, because a busy machine can pause an external program unnoticed after it.
+    // Prefer the time of the last request to the start of the job. A busy machine can delay the start unnoticed.
     const sentMs = history.isVirtual
       ? undefined
       : requestsOf(history, call.process, call.calledMs, enteredMs).at(-1)?.atMs;
@@ -95,10 +95,10 @@ function startOf(
       (mayBeOld ? 2 * unknownShare * ttlMs : 0)
     );
   }
-  // After a fault, use the earliest write, because later ones may come from another client in the same process.
+  // After a fault, use the earliest write. Later writes may belong to another client in the same process.
   const times = (impairments.length > 0 ? writes.flat() : takes).flatMap((write) => write?.request!.atMs ?? []);
   if (times.length > 0) return Math.min(impairedMs, ...times);
-  // The job started without a key. That is excused if the process had the key and was paused before the job began.
+  // No write acquired the key. This is not a bug if the process owned the key earlier and was then paused.
   return impairments.some(({ kind }) => kind === 'pause') && hadKey(history, call, impairedMs) ? -Infinity : enteredMs;
 }
 
@@ -107,8 +107,8 @@ function hadKey({ keys }: History, { lock, process, calledMs }: Job['call'], unt
 }
 
 /**
- * Returns the writes to the lock key that the job's process made while acquiring. If there are none and the process
- * already owned the key, returns its last earlier write.
+ * Returns the writes with which the job acquired the lock key. If its process already owned the key, falls back to the
+ * last write before the call.
  */
 function ownWrites(states: readonly KeyState[], { call, enteredMs }: Job): readonly KeyState[] {
   const writes: KeyState[] = [];
@@ -130,7 +130,7 @@ function isRemoved(states: readonly KeyState[], write: KeyState, { call, entered
   return next?.change === 'deleted' && next.atMs <= enteredMs && next.request?.process === call.process;
 }
 
-/** Returns the write `take` and all later states of the key, until the job ends or its process loses the key. */
+/** Returns the states of the key from `take` onwards. The list ends when the job finishes or loses the key. */
 function keptStates(states: readonly KeyState[], take: KeyState, { leftMs }: Job): readonly KeyState[] {
   const later = states.slice(states.indexOf(take) + 1);
   const end = later.findIndex(

@@ -23,14 +23,15 @@ export interface Searched {
 }
 
 /**
- * Reports number each test scenario by its fault category. Each key here shares the number of the category it maps to.
+ * In reports, the number of a scenario identifies its fault category. Some categories share a number: for example,
+ * `partition` uses the number of `lost-command`.
  */
 const numberedAs: Partial<Readonly<Record<Trouble, Trouble>>> = {
   'server-errors': 'long-jobs',
   partition: 'lost-command',
 };
 
-/** Returns the fault categories that a scenario number stands for. */
+/** Returns the fault categories for a scenario number from a report. */
 export function troublesOfNumber(number: number, asked: readonly Trouble[] | null): readonly Trouble[] {
   const all = asked ?? troubles;
   const trouble = all[number % all.length]!;
@@ -43,16 +44,14 @@ function numberOf(trouble: Trouble, asked: readonly Trouble[] | null): number {
   return Math.max(0, all.indexOf(asked === null ? (numberedAs[trouble] ?? trouble) : trouble)) || all.length;
 }
 
-/** Maps each area of the test to its scenarios. An area is reported as untested if none of them ran. */
+/** The scenarios that cover each test topic. The report lists a topic as untested if none of its scenarios ran. */
 const plotsOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = {
   'long-jobs': ['late-job', 'long-job'],
   'dead-client': ['dead-holder'],
   waiting: ['waiter'],
 };
 
-/**
- * Returns whether a finding suggests that the user's file wraps its lock incorrectly, which could cause any other bug.
- */
+/** Returns whether the finding may be caused by the user's wrapper code rather than by the lock itself. */
 function mayBeMisunderstood({ hints = [], answer }: Pick<LockFinding, 'hints' | 'answer'>): boolean {
   return answer !== undefined || hints.includes('one-process');
 }

@@ -20,7 +20,7 @@ export interface OpenStep extends KeyLife {
 
 export interface Outcome {
   readonly names: readonly LockFindingName[];
-  /** The points after the last injected fault at which another fault can be injected, without duplicates. */
+  /** The distinct steps at which the search can add another fault. All of them come after the last injected fault. */
   readonly steps: readonly OpenStep[];
   readonly refusedWrites: number;
   /** False if the run ended before all planned faults were injected. */
@@ -30,7 +30,7 @@ export interface Outcome {
   readonly work: number;
 }
 
-/** Returns whether a bug shows only after a long wait. Once such a bug is found, later test runs skip the wait. */
+/** Returns whether this kind of bug takes a long wait to detect. Tests skip the wait once the bug is known. */
 export function needsLongWait(name: LockFindingName): boolean {
   return isMistakeName(name) && /^(locked-out|never-expires|lost-script|renewal-goes-on)$/.test(mistakeRules[name]);
 }
@@ -59,7 +59,7 @@ function stepsOf(history: History): readonly OpenStep[] {
   };
   const counts = new Map<string, number>();
   const lastCallMs = history.calls.find(({ isLast }) => isLast)?.calledMs ?? Infinity;
-  // A command counts as a different case if a different command follows it, so keep all of them for lookup.
+  // Index the steps, because the check for duplicates below also compares the next command.
   const signatures = new Map(
     history.steps.map(({ process, number, request }) => [`${process}.${number}`, request?.signature ?? 'job']),
   );
@@ -69,7 +69,7 @@ function stepsOf(history: History): readonly OpenStep[] {
     const kind = `${request?.signature ?? 'job'} ${answer} ${situation} ${facts.servers === 1 && situation.includes('asks') ? signatures.get(`${process}.${number + 1}`) : ''}`;
     const count = (counts.get(`${process} ${kind}`) ?? 0) + 1;
     counts.set(`${process} ${kind}`, count);
-    // Servers are interchangeable, so keep only the first command and the one that completes the majority.
+    // The same command goes to every server. Test only its first copy, and the copy that completes the majority.
     if (count !== 1 && (request === null || count !== majorityOf(facts.servers))) return [];
     const afterMs = leftMs(atMs + (history.isVirtual ? 0 : 60));
     return {
@@ -87,7 +87,7 @@ function stepsOf(history: History): readonly OpenStep[] {
 export interface Telling {
   /** The problems found, each with the events that lead to it. The scenario numbers are filled in later. */
   readonly findings: readonly LockFinding[];
-  /** The events of the run, up to the first write that a fencing token blocked, or else to the end. */
+  /** The events of the run. If a fencing token blocked a write, the events end there. */
   readonly story: Story;
 }
 
@@ -139,14 +139,14 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
   };
 }
 
-/** Returns hints for the user when a second client got the lock as if it were free. */
+/** Returns troubleshooting hints for a finding in which two clients held the lock at once. */
 function circumstancesOf({ name, clients, atMs }: Finding, history: History): Pick<LockFinding, 'answer' | 'hints'> {
   if (!['overlap', 'not-refused', 'no-command', 'shared-token'].includes(name)) return {};
   const [second, first] = clients.map((client) =>
     history.jobs.findLast(({ call, enteredMs }) => call.client === client && enteredMs <= atMs),
   );
   if (second === undefined || first === undefined) return {};
-  // A suspicious result of `acquire` cannot mean "busy" if the real holder got the same result.
+  // Report a suspicious `acquire` result only if it differs from the result that the first holder got.
   if (second.doubtful !== null && second.doubtful !== first.doubtful) return { answer: second.doubtful };
   if (history.faults.length > 0 || atMs > first.enteredMs + history.ttlMs) return {};
   if (first.call.process === second.call.process) return { hints: ['one-process'] };

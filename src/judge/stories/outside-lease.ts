@@ -1,6 +1,6 @@
 /**
- * Measures the lease of a lock in real time when no Redis key shows it. The holder is killed, and a second client
- * retries until it gets the lock.
+ * Measures the lease time of a lock whose TTL cannot be read from Redis. It kills the holder and measures how long a
+ * second client must wait for the lock.
  */
 import type { LockFinding } from '../../contract/index.js';
 import type { History, LockFacts } from './history.js';
@@ -36,7 +36,7 @@ export async function leaseFromOutside(
     { process: 2, atMs: noticedMs, jobMs: 1 },
   ] as const;
   for (let left = attempts; left > 0; left -= 1) {
-    // Assume twice the lease, so that the second client waits longer before it gives up.
+    // Pass a doubled `leaseMs` to give the second client a longer timeout.
     const history = await play({ ttlMs, seed: 0, clients, rivals: [], faults: [] }, { ...facts, leaseMs: 2 * ttlMs });
     const [holder, next] = history.jobs;
     const hasStalled = history.impairments.some(({ fromMs, untilMs }) => untilMs - fromMs > noticedMs / 2);

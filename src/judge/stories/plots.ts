@@ -10,7 +10,7 @@ import type { ClientPlan, FaultPlan, StoryPlan } from './story.js';
 export interface Plot {
   readonly name: string;
   readonly story: StoryPlan;
-  /** The processes into which faults are injected. Empty if the scenario runs only as it is. */
+  /** The processes into which the search injects faults. Empty if the search adds no faults to this scenario. */
   readonly targets: readonly number[];
 }
 
@@ -52,7 +52,7 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
   const onlyIf = (condition: boolean, ...some: readonly Plot[]): readonly Plot[] => (condition ? some : []);
   const plots = [
     plot('one-job', [1], [client(1, 0)], [2, 3]),
-    // The slow reply keeps one pooled connection busy, which forces the pool to use a second one.
+    // Force the lock's connection pool to use a second connection, by blocking the first one with a slow reply.
     ...onlyIf(
       facts.endsWithConnection === true,
       plot(

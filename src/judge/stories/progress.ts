@@ -18,8 +18,8 @@ import { isValidAt } from './lease.js';
 import { connectionEndOf, misplacedUnlock } from './sessions.js';
 
 /**
- * Returns how long in ms test clients wait for an unused lock before the test ends. In simulated time, this is longer
- * than the usual timeouts of a lock.
+ * Returns the idle timeout in ms. The test ends when clients have waited this long for an unused lock. In simulated
+ * time, the value exceeds typical client timeouts.
  */
 export function patienceOf({ facts, isVirtual }: Pick<History, 'facts' | 'isVirtual'>): number {
   return isVirtual ? Math.max(10 * facts.leaseMs, 130_000) : Math.min(5 * facts.leaseMs, 10_000);
@@ -44,16 +44,13 @@ function hasLostConnection({ impairments }: History, process: number): boolean {
 }
 
 /**
- * Returns whether a wait of `ms` is long enough to count as "forever". The threshold is lower for a run that was
- * stopped early, which happens when clients retry without a delay.
+ * Returns whether a wait of `ms` is long enough to count as "forever". Runs that were stopped early use a lower limit.
  */
 function isLong(history: History, ms: number): boolean {
   return ms >= patienceOf(history) * (history.isCutShort ? 0.5 : 0.9);
 }
 
-/**
- * Finds locks that stay blocked after all jobs and faults have ended, through endless renewal or for another reason.
- */
+/** Detects a lock that never becomes available again, for example because its renewal never stops. */
 export function blockedForEver(history: History): readonly Finding[] {
   const idleMs = history.endMs - busyUntilMs(history, history.endMs);
   if (!isLong(history, idleMs)) return [];
@@ -92,10 +89,12 @@ function endlessRenewal(history: History, idleMs: number): Finding | null {
   };
 }
 
-/** Number of requests before a client counts as locked out. Replacing an expired row can take a few requests. */
+/**
+ * Minimum number of failed requests that proves a row never expires. A correct lock may need a few to replace the row.
+ */
 const leastRefusals = 6;
 
-/** Returns whether a request got an error other than "duplicate key", which for many locks just means "busy". */
+/** Returns whether a request got a real error. Ignores "duplicate key", because many locks use it to mean "busy". */
 function isOtherError(request: Request): boolean {
   return hasError(request) && !/duplicate key/.test(request.answers.join());
 }
@@ -140,25 +139,25 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
       ...found('never-expires'),
       request: history.keys.findLast(({ lock }) => lock === call.lock)?.request ?? lastWrite(history, span.fromMs),
     };
-  // The key will expire, only later than the test waits. A long lease is not a bug.
+  // The key has an expiry, but the test ended before it. A long lease is not a bug.
   if (span !== undefined && span.untilMs > endMs - ms / 2 && span.fromMs < endMs - ms) return null;
   const isWithoutSome = impairmentsOf(history, call.process, endMs, endMs).length > 0;
   if (isRefused) {
     const missesScript = requests.slice(-2 * facts.servers).every(({ answers }) => answers[0]?.startsWith('-NOSCRIPT'));
     if (missesScript || isWithoutSome) return found(missesScript ? 'lost-script' : 'needs-all-servers');
-    // Real-time tests cannot wait for all of the lock's other keys to expire, so they prove nothing here.
+    // Report this only in simulated time. In real time, the cause could be another key that has not expired yet.
     return history.isVirtual ? found('locked-out') : null;
   }
   if (!history.isVirtual || ms < 5 * patienceOf(history)) return null;
   const isPending = calls.some(({ process, returnedMs }) => process === call.process && returnedMs === Infinity);
   if (isPending && hasLostConnection(history, call.process)) return found('stuck');
   if (isPending && requestsOf(history, call.process, sinceMs, endMs).length > 0) return found('never-granted');
-  // Simulated processes share npm packages, so a crashed one can leave state behind that a real process would not.
+  // After a simulated crash, the cause could be leftover state in an npm package. Simulated processes share packages.
   if (deaths.length > 0) return null;
   return found(isWithoutSome ? 'needs-all-servers' : isPending ? 'never-granted' : 'locked-out');
 }
 
-/** Time in ms that a lock may stay held without a reason before this is reported as a delay. */
+/** An unnecessary delay is reported only if it is longer than this, in ms. */
 const delayMs = 300;
 
 /** Returns minor problems that do not break mutual exclusion, such as needless delays and crashes. */
@@ -180,7 +179,7 @@ export function notesOf(history: History, leases: Leases): readonly Finding[] {
   ];
 }
 
-/** Detects a job that lost its lock through a disconnect, and kept running after the next holder started. */
+/** Detects a job that keeps running after a disconnect, while another client already holds the lock. */
 function afterDisconnect(history: History, job: Job): Finding | null {
   if (history.facts.endsWithConnection !== true) return null;
   const lostMs = Math.max(job.enteredMs, connectionEndOf(history, job));
@@ -213,7 +212,7 @@ function withoutTimeout(history: History, call: Call): Finding | null {
     : null;
 }
 
-/** Detects a lock that stayed held after its job, although it is normally released and no fault prevented that. */
+/** Detects a lock that was not released after its job. Ignores cases that a fault can explain. */
 function keptAfter(history: History, { call, leftMs, hasFailed, enteredMs }: Job): Finding | null {
   const atMs = leftMs + delayMs;
   const span = takenSpans(history, call.lock).find(({ fromMs, untilMs }) => fromMs <= leftMs && untilMs > atMs);

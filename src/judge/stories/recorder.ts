@@ -57,8 +57,8 @@ export class KeyRecorder {
   }
 
   /**
-   * Records an observed value of the lock's key, and returns the new state. Returns null if nothing changed, or if the
-   * key does not show whether the lock is held.
+   * Records the current value of the lock's key. Returns the new state, or null if nothing changed. Always returns null
+   * if `facts.showsLease` is false.
    */
   saw(
     atMs: number,

@@ -21,10 +21,7 @@ export function judged(
   return { check, verdict: violations > 0 ? 'fail' : 'pass', claimed, violations, samples, evidence };
 }
 
-/**
- * Returns the verdict 'fail' if there are violations, or else 'pass'. If records are missing, returns 'undecided'
- * instead of 'pass'.
- */
+/** Returns the verdict of a check. A run without violations passes only if its records are complete. */
 export function judgedIfComplete(
   history: Pick<History, 'lost'>,
   ...[check, claimed, violations, samples, evidence]: Parameters<typeof judged>
@@ -46,7 +43,7 @@ export function because(what: ReasonName, names: readonly string[] = []): Reason
   return { kind: 'reason', what, names };
 }
 
-/** Returns a reason for the report if the records of a worker are missing. Otherwise returns null. */
+/** Returns the reason `records-missing` if the records of a worker were lost. Otherwise returns null. */
 export function recordsMissing({ lost }: Pick<History, 'lost'>): ReasonEvidence | null {
   return lost.length === 0 ? null : because('records-missing', lost);
 }
@@ -78,15 +75,12 @@ export function leaseEvidence(
   };
 }
 
-/**
- * A holder that plans to use this share of its lease or more is to blame if it overruns the lease, because even a small
- * delay is enough.
- */
+/** A job that needs this share of its lease or more has too little safety margin. An overrun is then not excused. */
 const riskyShare = 0.8;
 
 /**
- * Returns an excuse for a holder that worked past the end of its lease, such as a slow machine. Returns null if the
- * holder is to blame, or if the run has injected faults.
+ * Checks whether an outside delay, such as a slow machine, can explain why a holder overran its lease.
+ * Returns that reason, or null. Always returns null for a run with injected faults.
  */
 export function excuseForLateness(
   { faults }: Pick<History, 'faults'>,

@@ -90,8 +90,7 @@ export default {
         const lossy = relays[0];
         lossy.set({ replies: 'drop' });
         const outcome = await client.acquire(world.freshKey(), { ttlMs: longTtlMs });
-        // Waits until the proxy has dropped the reply of one server. `acquire` does not wait for this reply if enough
-        // other servers have answered.
+        // `acquire` can return before all servers have replied, so wait until the proxy has dropped a reply.
         await eventually(() => lossy.touched() > 0);
         lossy.set({ replies: 'pass' });
         lossy.cut();

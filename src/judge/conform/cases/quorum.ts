@@ -65,10 +65,7 @@ async function acquireFree(client: Client, key: string, pattern: string): Return
   return client.hold(key);
 }
 
-/**
- * Delays the requests so that each client is the first one on a different server. Each client then locks one server,
- * and no client has a majority.
- */
+/** Causes a split vote: each client locks a different server first, so no client gets a majority. */
 async function splitVote(world: CaseContext, count: number): Promise<void> {
   const clients = await Promise.all(
     Array.from({ length: count }, async (_, own) => {

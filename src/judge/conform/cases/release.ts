@@ -8,7 +8,7 @@ const waitMs = 1_500;
 /** A TTL in ms that is long enough never to expire during a test. */
 const longTtlMs = 60_000;
 
-/** Waits until the servers have executed all commands of the client `by`. Then fails if the lock is free. */
+/** Waits for the pending commands of the client `by`, and then asserts that the lock is still held. */
 async function ensureStillHeld(by: Client, other: Client, key: string, situation: string): Promise<void> {
   await by.quiesce();
   await ensureBusy(other, key, situation);
@@ -181,7 +181,7 @@ export default {
         await one.quiesce();
         for (const server of world.masters.slice(0, toleratesDown)) await server.crash();
         if (recoversMs === 0) return release(one, grant);
-        // The release may get no answer while the servers elect a new leader. The lock must be free soon after.
+        // The release may time out during a leader election. The lock must still become free afterwards.
         const { kind } = await one.release(grant);
         ensure(kind !== 'lost', 'the holder released its lock, but release() returned "lost"');
         await other.hold(key, { waitMs: recoversMs + waitMs });

@@ -126,8 +126,8 @@ export default {
           const other = await world.open({ retry: retryPolicy({ kind: 'fixed', minMs: 2, maxMs: 2, limit }) });
           const startMs = nowMs();
           const tries = ensureRefused(await other.acquire(key, { waitMs: retriesMs }));
-          // Some locks do not retry, because the server tells waiting clients when the lock is free. These clients make
-          // fewer tries, but wait for the full time.
+          // Some locks wait for a notification from the server instead of retrying. They make fewer attempts, but still
+          // wait until the timeout.
           const waited = nowMs() - startMs >= retriesMs;
           ensure(
             tries <= limit + 1,
