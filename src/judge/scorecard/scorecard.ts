@@ -71,7 +71,6 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
     }
   }
   // Update the guarantees of a user's lock from its test result. The guarantees determine which faults apply.
-  // apply.
   const resolveTested: Resolve = (given) => {
     const plan = resolve(given);
     const test = measured.get(String(given['strategy']))?.lockTest;
