@@ -1,15 +1,16 @@
 #!/usr/bin/env node
 /**
- * Entry point of the commands `bench` and `lockbench`. In a clone that is not compiled yet, it sets up lockbench first,
- * like `npm start`. Yarn 1 installs packages from git as such a clone. The file must exist even before the first build.
- * Otherwise, `npx bench` would download a different npm package that is also called "bench".
+ * Entry point of the commands `bench` and `lockbench`. Builds lockbench first if there is no compiled code, for example
+ * after Yarn 1 has installed it from git.
+ *
+ * This file must exist before the first build. Otherwise, `npx bench` would download the unrelated npm package "bench".
  */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const environmentExitCode = 3;
 const program = new URL('../dist/src/cli/main.js', import.meta.url);
-// Packages that npm has built do not contain this file.
+// `setup.mjs` exists only in a git clone, not in the npm package.
 const setup = new URL('setup.mjs', import.meta.url);
 
 try {

@@ -1,7 +1,6 @@
 /**
- * Simulates a client machine with a wrong clock. A fault can change the clocks that a lock uses in the current thread:
- * `Date` and the monotonic client clock (`clientNowMs`). The system clock does not change. lockbench records its own
- * times with `nowMs`, so they stay correct.
+ * Simulates a client machine with a wrong clock. Changes `Date` and `clientNowMs` in the current thread, but not the
+ * system clock. Measurements stay correct, because lockbench takes them with the unchanged clock `nowMs`.
  */
 import { after, nowMs, sleep } from './clock.js';
 
@@ -24,8 +23,8 @@ export function clientNowMs(): number {
 const wallClockStepMs = 1;
 
 /**
- * Converts a time of `Date.now()` to the clock of `clientNowMs`. Subtracts the resolution of `Date.now()`, because a
- * rounding error must not make a lease seem longer than it is.
+ * Converts a `Date.now()` timestamp to the monotonic client clock (`clientNowMs`). Subtracts 1 ms, so that a rounding
+ * error never makes a lease seem longer.
  */
 export function monotonicMs(epochMs: number): number {
   return clientNowMs() + (epochMs - Date.now()) - wallClockStepMs;
@@ -44,8 +43,8 @@ export const clientTimers = {
 
 /**
  * Makes the clocks and timers of the client run at `newRate` times the normal speed.
- * @returns The drift in ms that earlier calls have caused, negative if the client is behind the real time. If
- *   `Date.now()` and `clientNowMs()` have drifted by different amounts, the smaller drift.
+ * @returns How many ms the client is ahead of the real time so far (negative if it is behind). The wall clock and the
+ *   monotonic clock can drift differently. The result is then the smaller drift.
  */
 export function setClientClockRate(newRate: number): number {
   install();

@@ -5,8 +5,8 @@
 import type { Cancel } from '../contract/index.js';
 
 /**
- * Name of the environment variable with a clock offset in ns. The offset aligns the clock of a remote worker with the
- * machine that runs the benchmark. Other processes use an offset of 0.
+ * Name of the environment variable that holds a clock offset in ns. Default offset: 0. A worker on a remote machine
+ * adds the offset to its clock, to match the clock of the main machine.
  */
 export const clockShiftVariable = 'LOCKBENCH_CLOCK_SHIFT_NS';
 const shiftNs = Number(process.env[clockShiftVariable] ?? 0);
@@ -41,8 +41,8 @@ export function after(ms: number, fn: () => void): () => void {
 }
 
 /**
- * Like `after`, but may run `fn` up to `maxEarlyMs` too early. The average error is then smaller, because `after`
- * always runs `fn` a little too late.
+ * Like `after`, but may run `fn` up to `maxEarlyMs` too early. This is more accurate on average, because `after` is
+ * always a little late.
  */
 function afterAbout(ms: number, maxEarlyMs: number, fn: () => void): () => void {
   const dueMs = nowMs() + ms;
@@ -62,9 +62,8 @@ export function every(ms: number, fn: () => void): () => void {
 }
 
 /**
- * Calls `onStall` each time the event loop was blocked for about 100 ms or more. Returns a function that stops
- * watching.
- * @param onStall Receives the time in ms at which the event loop was last seen running.
+ * Calls `onStall` whenever the event loop was blocked for about 100 ms or more. Returns a function that stops watching.
+ * @param onStall Receives the approximate start time of the stall in ms.
  */
 export function watchStalls(onStall: (fromMs: number) => void): () => void {
   const [everyMs, longestMs] = [20, 100];
@@ -96,10 +95,7 @@ export function sleep(ms: number, cancel: Cancel): Promise<void> {
 
 const halfTickMs = 0.5;
 
-/**
- * Like `sleep`, but may end up to 0.5 ms too early. `sleep` ends 0.5 ms too late on average, which is a large error for
- * a delay of 1 ms.
- */
+/** Like `sleep`, but more accurate for very short delays. May end up to 0.5 ms too early. */
 export function sleepAbout(ms: number, cancel: Cancel): Promise<void> {
   return cancellable(cancel, (wake) => afterAbout(ms, halfTickMs, wake));
 }

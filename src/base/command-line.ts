@@ -1,9 +1,9 @@
-/** Formats lockbench commands that the user can paste into a shell. In a message, a command always ends its line. */
+/** Formats lockbench commands that the user can paste into a shell. Put such a command at the end of a line. */
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { shellQuoted } from './shell-text.js';
 
-/** Name of the environment variable that tells child processes and threads how the user starts lockbench. */
+/** Name of the environment variable that passes the start command, such as `npx lockbench`, to workers. */
 export const commandVariable = 'LOCKBENCH_COMMAND';
 
 const usualName = 'npx lockbench';
@@ -36,7 +36,7 @@ export function withFullStop(text: string): string {
 export function nameOfProgram(script: string, cwd: string, env: NodeJS.ProcessEnv): string {
   const [, manager] = /^(pnpm|yarn)\//.exec(env['npm_config_user_agent'] ?? '') ?? [];
   if (manager !== undefined && isInstalledFor(cwd)) return `${manager} lockbench`;
-  // Suggests npx only if lockbench is installed in the project. Otherwise, npx would look for it in the npm registry.
+  // Suggests npx only for a local installation. Without one, npx would try to download lockbench.
   if (isInstalledFor(cwd)) return usualName;
   const isOnPath = (env['PATH'] ?? '').split(delimiter).includes(dirname(script));
   return isOnPath && !script.includes('node_modules') ? basename(script) : `node ${shellQuoted(script)}`;

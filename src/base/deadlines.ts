@@ -15,10 +15,7 @@ const maxTimerMs = 2 ** 31 - 1;
 
 export class Deadlines {
   readonly #queues = new Map<number, Fifo<Expiring>>();
-  /**
-   * Timeout and queue of the last request. Most requests have the same timeout, so the next request usually belongs to
-   * the same queue.
-   */
+  /** Caches the queue for the most recent timeout value, because most requests have the same timeout. */
   #lastTimeoutMs = NaN;
   #lastQueue = new Fifo<Expiring>();
   #stopTimer: (() => void) | null = null;
@@ -57,8 +54,8 @@ export class Deadlines {
     this.#stopTimer?.();
     this.#timerDueMs = dueMs;
     const waitMs = Math.min(maxTimerMs, Math.max(1, Math.ceil(dueMs - nowMs())));
-    // If this process was paused, the timer may fire before Node has read answers that have already arrived. Requests
-    // therefore expire only at the end of the event loop turn, when these answers have been read.
+    // After a pause of this process, the timer may fire while replies are still unread. Node.js must read these replies
+    // first, so the timeouts are checked at the end of the event loop turn.
     this.#stopTimer = after(waitMs, () => {
       const firedMs = nowMs();
       atTurnEnd(() => this.#expire(firedMs));

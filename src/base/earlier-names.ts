@@ -28,8 +28,8 @@ export function addressesOf<E extends Endpoint>(redis: readonly E[], others: Add
 }
 
 /**
- * Adds the field `engine` of schema version 1. Keeps an existing value, because stored comparisons of version 1 lack
- * the field `library`, from which the value is derived.
+ * Adds the field `engine` for readers of JSON schema version 1. Keeps an existing `engine`, because old results may
+ * lack the data to calculate it again.
  */
 export function withEngine<T extends { readonly backend: BackendName; readonly library?: string | null }>(
   strategy: T,
@@ -85,8 +85,8 @@ export function earlierCheck(check: string): string {
 }
 
 /**
- * Adds the field names of schema version 1 to a result. Also repeats the verdict of the check
- * `mutual-exclusion-recheck` under its old name.
+ * Adds the field names of JSON schema version 1 to a benchmark result. The check `mutual-exclusion-recheck` then
+ * appears twice, under its current name and under its old name.
  */
 export function withEarlierNames(result: Result): Result {
   return { ...result, runs: result.runs.map(runWithEarlierNames) };
@@ -113,7 +113,7 @@ export function verdictsWithEarlierNames(current: readonly Verdict[]): readonly 
   return [...verdicts, ...verdicts.flatMap((one) => (one.check === recheck ? { ...one, check: earlierRecheck } : []))];
 }
 
-/** Appends the old name `waitsAsAsked` if the list contains its current name, `honoursWaitTime`. */
+/** If the list contains `honoursWaitTime`, also adds the old name of this field, `waitsAsAsked`. */
 export function claimNamesWithEarlierNames(names: readonly (keyof Claims)[]): readonly string[] {
   return names.includes('honoursWaitTime') ? [...names, 'waitsAsAsked'] : names;
 }
@@ -128,8 +128,8 @@ export function currentClaims({ waitsAsAsked, ...claims }: Claims & { readonly w
 }
 
 /**
- * Adds the field `upperBound` of schema version 1. For a passed check, it is the highest plausible rate of violations,
- * by the statistical "rule of three". Otherwise it is null.
+ * Adds the field `upperBound` for JSON schema version 1. If the check passed, `upperBound` is the highest plausible
+ * rate of violations: 3 / samples (the statistical "rule of three"). Otherwise, it is null.
  */
 function verdictWithBound(verdict: Verdict): Verdict & { readonly upperBound: number | null } {
   const { samples } = verdict;

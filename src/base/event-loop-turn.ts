@@ -1,9 +1,6 @@
 /** Runs functions at the end of a turn of Node's event loop, after Node has read all data that has arrived. */
 
-/**
- * Functions to run at the end of the current event loop turn. One call of `setImmediate` runs all of them, because one
- * call for each function would be slower.
- */
+/** Functions to run at the end of the current event loop turn. For speed, they share one `setImmediate` call. */
 let waiting: (() => void)[] = [];
 let ending: (() => void)[] = [];
 let count = 0;
@@ -39,10 +36,7 @@ export function afterTurnEnd(fn: () => void): void {
   queueMicrotask(() => process.nextTick(() => setImmediate(fn)));
 }
 
-/**
- * Maximum number of callers that wait for the same promise. With more callers, the program is slower, because their
- * data does not fit into the CPU cache.
- */
+/** Maximum number of callers that share one promise. Larger batches are slower, because they overflow the CPU cache. */
 const maxSharers = 16;
 
 let turn: Promise<void> | null = null;

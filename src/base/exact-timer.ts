@@ -5,11 +5,11 @@
  */
 import { nowMs } from './clock.js';
 
-/** Expected maximum delay in ms with which `setTimeout` fires after its due time. */
+/** `setTimeout` is expected to fire at most this many ms late. */
 const lateMs = 1.5;
-/** Longest time in ms for which the timer blocks the thread, so that incoming data is still read promptly. */
+/** The timer blocks the thread for at most this many ms at a time. Between these waits, Node.js reads incoming data. */
 const sliceMs = 0.1;
-/** Typical delay in ms with which the operating system wakes a sleeping thread. */
+/** The operating system typically needs this many ms to wake a sleeping thread. */
 const wakeUpMs = 0.06;
 
 const neverChanged = new Int32Array(new SharedArrayBuffer(4));

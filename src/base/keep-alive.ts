@@ -34,8 +34,8 @@ export function extendIntervalFor(ttlMs: number): number {
 }
 
 /**
- * Extends the lease regularly until the lock is lost, or until the returned function is called. That function resolves
- * with true if the lease was extended at least once.
+ * Extends the lease of a lock at regular intervals. Stops if the lock is lost.
+ * @returns A function that stops the extensions. It resolves with true if the lease was extended at least once.
  */
 export function keepAlive(
   session: LockSession,

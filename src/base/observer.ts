@@ -15,10 +15,7 @@ export interface Tick {
   readonly rateHz: number;
   /** Target request rate per second. Missing without the option `--rate`. */
   readonly wantedHz?: number;
-  /**
-   * Median latency in microseconds. All percentiles and `errors` cover the last five seconds. `lockbench compare`
-   * reports only `p99Us`.
-   */
+  /** Median latency of the last five seconds, in microseconds. The next three fields cover the same period. */
   readonly p50Us?: number | null;
   readonly p90Us?: number | null;
   readonly p99Us: number | null;
@@ -26,8 +23,8 @@ export interface Tick {
   /** Recent throughput, one value per second, the oldest first. */
   readonly recentHz?: readonly number[];
   /**
-   * Number of safety violations so far. Null instead of 0 if the workers are separate processes, because violations
-   * between processes are found only after the measurement.
+   * Number of safety violations so far. Null if the number is not known yet: violations between separate worker
+   * processes are found only after the measurement.
    */
   readonly violations: number | null;
   /** One item for each machine that runs workers. Missing if all of them run on this machine. */

@@ -33,7 +33,7 @@ for (const name of [
   Reflect.set(fs, name, hidden);
 }
 
-// A Node process that does not inherit NODE_OPTIONS must see the same system.
+// Also loads this file in Node.js child processes that do not inherit NODE_OPTIONS.
 childProcess.spawn = new Proxy(childProcess.spawn, {
   apply(original, self, given: [string, string[], SpawnOptions?]) {
     const [program, words, options] = given;

@@ -1,6 +1,6 @@
 /**
- * Returns the value of an environment variable that configures lockbench. An empty value counts as not set, because CI
- * systems set variables without a value to an empty text.
+ * Returns the value of an environment variable that configures lockbench. An empty string counts as not set, because CI
+ * systems pass undefined variables as empty strings.
  */
 export function ownVariable(
   name: string,

@@ -90,7 +90,7 @@ function missingPackage(name: string): LockbenchError {
   );
 }
 
-/** Returns the command that installs a package in a folder where this installation of lockbench finds it. */
+/** Returns the `npm install` command for a package. The command installs the package where lockbench can import it. */
 function installCommand(name: string): string {
   const own = manifestIn(packageRoot);
   const wanted = own?.optionalDependencies?.[name] ?? own?.devDependencies?.[name];

@@ -73,8 +73,8 @@ async function filesOf(kind: PluginKind): Promise<readonly PluginFile[]> {
 }
 
 /**
- * Cache of imported modules. Repeating an `import` is slow once a user's file has been loaded, because the module hook
- * for that file runs in another thread.
+ * Cache of imported modules. After a module hook is registered, even a repeated `import()` is slow, because the hook
+ * runs in another thread.
  */
 const imported = new Map<string, unknown>();
 
@@ -119,7 +119,7 @@ export async function strategyOf(
   return modules.strategyOf(nameOfFile(file), module, backend);
 }
 
-/** Converts a lock that was written for an earlier version (it has the field `engine`) to the current interface. */
+/** Adapts a lock from an earlier lockbench version to the current interface. Such locks have the field `engine`. */
 async function inCurrentForm<T extends Named>(strategy: T): Promise<T> {
   if (!('engine' in strategy) || 'backend' in strategy) return strategy;
   const { fromEarlierStrategy } = (await import(earlierStrategies)) as { fromEarlierStrategy(strategy: T): T };

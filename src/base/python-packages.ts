@@ -1,14 +1,11 @@
-/** Finds the Python packages that the locks written in Python need. The packages have the names that Debian uses. */
+/** Finds installed Python packages. Some locks need them. Package names follow Debian, such as `python3-redis`. */
 import { execFileSync } from 'node:child_process';
 import { cacheFolder } from './cache-folder.js';
 import { commandLine } from './command-line.js';
 import { LockbenchError } from '../contract/index.js';
 
 export interface InstalledPackage {
-  /**
-   * Name under which the package was published. Its folder in node_modules has another name if it was installed with an
-   * npm alias.
-   */
+  /** Published name of the package. With an npm alias, it differs from the folder name in node_modules. */
   readonly name: string;
   readonly version: string;
   readonly licence: string;
@@ -39,9 +36,9 @@ about = importlib.metadata.metadata(sys.argv[1])
 print(json.dumps([about["Name"], about["Version"], about["License"]]))`;
 
 /**
- * Returns an installed Python package, or null if it is not found. Tries `python3` from PATH first, because it may
- * belong to a virtual environment. Then tries the Debian packages in lockbench's cache folder, with Debian's own
- * interpreter `/usr/bin/python3`.
+ * Returns an installed Python package, or null if it is not found. Searches in this order:
+ * 1. the packages of `python3` from PATH, which may be a virtual environment
+ * 2. the Debian packages in lockbench's cache folder, using `/usr/bin/python3`
  */
 export function findPythonPackage(name: string): PythonPackage | null {
   // Stores the result in an environment variable that workers inherit, because starting Python in each worker would

@@ -1,6 +1,6 @@
 /**
- * Calculates the request rate of a run whose load rises (`--rate 50..2000`). The rate grows exponentially, so that low
- * and high capacity limits are found with the same relative precision.
+ * Calculates the request rate for a rising load, such as `--rate 50..2000`. The rate grows exponentially, so the step
+ * from 50 to 100 takes as long as the step from 1000 to 2000.
  */
 import type { Plan } from '../contract/index.js';
 

@@ -1,6 +1,6 @@
 /**
- * The only way in which a test may try something again. A run is repeated only if it says itself that it tested nothing,
- * for example because its fault missed the lock. A run with a verdict is never repeated, whether it is right or wrong.
+ * Retries an inconclusive run in a test, for example if the injected fault had no effect. Tests must not retry in any
+ * other way. A run that passed or failed is never retried.
  */
 import { TestRunner } from 'vitest';
 
@@ -12,8 +12,8 @@ declare module 'vitest' {
 }
 
 /**
- * Returns the first result for which `whyMissed` returns null. If there is none, returns the last result, so that the
- * assertions of the test fail with it.
+ * Calls `run` up to `maxRuns` times, and returns the last result.
+ * @param whyMissed Returns the reason to try again, or null to accept the result.
  */
 export async function repeatIfMissed<T>(
   run: () => Promise<T>,

@@ -34,7 +34,7 @@ export type Try =
   | {
       readonly kind: 'granted';
       readonly grant: Grant;
-      /** Time at which the lock design knew that it had the lock, in ms on the monotonic clock. */
+      /** Time at which the client learned that it had the lock, in ms on the monotonic clock. */
       readonly decidedMs: number;
       /**
        * True if the client waited in a queue on the server. The duration of the attempt then includes this waiting
@@ -52,8 +52,8 @@ export type Try =
 export type Pause = (delayMs: number, leftMs: number, refused: Try) => Promise<void>;
 
 /**
- * Tries to get the lock until it is granted, the request is cancelled, or a limit is reached (time or number of
- * attempts). The last delay may be shorter, so that the last attempt starts exactly at the time limit.
+ * Tries to get the lock, and retries if that fails. Gives up on cancellation, on timeout, or after the maximum number
+ * of attempts. Shortens the last delay, so that the last attempt starts exactly at the deadline.
  */
 export async function acquireWithRetry(
   env: StrategyEnv,

@@ -4,15 +4,9 @@ import type { RedisKeys, StrategyPlan } from '../contract/index.js';
 
 export interface RunKeys {
   readonly keyPrefix: string;
-  /**
-   * `keyPrefix` as it appears on the server if a lock library adds its own text before each key. Example:
-   * "mutex:lockbench:"
-   */
+  /** Some lock libraries add their own prefix, such as "mutex:". Each item is such a prefix plus `keyPrefix`. */
   readonly otherKeyPrefixes: readonly string[];
-  /**
-   * Prefixes of all keys that lockbench writes, in this run and in other runs. Used to find other runs on the same
-   * servers.
-   */
+  /** Key prefixes that all lockbench runs have in common. Used to detect other runs on the same servers. */
   readonly sharedKeyPrefixes: readonly string[];
 }
 

@@ -3,8 +3,9 @@ import { it, type TestOptions } from 'vitest';
 type Arguments<T> = T extends readonly [...infer All] ? [...All] : [T];
 
 /**
- * Like `it.each`, but adds tags. The first `quick` cases get no tag, the next `slow` cases get the tag `slow`, and the
- * other cases get the tag `long`. If `counts` is one number, it is `quick`, and all other cases get the tag `slow`.
+ * Like `it.each`, but tags the test cases by their position in the list.
+ * @param counts With `[2, 3]`, the first 2 cases get no tag, the next 3 get the tag `slow`, and the rest get `long`.
+ *   With `2`, the first 2 cases get no tag, and the rest get `slow`.
  */
 export function eachCase<const T>(
   counts: number | readonly [quick: number, slow: number],

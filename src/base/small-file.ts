@@ -33,8 +33,8 @@ export function readTextFile(path: string): string {
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 /**
- * Detects the encoding from the first two bytes of a file. Without a byte-order mark, a zero byte indicates UTF-16,
- * because the files that lockbench reads begin with an ASCII character.
+ * Detects the encoding from the first two bytes of a file. A byte-order mark or a zero byte means UTF-16. Assumes that
+ * the text begins with an ASCII character.
  */
 export function encodingOf([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';

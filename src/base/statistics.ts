@@ -6,16 +6,16 @@ export interface Interval {
 
 const defaultResamples = 2000;
 /**
- * Minimum number of independent samples (processes) for a 95 % confidence interval. Five are too few: by chance alone,
- * all five deviate in the same direction in 6 % of the cases.
+ * Minimum number of independent samples for a 95 % confidence interval. Five are too few, because there is a 6 % chance
+ * that all five lie on the same side of the true median.
  */
 export const minClusters = 6;
 const tail = 0.025;
 
 /**
- * Returns the median with its 95 % confidence interval, or null if fewer than `minClusters` clusters have values. Each
- * cluster contains the values of one process, because such values are more similar than values of different processes.
- * Method: hierarchical bootstrap (Kalibera and Jones, "Rigorous Benchmarking in Reasonable Time", ISMM 2013).
+ * Returns the median and its 95 % confidence interval. Null if fewer than `minClusters` clusters have values. Method:
+ * hierarchical bootstrap (Kalibera and Jones, "Rigorous Benchmarking in Reasonable Time", ISMM 2013).
+ * @param clusters One list of values for each process. Values from the same process are not independent.
  */
 export function clusteredBootstrap(
   clusters: readonly (readonly number[])[],
@@ -51,8 +51,8 @@ function resampledMedian(clusters: readonly (readonly number[])[], drawn: Float6
 const zOfMean = 2.2414;
 
 /**
- * Returns the mean with its 97.5 % confidence interval (Student's t-distribution), or null if there are fewer than
- * `minClusters` values. For so few values, the interval of `clusteredBootstrap` is too narrow.
+ * Returns the mean and its 97.5 % confidence interval (Student's t-distribution). Null for fewer than `minClusters`
+ * values. Use it for small samples, where a bootstrap interval would be too narrow.
  */
 export function meanInterval(values: readonly number[]): Interval | null {
   const count = values.length;
@@ -64,8 +64,8 @@ export function meanInterval(values: readonly number[]): Interval | null {
 }
 
 /**
- * Converts a limit of the normal distribution to Student's t-distribution. Source: Abramowitz and Stegun, "Handbook of
- * Mathematical Functions", 26.7.5.
+ * Converts the quantile `z` of the normal distribution to the same quantile of Student's t-distribution. Source:
+ * Abramowitz and Stegun, "Handbook of Mathematical Functions", 26.7.5.
  */
 function studentT(z: number, degreesOfFreedom: number): number {
   const terms = [

@@ -4,8 +4,8 @@ import type { ChildProcess } from 'node:child_process';
 import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
 
 /**
- * Known errors for exhausted system resources. The pattern `sign` is matched against the message instead of the error
- * code, because libraries often wrap the original error.
+ * Errors that occur when a system resource runs out. `sign` is a pattern for the error message. The error code is not
+ * used, because libraries often wrap the original error.
  */
 const shortages: readonly { readonly sign: RegExp; readonly what: string; readonly hint: string }[] = [
   {
@@ -93,7 +93,7 @@ function areFilesUsedUp(): boolean {
     const [, limit = 'unlimited'] = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
     return readdirSync('/proc/self/fd').length + spareFiles > Number(limit);
   } catch (error) {
-    // /proc exists only on Linux, so other errors do not indicate a lack of file descriptors.
+    // Only EMFILE means that no file descriptors are left. Other errors are normal on systems without /proc.
     return (error as NodeJS.ErrnoException).code === 'EMFILE';
   }
 }

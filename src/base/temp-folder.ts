@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { LockbenchError } from '../contract/index.js';
 
 /**
- * Returns the system's temporary folder as an absolute path without symbolic links (on macOS, TMPDIR contains one). The
- * path must be absolute, because servers run in other working directories. Links are resolved, because the operating
- * system reports the folders of servers without links.
+ * Returns the absolute path of the system's temporary folder. Resolves symbolic links, because the path is compared
+ * with real paths from the operating system. On macOS, TMPDIR contains such a link.
  */
 export function systemTempFolder(): string {
   let problem = 'is not a folder';

@@ -53,8 +53,8 @@ export function allPrintable<T>(value: T): T {
 }
 
 /**
- * Makes text safe for a terminal, and keeps its colours. Call this function directly before printing. In GitHub
- * Actions, also changes `##[` and `::`, because GitHub would treat them as the start of a command.
+ * Escapes control characters, but keeps colour codes. Call this function directly before printing. In GitHub Actions,
+ * also escapes `##[` and `::`, which would start a workflow command.
  */
 export function sanitizeForTerminal(
   text: string,

@@ -41,10 +41,7 @@ function read(file: string): ScheduleTimes | null {
 
 export interface MachineTimes {
   readonly busy: number;
-  /**
-   * Time for which this machine had to wait, because the host gave the CPU to other virtual machines. Included in
-   * `busy`.
-   */
+  /** Steal time: CPU time that the host gave to other virtual machines. Included in `busy`. */
   readonly steal: number;
   readonly total: number;
 }

@@ -8,10 +8,7 @@ function isOverloaded({ resources }: RunResult): boolean {
   return resources.limitedBy === 'machine' || (resources.runQueueWaitRatio ?? 0) >= overloadedShare;
 }
 
-/**
- * Returns a message if an overloaded machine made the measurement too short, and the run is invalid for no other
- * reason. Returns null for all other results.
- */
+/** Returns a message if the benchmark run is invalid only because the machine was overloaded. Otherwise null. */
 export function whyTooBusy({ exitCode, partial, runs }: Result): string | null {
   const invalid = runs.filter((run) => invalidity(run).length > 0);
   const isTooShort = (run: RunResult): boolean =>

@@ -1,8 +1,8 @@
-/** Implements `lockbench init --like`: joins the files in docs/code/ into a lock for the user's app, with a test. */
+/** `lockbench init --like`: generates a lock and its test for the user's application, from the files in docs/code/. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 
-/** The lockbench options that test each generated lock. Null for `unique-key`, which works without a lock. */
+/** Options for testing each generated lock with lockbench. `unique-key` has none, because it uses no lock. */
 const testOptions = {
   single: { env: 'REDIS_URL' },
   redlock: { env: 'REDIS_URLS', nodes: 3 },
@@ -43,7 +43,7 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
   const body = lines
     .filter((line) => !isImport(line))
     .join('\n')
-    // Removes the exports that are needed only while the parts are separate files.
+    // The parts are now one file, so their internal helpers no longer need `export`.
     .replace(/^export (?=function connect|const (\w+Script|store|pool)\b)/gm, '');
   return {
     lock: `${title}${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),

@@ -110,8 +110,8 @@ function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonl
 }
 
 /**
- * Returns the settings for two timed comparisons, without and with contention, which share `--budget` equally. With
- * `--keys`, there is only one comparison. With `--budget 0`, there is none.
+ * Returns the settings for two speed comparisons: one without contention and one with contention. Each gets half of the
+ * time in `--budget`. `--keys` selects a single comparison, and `--budget 0` skips both.
  */
 async function realTimePlans(args: Args, revision: string): Promise<readonly RealTimePlan[]> {
   const budgetMs = Number(parsedOption(args, 'budget') ?? usualBudgetMs);

@@ -144,8 +144,8 @@ function oneStrategy(text: string): StrategyText {
 }
 
 /**
- * For text such as `redlock@git=main~3`, builds the lock from that git revision and returns the path of the built file.
- * Returns other text unchanged, also that of a user's file.
+ * Builds a built-in lock from a git revision, as in `redlock@git=main~3`, and returns the path of the built file.
+ * Returns `text` unchanged if it has no `git` setting or names a user's file.
  */
 async function atRevision(
   text: string,
@@ -161,8 +161,8 @@ async function atRevision(
 }
 
 /**
- * Removes the options that only the other lock of a comparison supports, such as --nodes for a single-server lock. An
- * option that neither lock supports is kept, so that validation reports it.
+ * Returns the options that apply to one of the two compared locks. For example, removes --nodes if only the other lock
+ * supports it. Keeps options that neither lock supports, so that validation reports them.
  */
 async function applicable(raw: RawOptions, strategy: string, other: string): Promise<RawOptions> {
   const [ownDesign, otherDesign] = [await designOf(strategy, raw), await designOf(other, raw)];
@@ -172,7 +172,7 @@ async function applicable(raw: RawOptions, strategy: string, other: string): Pro
     client: (design) => clientsOf(design).length > 0,
     backend: ({ isModule }) => isModule === true,
     sql: ({ isModule }) => isModule === true,
-    // An option such as --postgres must not reach the other lock, because it could change that lock's kind of server.
+    // An option such as --postgres applies only to a lock that uses this kind of server.
     ...Object.fromEntries(
       backendNames.slice(1).map((name) => [name, ({ backend }: StrategyDescription) => backend === name]),
     ),
@@ -192,8 +192,8 @@ async function designOf(strategy: string, { env, backend }: RawOptions): Promise
 }
 
 /**
- * Returns the name of a lock for the report. For a lock from another git revision, this is what the user wrote, such as
- * `redlock@git=main`, because `resolved` contains the path of a temporary folder.
+ * Returns the name of a lock for the report. A lock from a git revision keeps the name that the user typed, such as
+ * `redlock@git=main`, instead of its temporary path.
  */
 function labelOf(text: string, { name, settings }: StrategyText, resolved: string): string {
   return !isPath(name) && settings.some(([key]) => key === 'git') ? text : resolved;

@@ -29,7 +29,7 @@ import { conformancePage } from '../reports/conformance/page.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
 
-/** A placeholder TTL that every lock accepts during option validation. The test cases set their own TTLs. */
+/** Placeholder TTL, used only to validate the options. Each test case sets its own TTL. */
 const planTtl = '10s';
 
 export const prepareConformance: PrepareCommand = async (args) => {

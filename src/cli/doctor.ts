@@ -101,7 +101,7 @@ function pythonLocks(): Finding {
   };
 }
 
-/** Lists the latest server releases that `doctor --install` has downloaded, and the variable that selects each one. */
+/** Lists the latest server versions that `doctor --install` has downloaded, and shows how to use them. */
 function newestServers(): readonly Finding[] {
   const lines = findNewestServers().map(
     ({ name, version, variable, path }) => `${`${name} ${version}`.padEnd(18)} to use it, set ${variable}=${path}`,

@@ -30,7 +30,7 @@ function statsOf(path: string): Stats | null {
 export function whyKept(path: string, args: Args): string | null {
   const target = statsOf(path);
   if (target === null || !target.isFile() || target.size === 0) return null;
-  // Splits each value, because a path can be part of a list (`a.js,b.js`), of `a.js@nodes=3`, or of a shell command.
+  // Extracts file paths from option values such as `a.js,b.js`, `a.js@nodes=3` or a shell command.
   const inputs = inputOptions
     .flatMap((name) => [args[name] ?? []].flat().map(String))
     .flatMap((text) => [text, ...text.split(/[,@]/), ...text.split(/[\s:'"]/)])

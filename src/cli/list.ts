@@ -25,7 +25,7 @@ const kinds: Readonly<Record<string, PluginKind>> = {
   scenarios: 'scenario',
 };
 
-/** Old aliases of `lockbench list reporters`. They omit the formats that need recorded latencies. */
+/** Old aliases of `lockbench list reporters`. They list only the report formats that work without latency data. */
 const earlierReporterLists = ['compare-reporters', 'conform-reporters'];
 
 /** `bench list metrics` prints the metrics for the option `--threshold`. */

@@ -14,7 +14,7 @@ export interface LockFile {
   /** Folder and file name without the extension, such as `broken/fails-open`. */
   readonly name: string;
   readonly path: string;
-  /** The finding that lockbench must report. Null if it must find no mistake on a single server. */
+  /** The problem that lockbench must report for this lock. Null if the lock is correct on a single server. */
   readonly expected: LockFindingName | null;
   readonly options: { readonly env?: string; readonly nodes?: string };
 }
@@ -109,7 +109,7 @@ export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
   });
 }
 
-/** Simulates a lock under faults, and returns its first mistake. Stopping there is much faster than a full search. */
+/** Simulates a lock with injected faults, and returns the first bug that it finds. Much faster than a full search. */
 export async function firstMistake(
   lock: string,
   options: RawOptions,

@@ -1,4 +1,4 @@
-/** Runs a benchmark on several machines. `--machines` waits for them, and each one joins with `lockbench worker`. */
+/** Runs a benchmark on several machines (`--machines`). Each machine joins with the command `lockbench worker`. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { setPermission } from '../backends/other-servers.js';
@@ -10,10 +10,7 @@ import type { PlannedRun } from './make-plan.js';
 import type { Progress } from './progress.js';
 import { listenForInterruption, progressFor, type Interruption } from './step.js';
 
-/**
- * Waits for the machines of the option `--machines`, and calls `run` with them. Without this option, calls `run` with
- * null, and the workers run on this machine.
- */
+/** Waits until all machines have joined, and then calls `run` with them. Without `--machines`, calls `run(null)`. */
 export async function withMachines<T>(
   args: Args,
   { plan, external }: Pick<PlannedRun, 'plan' | 'external'>,

@@ -66,6 +66,6 @@ async function main(words: readonly string[]): Promise<number> {
 process.env[commandVariable] ??= nameOfProgram(process.argv[1]!, process.cwd(), process.env);
 process.stdout.on('error', () => {});
 process.stderr.on('error', () => {});
-// An error can also occur in an event of a library, for example if a process has too many open files.
+// Reports errors that libraries throw outside of `main`, such as "too many open files".
 process.on('uncaughtException', (error) => void finish(reportError(error)));
 main(process.argv.slice(2)).then(finish, (error: unknown) => finish(reportError(error)));

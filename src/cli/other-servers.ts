@@ -17,8 +17,8 @@ export interface LocksOfCommand {
 }
 
 /**
- * Returns which servers the user's locks may connect to, besides the test servers. May ask the user at a terminal.
- * Throws if a lock would connect to a server that is not allowed.
+ * Decides whether the user's locks may connect to servers other than the test servers. In a terminal, may ask the user
+ * for permission. Throws if a lock needs a forbidden server.
  */
 export async function permissionFor(
   { locks, isVirtual = false }: LocksOfCommand,

@@ -76,7 +76,7 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
     );
 }
 
-/** Throws if a value is empty. Without this error, `--redis "$REDIS"` would test a local server if REDIS is not set. */
+/** Throws if an option has an empty value. For example, `--redis "$REDIS"` is empty if the variable is not set. */
 function refuseEmpty(args: Args, words: readonly string[]): void {
   const empty = Object.keys(args).filter((name) => [args[name]].flat().some(isBlank));
   // Finds flags such as `--quiet=` in the raw arguments, because yargs does not report their value as empty.
@@ -91,8 +91,8 @@ function refuseEmpty(args: Args, words: readonly string[]): void {
 }
 
 /**
- * Commands that accept all benchmark options. Only `scorecard --explain` uses them. The other commands ignore them,
- * because a script may pass the same options to several commands.
+ * These commands accept all benchmark options, so that a script can pass the same options to every command. The
+ * commands ignore these options, except for `scorecard --explain`.
  */
 const acceptingRunOptions: readonly Command[] = ['scorecard', 'worker', 'check', 'report', 'list', 'init', 'doctor'];
 
@@ -104,7 +104,7 @@ function accepts(command: Command, { commands, isNeverIgnored }: Option): boolea
   return [command, ...others].some((one) => commands.includes(one));
 }
 
-/** Throws if the user set an option that the command does not support. Options with the same reason share a message. */
+/** Throws if the user set an option that the command does not support. */
 function refuseMisplaced(args: Args, command: Command): void {
   const misplaced = Object.entries(allOptions).filter(
     ([name, option]) => args[name] !== undefined && !accepts(command, option),

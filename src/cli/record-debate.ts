@@ -14,7 +14,7 @@ import { planSimulation } from './simulate-options.js';
 const workerTroubles: readonly WorkerTrouble[] = ['none', 'before-charge', 'before-answer'];
 const serverTroubles: readonly ServerTrouble[] = ['none', 'clock', 'restart', 'away'];
 
-/** The simulated locks, with and without fencing tokens. `failover` has no tokens, because a replica could lose one. */
+/** The locks to simulate. `failover` runs only without fencing tokens, because a replica can miss the latest token. */
 const locks: readonly (readonly [lock: DebateLock, checksTokens: boolean])[] = [
   ['redlock', false],
   ['redlock', true],

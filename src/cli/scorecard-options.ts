@@ -8,7 +8,7 @@ const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 2
 
 /**
  * Returns the load that the user described. Null without `--rate`.
- * @param resolve Validates the values like benchmark options
+ * @param resolve Parses and validates benchmark options.
  */
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
   const { rate, hold, keys = 1, latency } = givenOptions(args);

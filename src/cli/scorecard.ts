@@ -42,7 +42,7 @@ const usual = [
   'zookeeper',
 ];
 
-/** File in the results folder that keeps the finished tests of `bench scorecard --full`. */
+/** `bench scorecard --full` saves the result of each finished test in this file, in the results folder. */
 const finishedTests = 'scorecard-full.json';
 
 export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
@@ -111,7 +111,7 @@ function isOwn(strategy: RawOptions[string]): boolean {
 /** Options that describe the servers of the user's own lock. */
 const serverOptions = ['topology', 'nodes', 'replicas'];
 
-/** Throws if the user set a benchmark option that the scorecard would ignore, because its tests set their own. */
+/** Throws if the user set a benchmark option that the scorecard does not support. */
 function refuseOthers(given: RawOptions, file: string | undefined): void {
   const own = optionsOf('scorecard');
   const others = Object.keys(given).filter(
@@ -135,17 +135,17 @@ function strategiesOf(file: string | undefined, given: RawOptions): readonly str
   return own === undefined ? others : [own, ...(others ?? ['single', 'etcd'])];
 }
 
-/**
- * Returns all installed locks. Common ones come first, because the first of several equally fast locks is recommended.
- */
+/** Returns all installed locks, the common ones first. The order breaks ties when the fastest lock is recommended. */
 function installedLocks({ strategies }: Catalogue): readonly string[] {
   const installed = strategies.flatMap((lock) => (lock.topology === 'none' || missingLibrary(lock) ? [] : lock.name));
   return [...usual.filter((name) => installed.includes(name)), ...installed.filter((name) => !usual.includes(name))];
 }
 
 /**
- * Returns the exit code of the scorecard. It is an error if the user's lock has a bug, could not be tested, or fails a
- * test that the simplest Redis lock (`single`) passes.
+ * Returns the exit code of the scorecard. The code is not 0 if the user's lock:
+ * - has a bug,
+ * - could not be tested, or
+ * - does worse than the simplest Redis lock (`single`) in a test.
  */
 function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
@@ -155,10 +155,7 @@ function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
   return isCompared && isWorseThanSingle(own!, rows) ? exitCodes.violation : exitCodes.ok;
 }
 
-/**
- * Returns whether some tests of a lock are missing. Also true if the lock never used the test servers, because no
- * injected fault can reach it.
- */
+/** Returns true if some tests of a lock did not run, or if the lock never connected to the test servers. */
 function isUntested({ missing, lockTest }: ScorecardRow): boolean {
   return missing !== undefined || (lockTest?.untested.length ?? 0) > 0 || lockTest?.usedServers?.length === 0;
 }

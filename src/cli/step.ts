@@ -17,7 +17,7 @@ export interface PreparedCommand extends LocksOfCommand {
   readonly plan: unknown;
   /** The settings in the older format that --dry-run --format json-v1 prints. Default: the same as `plan` */
   readonly firstVersion?: unknown;
-  /** Warnings about the options, for --dry-run. `run` must print them itself. Default: none */
+  /** Warnings about the options. --dry-run prints them. In a real run, the method `run` must print them. */
   readonly warnings?: readonly string[];
   /** Executes the command. Resolves with the exit code. */
   run(progress: Progress, interruption: Interruption): Promise<number>;
@@ -74,8 +74,8 @@ export async function checkOtherServers(
 }
 
 /**
- * Returns the exit code of an interrupted command, or rethrows `error` if there was no interruption. Errors after
- * Ctrl-C are ignored, because Ctrl-C also kills child processes such as starting servers.
+ * Returns the exit code if the user interrupted the command, and rethrows `error` otherwise. Errors after Ctrl-C are
+ * expected, because Ctrl-C also kills the child processes.
  */
 export async function exitCodeAfter(error: unknown, { signal, exitCode }: Interruption): Promise<number> {
   // Waits one turn of the event loop, because a child's exit can be reported before the Ctrl-C that caused it.

@@ -1,4 +1,7 @@
-/** Runs a series of benchmarks (a study): one per value for `--contenders 1,16,64`, or a search for `--rate max`. */
+/**
+ * Runs a series of benchmarks. For example, `--contenders 1,16,64` runs three benchmarks, and `--rate max` searches for
+ * the highest possible request rate.
+ */
 import { createHash } from 'node:crypto';
 import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
@@ -45,7 +48,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
       `--rate max searches for the highest rate that meets a threshold, but there is no --threshold for ${free.label}`,
       "Example: --rate max --threshold 'response.p99<10ms'",
     );
-  // Rejects thresholds such as `throughput>100`. They also fail at low rates, which would mislead the search.
+  // Rejects thresholds such as `throughput>100`. The search assumes that only a too high rate fails a threshold.
   const growing = thresholds.find(({ unit, operator }) => /^(hz|count)$/.test(unit) && operator.startsWith('>'));
   if (growing !== undefined)
     throw new LockbenchError(
@@ -63,15 +66,16 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
 }
 
 /**
- * Returns an ID and a seed for a series of benchmarks, and the interrupted series with the same ID if there is one.
- * @param kind Distinguishes series that have the same settings, such as the search for `--rate max`
+ * Returns the ID and the random seed of a series of benchmarks. `unfinished` is an earlier, interrupted series with
+ * this ID, or null.
+ * @param kind Extra text for the ID, such as "rate max".
  */
 function identify(
   args: Args,
   plans: readonly Plan[],
   kind = '',
 ): Pick<Study, 'id' | 'seed'> & { readonly unfinished: Study | null } {
-  // The ID ignores a random seed, so that restarting the command finds the interrupted series again.
+  // The seed is part of the ID only if the user chose it. Otherwise, a restarted command would get a new ID.
   const identity = args['seed'] === undefined ? plans.map((plan) => ({ ...plan, seed: null })) : plans;
   const id = createHash('sha256')
     .update(kind + JSON.stringify(identity))

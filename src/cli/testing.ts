@@ -34,8 +34,8 @@ const noCi = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
 const running = new Set<ChildProcess>();
 
 /**
- * Starts lockbench in the folder `room`. Default: a new temporary folder. Repeats the run if its result says that the
- * machine was too busy to measure anything. Does not repeat it if the test has used `pid`, `kill` or `says`.
+ * Starts lockbench in the folder `room` (default: a new temporary folder). Retries if the machine was too busy for a
+ * valid measurement. There is no retry after the test has used `pid`, `kill` or `says` of the returned object.
  */
 export function bench(
   args: readonly string[],

@@ -28,10 +28,7 @@ interface ReportFile {
 const fileStyle = { columns: 100, colour: false } as const;
 const hint = 'Example: --report junit=out.xml --report json=out/result.json';
 
-/**
- * Loads the report formats that the user chose. Some formats need recorded latencies, so they are refused if
- * `hasHistograms` is false.
- */
+/** Loads the report formats that the user chose. Throws if a format needs latency histograms and there are none. */
 export async function chooseReports(args: Args, hasHistograms: boolean): Promise<Reports> {
   const find = async (name: string): Promise<Reporter> => {
     const reporter = await loadPlugin<Reporter>('reporter', name);
@@ -108,8 +105,8 @@ function writeReport({ reporter, path }: ReportFile, page: Page, onNote: (text: 
 }
 
 /**
- * In a GitHub Actions job, adds the report to the summary page of the job. Also prints annotations, except if
- * `isAnnotated` is true because the normal output already contains them.
+ * In GitHub Actions, adds the report to the job summary and prints annotations.
+ * @param isAnnotated True if the annotations were already printed.
  */
 async function reportToGithub(page: Page, isAnnotated: boolean, onNote: (text: string) => void): Promise<void> {
   const { GITHUB_STEP_SUMMARY: summary = '', GITHUB_ACTIONS: isGithub } = process.env;

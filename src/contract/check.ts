@@ -11,7 +11,7 @@ import type { Harm } from './workload.js';
 export const rowFlags = {
   /** The request for the lock was sent during the measurement, not during the warm-up. */
   measured: 1,
-  /** The request for the lock got no answer, so the lock may have been granted. */
+  /** The request for the lock got no answer. It is unknown whether the lock was granted. */
   unknown: 2,
   /** The lock was granted too late, because its lease had already expired. */
   lateGrant: 4,
@@ -26,8 +26,8 @@ export const rowFlags = {
   /** The holder was notified through `Grant.onLost` that it had lost the lock. */
   lossTold: 256,
   /**
-   * The lease ended before the protected storage confirmed that the holder had finished. Such a record cannot prove
-   * that the lock was granted twice. Only set in runs on several machines.
+   * The storage server did not confirm the end of the holder's work before the lease expired. This record therefore
+   * cannot prove that two clients held the lock at once. Only set in runs on several machines.
    */
   leftLate: 512,
 } as const;
@@ -59,8 +59,8 @@ export interface GrantHistory {
    */
   blocks(): Iterable<GrantRows>;
   /**
-   * Returns who held the lock `key` between two times, the earliest holder first. If there were more than `duringLimit`
-   * holders, those in the middle are left out. Slow, because the data is read from files.
+   * Returns the holders of the lock `key` in a period, in time order. Long lists are cut to `duringLimit` items,
+   * keeping the first and the last holders. Slow, because it reads from files.
    */
   during(key: number, fromNs: number, toNs: number): GrantRows;
 }
@@ -125,8 +125,8 @@ export const resourceOps = { read: 0, write: 1, refusedRead: 2, refusedWrite: 3 
 
 export type ResourceHistory =
   /**
-   * For each lock, `believed` is the number of updates that the lock holders made, and `found` is the number of updates
-   * that the data contains. If they differ, updates were lost.
+   * Update counts for each lock. `believed` counts the updates that the lock holders made. `found` counts the updates
+   * in the stored data. A difference means that updates were lost.
    */
   | { readonly kind: 'memory'; readonly believed: readonly number[]; readonly found: readonly number[] }
   | { readonly kind: 'server'; readonly rows: ResourceRows };
@@ -147,8 +147,8 @@ export interface History {
   readonly rows: GrantHistory;
   readonly counters: Readonly<Counters>;
   /**
-   * Cases in which two clients held the same lock at once, detected in shared memory during the run. Null if the
-   * workers are separate processes, because they share no memory.
+   * Cases in which two clients held the same lock at once. Worker threads detect them through shared memory. Null if
+   * the workers are separate processes.
    */
   readonly cell: {
     readonly doubleGrants: number;
@@ -172,9 +172,7 @@ export interface History {
   readonly unreachable: readonly string[];
   /** Events outside of lockbench that can break any lock, such as "primary was restarted". */
   readonly disturbances: readonly string[];
-  /**
-   * Events that may have caused a violation although the lock is correct, such as "primary did not answer for 2.5 s".
-   */
+  /** Events that can make a correct lock look broken, such as "primary did not answer for 2.5 s". */
   readonly doubts: readonly string[];
   readonly standstillMs: number;
   /**
@@ -194,7 +192,7 @@ export interface CheckContext {
   readonly waitMs: number;
   /** Longest time in ms that a waiting client needs to notice that the lock is free. */
   readonly retryMaxMs: number;
-  /** True if a user's lock may not support `ttlMs`, because it is not a whole number of seconds. Default: false */
+  /** True if the TTL is not a whole number of seconds. A user's lock may not support such a TTL. Default: false */
   readonly isTtlDoubtful?: boolean;
   /** The damage that a broken lock causes, such as "unit oversold". Null if nothing can be damaged. */
   readonly harm: Harm | null;
@@ -209,8 +207,8 @@ export interface Verdict {
   readonly verdict: 'pass' | 'fail' | 'undecided';
   readonly claimed: boolean;
   /**
-   * True if this failed check does not count as a violation, because a unique key in the storage prevented all damage
-   * (`--fencing unique`). Default: false
+   * True if the check failed, but a unique key in the storage prevented all damage (`--fencing unique`). Such a failure
+   * does not count as a violation. Default: false
    */
   readonly isHarmless?: true;
   readonly violations: number;

@@ -31,8 +31,8 @@ export interface Origin {
 }
 
 /**
- * A resource leak: a count that grows with every use of the lock. `entries` counts the members of Redis lists, sets,
- * hashes and streams.
+ * A resource leak that grows with every use of the lock. `entries` means the members of Redis lists, sets, hashes and
+ * streams.
  */
 export interface Leak {
   readonly what: 'connections' | 'listeners' | 'timers' | 'subscriptions' | 'keys' | 'entries';
@@ -51,7 +51,7 @@ export interface JobCommand {
 }
 
 export interface Costs {
-  /** The values of each metric, one for each simulation with its own random seed. Unmeasured metrics are missing. */
+  /** Maps each measured metric to its values, one value for each simulation. */
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
   /** The reason why some metrics could not be measured. Null if all were measured. */
   readonly whyMissing: string | null;

@@ -78,8 +78,8 @@ export interface Claims {
    */
   readonly fifo?: boolean;
   /**
-   * Each request may use another session of the server, so the lock also works behind a connection pooler that shares
-   * sessions between clients. Default: false
+   * True if the lock does not depend on one database session. It then also works behind a connection pooler such as
+   * PgBouncer. Default: false
    */
   readonly needsNoSession?: boolean;
   /** `acquire` waits for a busy lock as long as requested, and stops when it is cancelled. Default: true */
@@ -90,8 +90,8 @@ export interface RedisKeys {
   /** Text that a lock library adds before the name of each lock. */
   readonly prefix?: string;
   /**
-   * Some keys stay on the server after a release on purpose, such as counters for fencing tokens. This list contains
-   * the endings of their names. Other remaining keys are reported as an error.
+   * Suffixes of the keys that may remain after the lock is released, such as counters for fencing tokens. Any other
+   * remaining key is reported as an error.
    */
   readonly standingSuffixes?: readonly string[];
   /**

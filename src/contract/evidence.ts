@@ -28,8 +28,8 @@ export interface OverlapEvidence {
   readonly leaseLeftMs?: number | null;
   readonly moreEntered: number;
   /**
-   * The contender that released the lock of another holder by mistake. `lateMs` is the time in ms between the end of
-   * its own lease and the release. Null if there was no such contender.
+   * The contender that released another holder's lock by mistake, or null if there was none. It did so `lateMs` after
+   * its own lease had ended.
    */
   readonly wrongReleaser: { readonly contender: string; readonly lateMs: number } | null;
   readonly diagram: Diagram | null;
@@ -68,10 +68,7 @@ export interface StallEvidence {
 export interface ResourceOperation {
   readonly contender: string;
   readonly grant: number;
-  /**
-   * Time of the operation in ms. If `ResourceEvidence.what` is `token-fell`, the time at which the contender got the
-   * lock.
-   */
+  /** Time of the operation in ms. For the problem `token-fell`, this is the time at which the lock was granted. */
   readonly atMs: number;
   readonly item: number;
   /** The value that was read or written. Null if the operation was refused, because its fencing token was too old. */
@@ -104,7 +101,7 @@ export interface ResourceEvidence {
     | 'refused-write';
   readonly key: number;
   readonly operation: ResourceOperation;
-  /** The operation of the other holder, if two holders were involved. Null for the problem `no-token`. */
+  /** The conflicting operation of another lock holder. Null if no other holder was involved. */
   readonly other: ResourceOperation | null;
   /** Description of the damage, such as "unit oversold". Null if there is no damage. */
   readonly harm: string | null;
@@ -168,7 +165,7 @@ export interface LockFindingEvidence {
   readonly finding: LockFinding;
 }
 
-/** Lists the parts of the correctness test of a user's lock that were inconclusive. */
+/** The correctness test of a user's lock was incomplete. `parts` lists the steps that gave no clear result. */
 export interface UntestedEvidence {
   readonly kind: 'untested';
   readonly parts: readonly LockTestPart[];
@@ -191,10 +188,7 @@ export interface Diagram {
     readonly validUntilMs: number | null;
   }[];
   readonly leftOut: number;
-  /**
-   * Number of times that the lock was granted to contenders that are not in the diagram. Null if there were too many to
-   * count.
-   */
+  /** How often other contenders got the lock. The diagram does not show them. Null if there were too many to count. */
   readonly otherGrants: number | null;
 }
 

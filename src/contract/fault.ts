@@ -53,8 +53,8 @@ export interface FaultNeeds {
    */
   readonly ownServers?: boolean;
   /**
-   * The fault ends the PostgreSQL sessions of one worker. This is impossible behind a connection pooler that lets other
-   * clients use the same sessions.
+   * The fault ends the PostgreSQL sessions of one worker. It cannot be used if a connection pooler shares the sessions
+   * between clients.
    */
   readonly ownSessions?: boolean;
   readonly isolate?: 'process';
@@ -152,8 +152,8 @@ export type ContenderAction =
   | { readonly kind: 'stand-still'; readonly ms: number }
   | { readonly kind: 'crash' }
   /**
-   * Makes the holder keep the lock for the fraction `share` of its lease or of `mostMs`, whichever is shorter. With a
-   * share above 1, the holder also keeps the lock while its lease is extended. Only possible at the event `granted`.
+   * Makes the holder keep the lock for `share * min(remaining lease, mostMs)`. `share` can be above 1 if the lease is
+   * extended. Only possible at the event `granted`.
    */
   | { readonly kind: 'keep-inside'; readonly share: number; readonly mostMs: number };
 
@@ -167,7 +167,7 @@ export interface AffectedContender {
   readonly validUntilMs: number | null;
   /** Time at which the fault affected the contender, in ms on the clock of `FaultLab.nowMs`. */
   readonly atMs: number;
-  /** Lets the client release its lock early, if the action `keep-inside` is forcing it to keep the lock. */
+  /** Ends the action `keep-inside` early, so that the client can release its lock. */
   letGo(): void;
   /**
    * Resolves when the contender has released the lock or failed to get it. `stoodStillMs` is the time for which the
@@ -178,8 +178,8 @@ export interface AffectedContender {
 
 export interface FaultContenders {
   /**
-   * Waits for the nth event of this kind, and applies `action` to the contender that caused the event. Returns this
-   * contender, or null if there was no such event within `eventTimeoutMs`.
+   * Waits until `event` occurs for the nth time, and applies `action` to the contender that caused it.
+   * @returns The affected contender, or null on timeout.
    */
   affectAt(
     event: FaultEvent,
@@ -212,7 +212,7 @@ export interface FaultLab {
   readonly holderTimeoutMs: number;
   /** All servers. The primary comes first, then its replicas. */
   readonly servers: readonly FaultServer[];
-  /** Servers that this fault affects. A random selection leaves out servers that another fault affects. */
+  /** Servers that this fault affects. If they are chosen at random, the targets of other faults are excluded. */
   readonly targets: readonly FaultServer[];
   /** Servers that another fault affects. This fault must not affect them. */
   readonly serversOfOtherFaults: readonly FaultServer[];
@@ -255,18 +255,12 @@ export interface InjectedFault {
   readonly hit?: readonly FaultServer[];
   /** Servers that lost locks because of the fault. */
   readonly lost?: readonly FaultServer[];
-  /**
-   * Servers that restarted without data while no lock was held. No lock is lost, but new fencing tokens can be smaller
-   * than earlier ones.
-   */
+  /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied?: readonly FaultServer[];
   readonly steps?: readonly (Omit<FaultStep, 'server'> & { readonly server?: FaultServer })[];
   /** Start of the fault in ms, on the clock of `FaultLab.nowMs`. Read the clock before changing anything. */
   readonly atMs: number;
-  /**
-   * The lock holder that the fault paused. The fault only has an effect if another contender gets the lock during the
-   * pause.
-   */
+  /** The lock holder that the fault paused. The pause matters only if another contender gets the lock meanwhile. */
   readonly pausedHolder?: AffectedContender;
   /** Resolves when the fault ends by itself. Default: the fault lasts for the planned duration. */
   readonly lasts?: Promise<void>;
@@ -299,10 +293,7 @@ export type LockTrait =
 export type FaultOutcome = 'held' | 'no lock' | 'late write' | 'refused' | 'BROKEN';
 
 export interface Prediction {
-  /**
-   * The prediction applies to locks with one of these properties. Default: all locks that no earlier prediction in the
-   * list covers
-   */
+  /** The prediction applies to locks with one of these properties. If omitted, it applies to all remaining locks. */
   readonly locks?: readonly LockTrait[];
   readonly outcome: FaultOutcome;
   readonly why: string;
@@ -315,8 +306,8 @@ export interface FaultTrial {
   /** Command-line options that this fault needs in addition to the usual ones. */
   readonly options?: Readonly<Record<string, string | number>>;
   /**
-   * If true, third-party lock libraries run with their default settings, because the timeouts that lockbench normally
-   * sets can hide the effect of the fault.
+   * If true, third-party lock libraries keep their default settings. Normally lockbench sets their timeouts, and this
+   * can hide the effect of the fault.
    */
   readonly needsLibraryDefaults?: true;
   readonly predictions: readonly Prediction[];
@@ -386,28 +377,25 @@ export interface FaultRecord {
   readonly steps: readonly FaultStep[];
   readonly unhealthy: readonly string[];
   readonly lost: readonly string[];
-  /**
-   * Names of the servers that restarted without data while no lock was held. No lock is lost, but new fencing tokens
-   * can be smaller than earlier ones.
-   */
+  /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied: readonly string[];
-  /** The client that the fault forced to keep its lock longer than usual, and the period. Null if there was none. */
+  /** The client that had to keep its lock longer because of the fault. Null if there was none. */
   readonly keptInside: { readonly name: string; readonly fromMs: number; readonly untilMs: number } | null;
   /**
-   * The longest period after the start of the fault in which no lock was granted. `ms` is its length. `untilMs` is its
-   * end, or null if no lock was granted until the end of the measurement.
+   * The longest outage after the fault began. An outage is a period in which no lock was granted. `untilMs` is null if
+   * the outage lasted until the end of the measurement.
    */
   readonly longestGap: { readonly ms: number; readonly untilMs: number | null } | null;
   /**
-   * Time in ms from the end of the fault until the next lock was granted. Null if locks were also granted during the
-   * fault, or if no lock was granted after the fault.
+   * Time in ms from the end of the fault until locks were granted again. Null if there was no outage, or if the outage
+   * never ended.
    */
   readonly firstGrantMs: number | null;
   /** True if throughput fell below 95 % of its value before the fault. */
   readonly dipped: boolean;
   /**
-   * Time in ms from the end of the fault until throughput was back at 95 % of its value before the fault. Null if the
-   * fault did not reduce throughput, or if throughput did not recover.
+   * Time in ms from the end of the fault until throughput recovered to 95 % of its earlier level. Null if throughput
+   * never dropped or never recovered.
    */
   readonly recoveredMs: number | null;
   readonly round: number;
@@ -416,7 +404,7 @@ export interface FaultRecord {
 export interface FaultStep {
   readonly atMs: number;
   readonly what: string;
-  /** Name of the server that this step of the fault disrupted or promoted. Null if there is none, or more than one. */
+  /** Name of the server that this step of the fault affected. Null unless the step affected exactly one server. */
   readonly server: string | null;
   /** True if `server` became the new primary. From then on, it answers at the address of the old primary. */
   readonly isPromoted?: true;

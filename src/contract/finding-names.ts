@@ -73,10 +73,7 @@ export const noteNames = [
   'unused-servers',
 ] as const;
 
-/**
- * Name of a problem in a lock. The name `story` occurs only in results of earlier versions, where `LockFinding.story`
- * names the bug.
- */
+/** Name of a problem in a lock. `story` is a legacy name that occurs only in old result files. */
 export type LockFindingName = MistakeName | (typeof noteNames)[number] | 'story';
 
 export function isMistakeName(name: string): name is MistakeName {

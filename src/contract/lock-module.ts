@@ -20,8 +20,8 @@ export interface JobLock {
 /** Use this interface if your lock has separate functions to acquire and to release. */
 export interface HandleLock {
   /**
-   * Resolves with an object that represents the lock, or with null if another client holds the lock. lockbench then
-   * tries again. The function may also wait for the lock itself, for up to `waitMs`.
+   * Acquires the lock, and resolves with any object that represents it. Resolve with null if the lock is busy, and
+   * lockbench retries. Your function may also wait up to `waitMs` for a busy lock.
    */
   acquire(key: string, ttlMs: number, waitMs: number): Promise<unknown>;
   release(lock: unknown): Promise<unknown>;

@@ -24,7 +24,7 @@ export function addressOf({ host, port }: Connected): string {
  * pipe of the TypeScript loader tsx.
  */
 export function addressIn(args: readonly unknown[]): string | null {
-  // Node calls `connect` with the normalised arguments as an array, or with the arguments of the user.
+  // Node.js sometimes wraps the arguments of `connect` in an array.
   const [first, second] = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
   const isPath = typeof first === 'string' && !/^\d+$/.test(first);
   const { port, host, path } = (
@@ -78,8 +78,8 @@ export function protocolOf(first: Buffer | string): BackendName | null {
 }
 
 /**
- * Calls `decide` before the first data of a socket is sent or encrypted, with the protocol of this data. If `decide`
- * returns false, the socket never sends anything.
+ * Intercepts the first write to a socket, before any encryption.
+ * @param decide Receives the detected protocol. If it returns false, the socket never sends anything.
  */
 export function beforeFirstByte(socket: Socket, decide: (protocol: BackendName | null) => boolean): void {
   const sends = (chunk: Buffer | string): boolean => {
@@ -125,8 +125,8 @@ export function watchUnseenCode(onStart: (what: string) => void): void {
 }
 
 /**
- * Returns whether the caller is esbuild, with which tsx compiles TypeScript. esbuild starts a thread or a program, but
- * that is not part of the user's lock.
+ * Returns whether the caller is the compiler esbuild. The TypeScript loader tsx uses it. The threads and processes of
+ * esbuild do not belong to the user's lock.
  */
 export function isCompiling(): boolean {
   return new Error().stack?.includes('/node_modules/esbuild/') === true;

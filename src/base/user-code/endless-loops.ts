@@ -1,7 +1,7 @@
 /**
  * Detects endless loops in the code of a lock. A watchdog thread measures the CPU time since the last call of
- * `noteProgress`. It uses CPU time, so that an overloaded machine causes no false alarm. At the limit, it interrupts
- * the main thread, whose stack trace shows the loop.
+ * `noteProgress`. If this time exceeds a limit, the watchdog interrupts the main thread to get a stack trace. Elapsed
+ * time is not used, because it would cause false alarms on a busy machine.
  */
 import { LockbenchError } from '../../contract/errors.js';
 import { isOwnCode, placeIn } from './user-code.js';
@@ -12,8 +12,9 @@ const hint =
   'A loop must wait for something, such as an answer of Redis or a timer. Otherwise, nothing else in the process runs.';
 
 /**
- * Counters shared with the watchdog thread. Index 0 counts calls of `noteProgress`. The watchdog is off while index 1
- * is above 0.
+ * Two counters that are shared with the watchdog thread.
+ * - `progress[0]`: number of calls of `noteProgress`
+ * - `progress[1]`: a value above 0 turns the watchdog off
  */
 export const progress = new Int32Array(new SharedArrayBuffer(8));
 progress[1] = 1;

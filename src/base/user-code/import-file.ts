@@ -11,15 +11,15 @@ import { ExitCall } from './user-code.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
 
-/** Node.js error codes that suggest a TypeScript file, or an import of a TypeScript file as `./file.js`. */
+/** After an import error with one of these codes, the import is retried with the TypeScript loader tsx. */
 const typeScriptErrors = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX', 'ERR_MODULE_NOT_FOUND'];
 
 const { cache } = createRequire(import.meta.url);
-/** The URL with which each file was last imported. Node.js caches a failed import, so the first URL may be unusable. */
+/** Maps each file to the URL of its latest import. A retry needs a new URL, because Node.js caches failed imports. */
 const latestUrls = new Map<string, string>();
 /**
- * Names of the packages that a user's file got from lockbench's installation, because the user's project lacks them.
- * The memory is shared, because the module hook that writes the names runs in another thread.
+ * Names of the packages that were missing in the user's project and were loaded from lockbench's dependencies instead.
+ * A module hook in another thread writes the names to this buffer.
  */
 const standIns = new SharedArrayBuffer(1024);
 let copies = 0;
@@ -28,8 +28,8 @@ let hasTypeScript = false;
 
 /**
  * Imports a file.
- * @param isNew If true, reloads the file and the user's modules that it imports. A Redis client that such a module
- *   creates at the top level then connects again.
+ * @param isNew If true, bypasses the module cache for the file and for the user's other modules. Their top-level code
+ *   runs again, and can open new Redis connections.
  */
 export async function importFile(file: string, isNew: boolean): Promise<UserModule> {
   registerHook();
@@ -91,7 +91,7 @@ function registerHook(): void {
   register(`data:text/javascript,${encodeURIComponent(hook)}`, { data: standIns });
 }
 
-/** Returns the packages that users' files got from lockbench's installation, such as "ioredis 6.2.0". */
+/** Returns the packages that the user's code has loaded from lockbench's dependencies, such as "ioredis 6.2.0". */
 export function standInPackages(): readonly string[] {
   const names = Buffer.from(standIns).toString().replaceAll('\0', '').split(' ');
   const packages = names.flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
@@ -108,7 +108,8 @@ async function registerTypeScript(file: string): Promise<boolean> {
       continue;
     }
     hasTypeScript = true;
-    // A file from a git revision needs that revision's tsconfig.json. Otherwise, `paths` would point to the work tree.
+    // For a file from an older git revision, uses the tsconfig.json of that revision. The path aliases in the current
+    // tsconfig.json would point to the current code.
     const tsconfig = tsconfigInRevision(file);
     if (tsconfig !== null) process.env['TSX_TSCONFIG_PATH'] = tsconfig;
     // Registers both loaders of tsx: the ESM loader for `import`, and the CommonJS loader for `require`.

@@ -21,7 +21,7 @@ export function setLoading(limitMs: number | null, showWait: (text: string) => v
   onWait = showWait;
 }
 
-/** Shows a progress message every 3 seconds until `work`, which loads the file `path`, has finished. */
+/** Shows a "loading" message for the file `path` every 3 seconds, until `work` has finished. */
 export function whileLoading<T>(path: string, work: Promise<T>): Promise<T> {
   const startMs = nowMs();
   const show = (): void => onWait(`loading ${path}: ${Math.round((nowMs() - startMs) / 1000)} s so far`);

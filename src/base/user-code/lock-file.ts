@@ -91,9 +91,7 @@ export async function loadLockModule(file: string, isNew = false): Promise<LockM
   return lockModuleOf(await importPlugin('strategy', file, isNew), file);
 }
 
-/**
- * An exported function with three parameters is treated as `withLock(key, ttlMs, job)` instead of as a lock factory.
- */
+/** If the user exports a function with three parameters, lockbench calls it as `withLock(key, ttlMs, job)`. */
 const withLockParameters = 3;
 
 /**

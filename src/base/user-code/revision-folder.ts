@@ -1,6 +1,6 @@
 /**
- * Defines the layout of the temporary folder that holds a copy of a git revision. Child processes recognise files in
- * this folder by their path, so that they do not mix them with files from the user's work tree.
+ * lockbench can copy a git revision to a temporary folder. This file defines the layout of that folder. Child processes
+ * can then see from a path whether a file belongs to the copy or to the user's work tree.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,13 +8,10 @@ import { dirname, join } from 'node:path';
 export const revisionPrefix = 'lockbench-revision-';
 /** Name of the subfolder that contains the files of the git revision. */
 export const treeName = 'tree';
-/** Name of the symbolic link to the folder in the git revision that corresponds to the user's working directory. */
+/** Name of a symbolic link. It points to the copy of the user's working directory in the git revision. */
 export const currentName = 'current';
 
-/**
- * Returns the equivalent of the user's working directory in the copy of a git revision that contains `file`. Null if
- * `file` is not in such a copy.
- */
+/** If `file` is in a temporary copy of a git revision, returns the working directory in that copy. Otherwise null. */
 export function folderInRevision(file: string): string | null {
   const [, top] = new RegExp(`^(.*/${revisionPrefix}[^/]+)/${treeName}/`).exec(file) ?? [];
   return top === undefined ? null : realpathSync(join(top, currentName));

@@ -7,7 +7,7 @@ export function variableAdvice(example: string): string {
 
 export const envAdvice = variableAdvice('REDIS_URL');
 
-/** Returns the message for a lock that ignores some of its servers or connects to others. Null for other problems. */
+/** Returns the message for the problems `unused-servers` and `other-servers`. Null for any other problem. */
 export function serverUseText({ name, servers = [], server }: LockFinding): string | null {
   if (name === 'unused-servers')
     return `this lock does not use all servers that it was given. It never connected to ${servers.join(', ')}`;

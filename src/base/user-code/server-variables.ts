@@ -1,7 +1,7 @@
 /** Gives the addresses of the servers to a user's lock in environment variables such as `REDIS_URL`. */
 import type { Topology } from '../../contract/index.js';
 
-/** The standard environment variables of PostgreSQL clients. If the user names one of them, lockbench sets all. */
+/** Standard environment variables of PostgreSQL clients. If the user asks for one, lockbench sets all five. */
 const postgresVariables = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE'];
 
 type Part = (url: string) => string;
@@ -18,7 +18,7 @@ export function placeOfUrl(url: string): { readonly host: string; readonly port:
 
 type Endings = readonly (readonly [ending: RegExp, part: Part])[];
 
-/** Maps the suffix of a variable's name to the part of the URL that it receives. `REDIS_HOST` receives the host. */
+/** The end of a variable name selects a part of the server URL. For example, `REDIS_HOST` gets only the host. */
 const placeParts: Endings = [
   [/HOST(NAME)?$/i, host],
   [/PORT$/i, port],

@@ -1,6 +1,4 @@
-/**
- * A stub server. A user's lock gets its address while lockbench inspects the lock, so that no real server is touched.
- */
+/** A stub server. While lockbench inspects a user's lock, the lock connects to this stub instead of a real server. */
 import { createServer, type AddressInfo } from 'node:net';
 import type { BackendName, Endpoint } from '../../contract/index.js';
 import { protocolOf } from './connections.js';
