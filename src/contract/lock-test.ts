@@ -16,9 +16,7 @@ export interface LockFinding {
   readonly isMistake: boolean;
   /** True if the user has named this finding with `--accept`. Missing otherwise. */
   readonly isAccepted?: true;
-  /**
-   * The duration in ms that belongs to the problem, such as how long the lock stayed blocked. Missing if there is none.
-   */
+  /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */
   readonly ms?: number;
   /** The command that caused the problem, with its reply, such as "del the-lock → 1". Missing if there is none. */
   readonly command?: string;
@@ -29,7 +27,8 @@ export interface LockFinding {
   /** Details of the resource leak. Only set if `name` is `leak`. */
   readonly leak?: Leak;
   /**
-   * A truthy return value of `acquire` that was treated as success but may mean "busy", such as "{ acquired: false }".
+   * An ambiguous return value of `acquire`, such as "{ acquired: false }". The value is truthy, so lockbench treated it
+   * as success. But it may mean that the lock is busy.
    */
   readonly answer?: string;
   /**
@@ -59,12 +58,12 @@ export interface Coverage {
   readonly steps: number;
   /** Number of fault types that apply to the lock. */
   readonly faults: number;
-  /** Number of test scenarios with one fault that were run, and the number of all possible ones. */
+  /** Counts the test scenarios with one fault: how many were run, and how many exist. */
   readonly singles: readonly [played: number, all: number];
-  /** Number of test scenarios with two faults that were run, and the number of all possible ones. */
+  /** Counts the test scenarios with two faults: how many were run, and how many exist. */
   readonly pairs: readonly [played: number, all: number];
   readonly randomStories: number;
-  /** Number of test runs for each base scenario and each fault type, keyed by its name. */
+  /** Maps the name of a base scenario or a fault type to its number of test runs. */
   readonly played: Readonly<Record<string, number>>;
   /** Names of the base scenarios, fault types and server topologies that were not tested. */
   readonly leftOut: readonly string[];
@@ -83,11 +82,14 @@ export interface LockTest {
   readonly coverage?: Coverage;
   /** Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran in real time. */
   readonly costs?: Costs;
-  /** Time in ms from the end of one holder's work until a waiting client has the lock. Missing in older results. */
+  /**
+   * Hand-over time in ms. It starts when a holder finishes its work, and ends when a waiting client gets the lock.
+   * Missing in results of older versions.
+   */
   readonly handOverMs?: number;
   /** True if the lock extends its own lease while a job is running. */
   readonly renews: boolean;
-  /** True if the lock has no lease, but ends with the connection of its holder. Missing otherwise. */
+  /** True if the lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly endsWithConnection?: true;
   /** The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. */
   readonly keyParts: readonly [before: string, after: string] | null;
@@ -108,8 +110,8 @@ export interface Simulation {
   /** Number of test scenarios that were run. */
   readonly stories: number;
   /**
-   * The test scenario that shows the first bug. If there is no bug, the scenario of the first minor problem that
-   * `StoryMistake` lists. Null if there is neither.
+   * The test scenario that shows the first bug. Falls back to a scenario with a minor problem (see `minorMistakes`).
+   * Null if no scenario shows a problem.
    */
   readonly found: Story | null;
   /** The problems that were found, each listed once. Bugs come first, followed by minor problems. */
@@ -117,11 +119,11 @@ export interface Simulation {
   readonly coverage: Coverage;
   /** False if the test is inconclusive, for example because the lock crashes its processes early. */
   readonly isDecided: boolean;
-  /** Explains why the faults that the user selected could not affect the lock. Missing if they could. */
+  /** The reason why the selected faults had no effect on the lock. Missing if they could affect the lock. */
   readonly whyNoEffect?: string;
   /**
-   * True if a short cron job can run twice, because the clocks of two machines differ. This affects every lock that is
-   * released as soon as the job ends. Missing if it was not tested.
+   * True if a short cron job can run twice on machines with different clocks: one machine finishes the job and releases
+   * the lock, and then a second machine starts the same job. Missing if this was not tested.
    */
   readonly runsCronJobsTwice?: boolean;
   /** True if the lock is released when a job succeeds, but not when it fails. Missing if this was not tested. */

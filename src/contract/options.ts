@@ -24,7 +24,7 @@ export interface DurationField extends Field<number> {
 export interface BooleanField extends Field<boolean> {
   readonly kind: 'boolean';
 }
-/** An option whose value is one of several words. If `integers` is set, numbers in this range are also allowed. */
+/** An option whose value is one of the words in `choices`. The optional range `integers` also allows numbers. */
 export interface ChoiceField<T extends string = string> extends Field<T> {
   readonly kind: 'choice';
   readonly choices: readonly T[];

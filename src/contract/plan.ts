@@ -20,8 +20,10 @@ export type Isolate = 'thread' | 'process';
  */
 export type ResourcePath = 'none' | 'memory' | 'server';
 /**
- * Selects the operations that the protected storage rejects if their fencing token is too old. With `unique`, the
- * storage instead rejects work that is already done, like a unique key in a database.
+ * How the storage protects its data against a client that has lost the lock.
+ * - off: no protection
+ * - writes, reads+writes: the storage rejects these operations if their fencing token is too old
+ * - unique: the storage rejects duplicate work, like a unique key in a database
  */
 export type Fencing = 'off' | 'writes' | 'reads+writes' | 'unique';
 /**
@@ -63,7 +65,8 @@ export interface StrategyPlan {
   /** Path of the file with the lock, if the user has written the lock. Null for locks that come with lockbench. */
   readonly file: string | null;
   /**
-   * Set if the lock was loaded from a temporary copy of a git revision. `revision.file` is its path in the work tree.
+   * The git revision from which the lock's source file was loaded. `file` is the path of that file in the work tree.
+   * Missing if the lock was not loaded from git.
    */
   readonly revision?: { readonly name: string; readonly commit: string; readonly file: string };
   /**
@@ -90,7 +93,7 @@ export interface StrategyPlan {
   readonly redisKeys: RedisKeys;
   /** Prefix and suffix of the lock's Redis key. See `StrategyEnv.leaseKey`. Only set during a run, and never stored. */
   readonly leaseKey?: StrategyEnv['leaseKey'];
-  /** Time in ms that a user's lock needs to pass from one holder to a waiting client. Only set during a run. */
+  /** Hand-over time of a user's lock in ms: the time until the next waiting client gets it. Only set during a run. */
   readonly handOverMs?: number;
 }
 
@@ -106,7 +109,7 @@ export interface Measurement {
   /** Length of one time window in ms. A measurement consists of several time windows. */
   readonly windowMs: number;
   readonly windows: number;
-  /** Number of times that new workers are started. Each set of workers measures `windows` time windows. */
+  /** Number of rounds. Each round starts new workers, which then measure `windows` time windows. */
   readonly generations: number;
   readonly settings: Partial<
     Pick<
@@ -168,8 +171,8 @@ export interface Plan {
   readonly durationMs: number;
   readonly measurements: readonly Measurement[];
   /**
-   * Number of times that new workers are started. Speed varies slightly from one start to the next, so several starts
-   * give more reliable results.
+   * Number of rounds. Each round starts new workers. The speed of workers varies slightly between starts, so more
+   * rounds give more reliable results.
    */
   readonly generations: number;
   readonly warmupMs: number;
@@ -183,8 +186,8 @@ export interface Plan {
   /** Interval in ms at which holders extend their lease. Null if leases are not extended. */
   readonly extendEveryMs: number | null;
   /**
-   * With the value 4, every fourth holder releases its lock too late, after the lease has ended. Null if all holders
-   * release their locks in time.
+   * Makes every nth holder release its lock after the lease has ended. For example, 4 means every fourth holder. Null
+   * if all holders release their locks in time.
    */
   readonly lateEvery: number | null;
   /**

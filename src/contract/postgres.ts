@@ -50,6 +50,6 @@ export interface SqlServer {
   borrow(cancel: Cancel): Promise<BorrowedSession>;
   /** Maximum number of open sessions. If all are in use, `borrow` waits. */
   readonly maxSessions: number;
-  /** Name of the table that stores locks as rows. It may not exist yet. lockbench cleans it up after the run. */
+  /** Name of the table that stores locks as rows. The table may not exist yet. lockbench cleans up after the run. */
   readonly leaseTable: string;
 }

@@ -7,8 +7,10 @@
 export type Reply = string | number | null | readonly Reply[];
 
 /**
- * The reason why a command failed. TIMEOUT, DOWN and RESET mean that no answer came. The other codes are errors that
- * Redis has returned. ERR stands for all Redis errors without a code in this list.
+ * The reason why a command failed.
+ * - TIMEOUT, DOWN, RESET: Redis did not answer
+ * - ERR: Redis returned an error that is not in this list
+ * - all other codes: Redis returned the error with this code
  */
 export type FailureCode =
   | 'TIMEOUT'
@@ -42,7 +44,7 @@ export interface Failure {
  */
 export type OnReply = (tag: number, failure: Failure | null, reply: Reply) => void;
 
-/** The simulated Redis database of earlier versions. Times are in ms. */
+/** The simulated Redis database that earlier versions of lockbench used. Times are in ms. */
 export interface ModelDb {
   get(key: string): string | null;
   /** Sets the value of a key. `pxMs` is the time to live in ms, or null if the key never expires. */
@@ -80,10 +82,7 @@ export interface ScriptDecl {
   readonly model?: (db: ModelDb, keys: readonly string[], args: readonly string[]) => Reply;
 }
 
-/**
- * A Redis command. To send the same command to several servers, reuse the object, because each object is encoded only
- * once.
- */
+/** A Redis command. Its encoding is cached, so reuse the object to send the same command to several servers. */
 export interface Command {
   readonly name: string;
   readonly args: readonly (string | number)[];
@@ -101,7 +100,8 @@ export interface RedisConnection {
    */
   readonly connectionNumber: number;
   /**
-   * Old name of `connectionNumber`. Only set for locks in the format of earlier versions, which have a field `engine`.
+   * Old name of `connectionNumber`. Only set for locks that were written for earlier versions of lockbench. Such locks
+   * have a field `engine`.
    */
   readonly incarnation?: number;
   /** True if the connection is usable. Otherwise, `send` fails immediately with the code DOWN. */
@@ -140,8 +140,8 @@ export interface RedisNode {
   /** Calls the listener each time the connection is opened or lost. Returns a function that removes the listener. */
   onIncarnation(listener: (incarnation: number, up: boolean) => void): () => void;
   /**
-   * Subscribes to a channel. `onState` is called with 'gap' if the connection was lost, because messages may have been
-   * missed. Returns a function that unsubscribes.
+   * Subscribes to a channel, and returns a function that unsubscribes. After a lost connection, messages may be
+   * missing. `onState` is then called with 'gap'.
    */
   subscribe(
     channel: string,

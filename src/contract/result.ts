@@ -33,13 +33,13 @@ export interface LatencySummary {
 }
 
 /**
- * Names of the measured times.
- * - acquire: the attempt that got the lock, without earlier attempts
- * - release, extend: one release of a lock, or one extension of a lease
- * - service: from the first attempt to the result, with all retries
- * - response: like `service`, but from the planned start
- * - sendDelay: from the planned start to the actual start
- * - wait: like `response`, but includes requests that waited during the whole measurement
+ * Names of the measured latencies.
+ * - acquire: duration of the successful attempt to get the lock
+ * - release, extend: duration of one call that releases the lock or extends its lease
+ * - service: time from the first attempt to the result, including all retries
+ * - response: time from the planned start of a request to its result
+ * - sendDelay: time from the planned start of a request to its actual start
+ * - wait: like `response`, but also counts requests that waited during the whole measurement
  */
 export const latencyNames = ['acquire', 'release', 'extend', 'service', 'response', 'sendDelay', 'wait'] as const;
 export type LatencyName = (typeof latencyNames)[number];
@@ -50,11 +50,14 @@ export interface SeriesPoint {
   readonly grants: number;
   /** Target request rate per second, from the option `--rate`. Missing without this option. */
   readonly wantedHz?: number;
-  /** Number of requests that did not get the lock. Older results lack this field, `errors`, `p90Us` and `limitedBy`. */
+  /**
+   * Number of requests that did not get the lock. Missing in results of older versions, which also lack `errors`,
+   * `p90Us` and `limitedBy`.
+   */
   readonly failed?: number;
   /** Number of failed commands plus errors that the lock threw. */
   readonly errors?: number;
-  /** Percentiles of the response time. If an interval has too few samples, consecutive intervals share one value. */
+  /** Percentiles of the response time. Intervals with too few samples are combined, and then have the same values. */
   readonly p50Us: number | null;
   readonly p90Us?: number | null;
   readonly p99Us: number | null;
@@ -75,7 +78,7 @@ export interface Outage {
   readonly silentServers: readonly string[];
 }
 
-/** The time and request rate at which a threshold began to fail, in a run whose rate rises (`--rate 50..2000`). */
+/** The point at which a rising request rate (`--rate 50..2000`) first violated a latency threshold. */
 export interface RampLimit {
   readonly threshold: string;
   readonly atMs: number;
@@ -107,15 +110,15 @@ export interface Resources {
   readonly serverUsPerCycle: number | null;
   readonly machineBusyRatio: number | null;
   /**
-   * Share of the measured time in which a server or a worker had to wait for a CPU core, from 0 to 1. If several had to
-   * wait, the value is the largest share.
+   * Share of the measured time that a process spent waiting for a CPU core, from 0 to 1. This is the highest value
+   * among all servers and workers.
    */
   readonly runQueueWaitRatio: number | null;
   readonly eventLoopUtilisation: number | null;
   readonly eventLoopDelayUsP99: number | null;
   /**
-   * CPU time that was used to start operations at their planned times, as a share of one CPU core. Null if operations
-   * have no planned times, or if the CPU time was not measured.
+   * CPU usage of the timer that starts operations on schedule. 1 means one full core. Null if there is no schedule, or
+   * if the CPU usage was not measured.
    */
   readonly pacerCpuRatio: number | null;
 }
@@ -130,7 +133,7 @@ export interface RepeatResult {
 }
 
 export interface FreeKey {
-  /** Granted locks per second. Null if the measurement was so short that all locks were granted after its end. */
+  /** Granted locks per second. Null if the measurement ended before the first lock was granted. */
   readonly throughputHz: number | null;
   readonly acquireUs: LatencySummary;
   readonly releaseUs: LatencySummary;
@@ -144,13 +147,13 @@ export interface FreeKey {
     readonly acquireP50Us: number | null;
   }[];
   /**
-   * Time in ms for which lockbench itself was paused during the measurement, which lowers the measured throughput.
-   * Missing if there was no pause.
+   * Time in ms for which lockbench itself was paused during the measurement. Such a pause lowers the measured
+   * throughput. Missing if there was no pause.
    */
   readonly standstillMs?: number;
 }
 
-/** Results of the clients on one machine. `roundTripsUs` helps to tell a slow network from a slow lock. */
+/** Benchmark results of the clients on one machine. */
 export interface MachineResult {
   readonly name: string;
   readonly throughputHz: number;
@@ -217,8 +220,8 @@ export interface RunResult {
   /** Number of locks that were granted during the measurement. The throughput is calculated from this number. */
   readonly grantsInWindow: number;
   /**
-   * Number of failed attempts, by reason. A count of 0 becomes null if the lock threw errors, because an error does not
-   * reveal the reason. The field `unknown` follows the same rule.
+   * Number of failed attempts to get the lock, by reason. If the lock threw errors, the reasons for those failures are
+   * not known. Counts of 0 are then replaced with null, here and in the field `unknown`.
    */
   readonly refused: Readonly<Record<'busy' | 'tooLate' | 'unreachable', number | null>>;
   readonly cancelled: number;
@@ -229,9 +232,7 @@ export interface RunResult {
   readonly claims: Claims;
   readonly unreachable: readonly string[];
 
-  /**
-   * Granted locks per second. Null if the measurement did not take place, or if all locks were granted after its end.
-   */
+  /** Granted locks per second. Null if the measurement did not run, or ended before the first lock was granted. */
   readonly throughputHz: number | null;
   /** How often per second the lock was passed from one contender to another. Null if `throughputHz` is null. */
   readonly handoffHz: number | null;
@@ -243,13 +244,14 @@ export interface RunResult {
     /** Number of clients that never got the lock while others did. Null if no client got it. */
     readonly starved: number | null;
     /**
-     * Number of locks that each client got, with one entry for each client in each measurement interval. Missing in
-     * results of older versions.
+     * Number of locks that each client got. A client has one entry per measurement interval. Missing in results of
+     * older versions.
      */
     readonly grantsOf?: readonly number[];
     /**
-     * Average time in us that each client waited for the lock, in the same order as `grantsOf`. Includes requests that
-     * did not get the lock. Null if the client made no measured request. Missing in results of older versions.
+     * Average waiting time of each client in microseconds, including failed requests. The order is the same as in
+     * `grantsOf`. An entry is null if the client made no request during the measurement. Results of older versions lack
+     * this field.
      */
     readonly waitUsOf?: readonly (number | null)[];
   };
@@ -262,8 +264,8 @@ export interface RunResult {
   /** Result of the correctness test of a user's own lock. Missing for the locks that come with lockbench. */
   readonly lockTest?: LockTest;
   /**
-   * Result of a short test with the same settings but without any lock. If `violationsPer1000` is low, these settings
-   * cannot show that a lock is broken. Null if this test was not run.
+   * Result of a short control run without any lock. The control run should show many violations. If it shows few, the
+   * benchmark settings cannot detect a broken lock. Null if there was no control run.
    */
   readonly detectionPower: { readonly grants: number; readonly violationsPer1000: number } | null;
   readonly faults: readonly FaultRecord[];
@@ -273,20 +275,17 @@ export interface RunResult {
    */
   readonly trials: { readonly count: number; readonly violated: number } | null;
   /**
-   * Damage that the lock should have prevented, such as "units oversold". If `costOnly` is true, the only damage is
-   * that work was done twice. Null if the test cannot cause any damage.
+   * Damage that the lock should have prevented, such as "units oversold". `costOnly` means that the damage is only
+   * duplicate work. Null if the test cannot cause any damage.
    */
   readonly harm: { readonly words: string; readonly count: number; readonly costOnly: boolean } | null;
   /** Number of reads and writes that the storage refused, because their fencing token was too old. */
   readonly refusedOperations: number;
-  /**
-   * Number of locks whose holder crashed. `longestMs` is the longest time in ms for which such a lock blocked other
-   * contenders.
-   */
+  /** Locks whose holder crashed: their number, and the longest time in ms that one of them blocked other clients. */
   readonly orphans: { readonly count: number; readonly longestMs: number };
   /**
-   * Periods in which a lock was free although contenders waited for it. Periods shorter than half a TTL are ignored.
-   * The values describe the lock with the longest total time. Null if there were no such periods.
+   * Statistics of the periods in which a lock was free although clients waited for it. Covers only the lock with the
+   * longest total time. Ignores periods shorter than half a TTL. Null if there were no such periods.
    */
   readonly unheld: {
     readonly key: number;
@@ -302,8 +301,10 @@ export interface RunResult {
   /** Unexpected events, such as a restart of a server. Each item is one line of text. */
   readonly incidents: readonly string[];
   /**
-   * Measured values over time, from one repetition. lockbench picks the first repetition with a violation. Its second
-   * choice is the first one with an unresponsive server, and its last choice is the first repetition.
+   * Measured values over time. The values come from one repetition of the benchmark, chosen in this order:
+   * 1. the first repetition with a violation
+   * 2. the first repetition with an unresponsive server
+   * 3. the first repetition
    */
   readonly series: readonly SeriesPoint[];
   /** Start time and outages of the repetition that `series` shows. Missing in results of older versions. */
@@ -330,8 +331,8 @@ export interface RunResult {
 }
 
 /**
- * Compares the fastest lock with another lock. The measurement `free` compares the latency of an uncontended acquire,
- * and all other measurements compare throughput. The two locks run alternately, so that noise affects both.
+ * Compares the speed of the fastest lock with that of another lock. Speed is the throughput, except in the measurement
+ * `free`, which compares the latency of acquiring a free lock. The two locks take turns, so that noise affects both.
  */
 export interface Comparison {
   readonly measurement: Measurement['name'];
@@ -388,9 +389,7 @@ export interface StoredHistograms {
   readonly strategy: string;
   readonly round: number;
   readonly unit: 'ns';
-  /**
-   * Start of the time window in which these latencies were measured, in ms since the start of the first time window.
-   */
+  /** Start of this time window, in ms since the start of the first time window. */
   readonly startMs: number;
   readonly durationMs: number;
   readonly histograms: Readonly<Record<LatencyName, EncodedHistogram>>;

@@ -6,12 +6,13 @@ export interface SceneLane {
 }
 
 /**
- * A time span on the timeline. `lane` and `of` are indexes in `Scene.lanes`.
+ * A bar in the timeline chart of a test scenario. `lane` is the row of the chart, as an index in `Scene.lanes`. The
+ * kinds of bars are:
  * - asks: a client is requesting the lock
  * - holds: a client holds the lock
  * - late: a client keeps working after its lease has ended
  * - pause: a process is paused
- * - stored: a server stores the lock for the client in the lane `of`
+ * - stored: a server stores the lock. The field `of` is the row of the client that owns the lock
  */
 export interface SceneBar {
   readonly lane: number;

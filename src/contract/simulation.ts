@@ -99,8 +99,8 @@ export type StoryMistake =
   | 'never-expires';
 
 /**
- * The reason why two clients were inside the lock at the same time.
- * - not-refused: the second client began its job, although the servers still had the lock of the first one
+ * The reason why two clients worked at the same time.
+ * - not-refused: the second client began its job, although the servers still stored the first client's lock
  * - released-early: the first client released the lock while its job was running
  */
 export type OverlapCause = 'not-refused' | 'released-early';
@@ -120,12 +120,12 @@ export interface StoryEvent {
   readonly text: string;
   /** Line number in the user's code that sent the command. Null if unknown. */
   readonly line: number | null;
-  /** Name of the file that `line` refers to. Missing if that is the file that exports the lock. */
+  /** Name of the source file that contains `line`. Default: the file that exports the lock */
   readonly file?: string;
 }
 
 export interface Story {
-  /** Identifies the failure category (`trouble`). Pass it as the option `story` to rerun all tests of this category. */
+  /** Number of the failure category. Pass this number as the option `story` to rerun all tests of the category. */
   readonly number: number;
   /** The test scenario, encoded as a string without spaces. Pass it as the option `story` to replay the scenario. */
   readonly text: string;

@@ -54,11 +54,13 @@ export interface StrategyEnv {
   /** Prefix of all lock names in this session. Missing in simulations and conformance tests. */
   readonly keyPrefix?: string;
   /**
-   * The prefix and suffix that a user's lock adds to a lock name to form its Redis key. The expiry of that key tells
-   * lockbench when the lease ends. Null if there is no such key. Missing if the lock does not extend its own lease.
+   * Prefix and suffix of the Redis key of a user's lock. The key is prefix + lock name + suffix. lockbench reads the
+   * expiry of this key to find out when the lease ends.
+   * - null: the lock has no such key
+   * - missing: the lock does not extend its own lease
    */
   readonly leaseKey?: readonly [before: string, after: string] | null;
-  /** True if a user's own lock lasts as long as the connection of its holder. Missing otherwise. */
+  /** True if a user's lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly hasNoLease?: true;
 }
 
@@ -124,12 +126,13 @@ export interface LockSession {
    */
   quiesce(): Promise<void>;
   /**
-   * Sends a signal to the processes that the lock runs in. Faults use it to pause or kill a client together with its
-   * lock. Missing if the lock runs in the worker itself.
+   * Sends a signal to the separate processes that run the lock's code. When a fault pauses or kills a client, it must
+   * also pause or kill these processes. Missing if the lock's code runs inside the worker.
    */
   signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
   /**
-   * Marks all held locks as lost. lockbench calls it when a connection breaks, if the locks end with their connection.
+   * Marks all held locks as lost. lockbench calls this method when a connection breaks. It applies only to locks that
+   * are tied to a connection.
    */
   loseLocks?(): void;
   /** Name, version and options of the Redis client, for the report. Default: the values of lockbench's own client */
@@ -144,15 +147,17 @@ export interface Backlog {
   readonly pending: number;
   readonly peak: number;
   /**
-   * Number of releases that failed and were not repeated, because too many other releases were waiting. The locks
-   * remain until their TTL ends.
+   * Number of failed releases that were not retried, because the retry queue was full. These locks stay on the server
+   * until their TTL ends.
    */
   readonly dropped: number;
 }
 
 /**
- * The result of a request for a lock. `tries` is the number of attempts. `roundMs` is the duration of the last attempt,
- * or null if unknown. `decidedMs` is the time at which the lock design last checked that the lease is valid.
+ * The result of a request for a lock.
+ * - tries: number of attempts
+ * - roundMs: duration of the last attempt, or null if unknown
+ * - decidedMs: time at which the lock last checked that its lease is still valid
  */
 export type AcquireOutcome =
   | {

@@ -4,8 +4,8 @@
 
 export interface Guard {
   /**
-   * Returns whether the holder may continue its work. Returns false if the lease has ended, but always true with the
-   * option `--holder naive`.
+   * Returns false if the lease has ended, so that the holder must stop working. With `--holder naive`, always returns
+   * true.
    */
   mayProceed(): boolean;
   /** Waits for `ms` while the contender holds the lock. Returns earlier if the lease ends. */
@@ -48,8 +48,8 @@ export interface Workload {
    */
   readonly oneItem: boolean;
   /**
-   * Runs the code that the lock protects. Returns the number of updates. Never write the same value to an item twice,
-   * because the checks report repeated values as damage.
+   * Runs the critical section, and returns the number of updates that it made. An implementation must never write the
+   * same value to an item twice, because lockbench reports repeated values as damage.
    */
   section(resource: Resource, guard: Guard, visit: SectionContext): Promise<number>;
 }
@@ -61,7 +61,10 @@ export interface Arrivals {
    * @param freeMs Time at which the client finished its previous operation.
    */
   nextMs(freeMs: number): number;
-  /** Returns the planned starts before `untilMs` that were missed, because all contenders were busy. */
+  /**
+   * Returns the planned start times of operations that could not start, because all contenders were busy. Includes only
+   * times before `untilMs`.
+   */
   missed(untilMs: number): readonly number[];
 }
 

@@ -45,8 +45,8 @@ export interface ZookeeperSession {
   readonly timeoutMs: number;
   readonly state: 'connected' | 'disconnected' | 'expired';
   /**
-   * Time in ms until which the session is certain to exist. The client advances it with regular requests that a
-   * majority of the servers must confirm.
+   * The session is guaranteed to exist until this time, in ms. The client sends regular heartbeat requests. This time
+   * moves forward whenever a majority of the servers confirms a heartbeat.
    */
   readonly validUntilMs: number;
   /** Creates a node without data. For a sequential node, ZooKeeper adds ten digits to `path`. */
@@ -54,8 +54,8 @@ export interface ZookeeperSession {
   /** Returns the names of the child nodes, unsorted and without their path. */
   children(path: string, timeoutMs: number): Promise<ZookeeperAnswer<readonly string[]>>;
   /**
-   * Reads a node. Calls `onChange` once, when the node is changed or deleted, or when the connection is lost. If the
-   * node does not exist, `onChange` is never called.
+   * Reads a node, and sets a one-time watch on it. `onChange` is called when the node is changed or deleted, or when
+   * the connection is lost. No watch is set if the node does not exist.
    */
   get(path: string, onChange: (() => void) | null, timeoutMs: number): Promise<ZookeeperAnswer<Znode>>;
   forget(path: string, onChange: () => void): void;

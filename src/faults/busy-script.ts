@@ -25,8 +25,9 @@ const defaultTtls = 1.5;
 const scriptLimitMs = 86_400_000;
 const pollMs = 5;
 /**
- * Redis setting: how long a script may run before the server answers other commands with BUSY. The new name is
- * `busy-reply-threshold`, but only the old name works with all versions of Redis and Valkey.
+ * Name of the Redis setting that limits the run time of a script. After this time, the server answers other commands
+ * with BUSY. Newer versions call it `busy-reply-threshold`, but the old name works with all versions of Redis and
+ * Valkey.
  */
 const silenceSetting = 'lua-time-limit';
 

@@ -9,7 +9,7 @@ interface DriftOptions {
   readonly rate: number;
 }
 
-/** The fault counts as effective only if the client clocks drift by more than this share of the planned drift. */
+/** The fault counts as effective only if the measured clock drift is more than half of the planned drift. */
 const minShare = 0.5;
 
 export default {

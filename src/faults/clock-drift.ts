@@ -9,7 +9,7 @@ interface DriftOptions {
   readonly rate: number;
 }
 
-/** If the clocks deviate by less than this share of the planned deviation, the fault counts as ineffective. */
+/** The fault counts as effective only if the measured clock drift is more than half of the planned drift. */
 const minShare = 0.5;
 const samples = 8;
 

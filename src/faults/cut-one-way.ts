@@ -1,6 +1,6 @@
 /**
- * Interrupts the network between the primary and its replicas in one direction only. If the run uses Redis Sentinel,
- * the sentinels also get no answers from the primary. They then promote a replica, although the primary still works.
+ * Blocks one direction of the network between the primary and its replicas. With Redis Sentinel, this also blocks the
+ * primary's answers to the sentinels. The sentinels then promote a replica, although the primary still works.
  */
 import type { Fault, FaultLab, FaultServer, InjectedFault, LinkState, Topology } from '../contract/index.js';
 import { describeHolder, keepHolderInside } from './shared/held-lock.js';

@@ -9,7 +9,7 @@ import { waitForHeldLock, names } from './shared/held-lock.js';
 
 /** The server is down for 1.1 times the lease duration (TTL), so that all leases end before the restart. */
 const downTtls = 1.1;
-/** If the run ends before the planned restart, lockbench waits for the restart for at most this time. */
+/** Maximum time to wait for a pending server restart after the run has ended. */
 const waitAtEndMs = 5000;
 
 export default {

@@ -14,15 +14,18 @@ export function missing({ needs }: Case): string {
 /** Faults that are also tested with the client library ioredis, because ioredis reconnects in its own way. */
 const alsoOnLibraries: readonly string[] = ['freeze', 'reset', 'restart'];
 
-/** Returns the vitest tags of a test case. `client`: the index of its client library in `clientsUnder`. */
+/**
+ * Returns the vitest tags of a test case.
+ * @param client Index of the client library in the list that `clientsUnder` returns.
+ */
 export function tagsOf({ quick, long }: Case, client: number): string[] {
   if (long === true || client > 0) return ['long'];
   return quick === true ? [] : ['slow'];
 }
 
 /**
- * Returns the client libraries with which a case is tested. Returns `[null]` if the case itself chooses the library, and
- * for PostgreSQL and ZooKeeper, because lockbench supports only one library for them.
+ * Returns the client libraries to test a case with. Returns `[null]` if there is no choice: the case sets its own
+ * library, or it uses PostgreSQL or ZooKeeper.
  */
 export function clientsUnder(fault: string, { needs, plan }: Case): readonly (ClientName | null)[] {
   if (needs !== undefined || plan.client !== undefined) return [null];
@@ -34,8 +37,8 @@ const available = (runs: readonly RunResult[]): void => {
   for (const run of runs) expect(verdictOf(run, 'availability')).toBe('pass');
 };
 /**
- * Options for runs that are long enough to notice if nobody gets the lock. With long retry delays, contenders rarely
- * ask at the same time, which helps them to get a majority while two of five servers are down.
+ * Options for availability tests. The run is long enough to detect an outage. The retry delays are long, so that
+ * contenders rarely collide. This helps them to get a majority while two of five servers are down.
  */
 const watched: RawOptions = { duration: '2200ms', ttl: '300ms', retry: 'full-jitter:5ms-500ms' };
 const minority = (says: string, fault: string, more: RawOptions = {}): Case => ({
@@ -45,8 +48,8 @@ const minority = (says: string, fault: string, more: RawOptions = {}): Case => (
   also: available,
 });
 /**
- * Ends a run about a second after a failover, because few locks are granted before that. A failover usually takes 2 s, but
- * Sentinel needs 6 s if the first election fails.
+ * Ends a run about one second after a failover: few locks are granted before the failover, so the limit `operations` is
+ * reached only afterwards. `duration` allows for a slow failover, which takes 6 s if the first election fails.
  */
 const untilPromoted: RawOptions = { duration: '10s', operations: '150' };
 const onPostgresReplica: RawOptions = {
@@ -62,8 +65,9 @@ const onRedisCluster: RawOptions = {
   duration: '6s',
 };
 /**
- * Creates two test cases. In the first, only three of five servers grant the lock, so the lock breaks if one of the
- * three loses its data. In the second, all five servers grant the lock, so it does not break.
+ * Creates two test cases in which one of five servers loses its data:
+ * 1. Only three servers have granted the lock, so the lock breaks.
+ * 2. All five servers have granted the lock, so the lock stays safe.
  */
 const breaksOne = (fault: string): readonly Case[] => [
   {
@@ -71,8 +75,8 @@ const breaksOne = (fault: string): readonly Case[] => [
     ...(fault === 'restart-empty' ? { quick: true } : {}),
     plan: {
       strategy: 'redlock',
-      // The first fault (`cut`) can delay a release, so that an old lock blocks a server. The second fault starts
-      // later, when this old lock has expired.
+      // The network partition (`cut`) can delay a release, which leaves a stale lock on a server. The second fault
+      // starts after this stale lock has expired.
       fault: ['cut:2@20ms', `${fault}:1@500ms`],
       contenders: '1',
       duration: '1500ms',
@@ -178,8 +182,8 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     {
       says: 'breaks the order of fencing tokens, but not the locks, if all servers lose their data',
       long: true,
-      // After a restart without data, fencing tokens start again at a low number, and each attempt to get a lock
-      // increases them. Long retry delays (`retry`) keep the tokens low, so that the test can detect the error.
+      // After the data loss, fencing tokens restart at a low number. The test can detect this only while the tokens
+      // stay low. Each attempt to get the lock increases the token, so the retry delays are long.
       plan: {
         strategy: 'redlock-fenced',
         fault: 'delayed-restart:all@800ms',
@@ -264,7 +268,8 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     {
       says: 'also finds the lock of the paused client in ZooKeeper',
       long: true,
-      // A busy server can miss the first pause, or end a short session. The run is long enough for more pauses.
+      // On a busy machine, the first attempt to pause the client can fail, and a short session can expire. The run is
+      // long enough for several attempts.
       plan: {
         strategy: 'zookeeper',
         fault: 'pause-acquire@acquire-sent',
@@ -320,8 +325,8 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     {
       says: 'releases the lock while its holder is inside, and the holder is told',
       quick: true,
-      // A `naive` holder does not check its lease. A holder that checks might stop before the next contender gets the
-      // lock.
+      // A `naive` holder ignores the end of its lease. Otherwise it might stop before the next client gets the lock,
+      // and the two clients would not overlap.
       plan: { strategy: 'postgres', fault: 'terminate-backend@100ms', holder: 'naive' },
       fails: ['overstay'],
       needs: 'postgres',
@@ -330,7 +335,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'expire-session': [
     {
       says: 'releases the lock while its holder is inside, and the holder is told',
-      // The holder must still be inside when the session ends, which takes long on a busy machine.
+      // Ending a session is slow on a busy machine. The TTL is long, so that the client still holds the lock then.
       plan: { strategy: 'zookeeper', fault: 'expire-session@100ms', holder: 'naive', ttl: '2s', duration: '3s' },
       fails: ['overstay'],
       needs: 'zookeeper',
@@ -421,7 +426,8 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'split-brain': [
     {
       says: 'lets contenders on both sides get the lock',
-      // Long pauses between locks (`think`), because the old primary continues to grant locks until the failover.
+      // The old primary grants locks until the failover. The long think time keeps the run from reaching its limit of
+      // operations too early.
       plan: { strategy: 'failover-sentinel', fault: 'split-brain@100ms+500ms', think: '100ms', ...untilPromoted },
       fails: [exclusion],
     },
@@ -435,7 +441,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     {
       says: 'does not break a lock that a replica knows',
       long: true,
-      // No limit of operations, because the old primary continues to grant locks until the failover.
+      // The old primary grants locks until the failover. A limit of operations would therefore end the run too early.
       plan: { strategy: 'failover-sentinel@waitReplicas=1', fault: 'cut-one-way@100ms', duration: '9s' },
       fails: [null],
     },

@@ -9,8 +9,8 @@ import { clientsOf, passing } from './shared/links.js';
 import { findHeldNode, hasSession, type LockNode } from '../backends/zookeeper/zookeeper-locks.js';
 
 /**
- * Maximum time for which the holder keeps the lock, as a multiple of its lease. It is greater than 1, because the
- * isolated follower can still extend the lease.
+ * The client holds the lock for at most this many lease durations. One would be too few, because the isolated follower
+ * can still extend the lease.
  */
 const leasesInside = 4;
 const retryMs = 20;
@@ -39,7 +39,7 @@ async function findHolder(lab: FaultLab, leader: FaultServer): Promise<Holder> {
       const node = await findHeldNode(leader, lab.keyPrefix + contender.key);
       for (const follower of lab.servers)
         if (follower !== leader && (await hasSession(follower, node.session))) return { contender, node, follower };
-      // The client is connected to the leader. Dropping that connection makes it resume its session on a follower.
+      // The client is connected to the leader. Closes that connection, so that the client reconnects to a follower.
       if (!isMoved) await separate(lab, toLeader);
       isMoved = true;
       await Promise.all(toLeader.map((link) => link.reset()));

@@ -1,11 +1,14 @@
-/** Finds out whether a run with faults tested nothing, and repeats such runs of the program. */
+/** Test helpers that repeat a lockbench run if its faults had no effect. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repeatIfMissed } from '../base/repeat.testing.js';
 import { bench, runFolders, type Ended } from '../cli/testing.js';
 import { exitCodes, type Result, type RunResult } from '../contract/index.js';
 
-/** Returns why a run is not valid, if a fault had no effect or the machine paused lockbench. Otherwise returns null. */
+/**
+ * Returns the reason why a run is invalid: a fault had no effect, or the lockbench process was stalled. Returns null in
+ * all other cases.
+ */
 export function whyMissed({ faults, verdicts }: RunResult): string | null {
   const missed = faults.find(({ effective }) => !effective);
   if (missed !== undefined) return `the fault ${missed.name} had no effect: ${missed.whyNoEffect}`;
@@ -14,7 +17,7 @@ export function whyMissed({ faults, verdicts }: RunResult): string | null {
   return stoodStill ? 'lockbench stood still' : null;
 }
 
-/** Like `whyMissed`, for all locks of a result. Returns null unless the exit code says that the run is not valid. */
+/** If the exit code marks the result as invalid, returns the reason (see `whyMissed`). Otherwise returns null. */
 export function whyAllMissed({ exitCode, runs }: Result): string | null {
   return exitCode === exitCodes.invalid ? (runs.map(whyMissed).find((why) => why !== null) ?? null) : null;
 }

@@ -1,7 +1,8 @@
 /**
- * Pauses a client after it has asked for the lock, until the lease has ended. If the client does not check the clock
- * after the pause, it uses the lock without a valid lease. Sources: Kleppmann, "How to do distributed locking", "Making
- * Redlock safe" (second example), and antirez.com/news/101 on step 3.
+ * Pauses a client just after it has requested the lock. The pause lasts until the lease has ended. A client that does
+ * not check the clock afterwards uses the lock without a valid lease.
+ * Sources: Kleppmann, "How to do distributed locking", "Making Redlock safe" (second example), and antirez.com/news/101
+ * on step 3.
  */
 import type { AffectedContender, Fault, FaultLab } from '../contract/index.js';
 import { copiesOf, eventTimeout, serversWithLock } from './shared/held-lock.js';
@@ -26,9 +27,9 @@ const maxTries = 8;
 const longerThanRunMs = 86_400_000;
 
 /**
- * Returns whether enough servers grant the lock to the paused client within a time limit. If the client's token is
- * unknown, a stored lock may belong to another client. In that case, the lock must stay stored for a part of the lease
- * (`stayShare`).
+ * Waits until enough servers have granted the lock to the paused client. Returns false after a timeout. If the client's
+ * token is unknown, a stored lock could belong to another client. The lock then counts only if it stays on the servers
+ * for some time (`stayShare`).
  */
 async function isGranted(lab: FaultLab, caught: AffectedContender): Promise<boolean> {
   const needed = Math.max(1, copiesOf(lab) - lab.claims.toleratesDown);

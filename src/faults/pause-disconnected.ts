@@ -1,6 +1,7 @@
 /**
  * Pauses a client that holds a PostgreSQL advisory lock, and closes its connection. The server releases the lock, but
- * the paused client cannot notice this. Locks with a lease are lost by the pause alone, because the lease expires.
+ * the paused client cannot notice this. For a lock with a lease, the pause alone has the same effect, because the lease
+ * expires.
  */
 import type { AffectedContender, Fault } from '../contract/index.js';
 import { pauseHolder } from './shared/pause.js';

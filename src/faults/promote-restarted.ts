@@ -1,7 +1,9 @@
 /**
- * Restarts the replicas after they have confirmed a lock, and kills the primary before they can copy its data again.
- * Then promotes one of the replicas. If the replicas do not save their data to disk, the new primary does not know the
- * lock. Source: Redis documentation, "Replication", "Safety of replication when master has persistence turned off".
+ * A failover to a replica that has just restarted:
+ * 1. The replicas confirm a lock, and then restart.
+ * 2. The primary is killed before the replicas can copy its data again.
+ * 3. A replica becomes the new primary. Without persistence, it has lost the lock.
+ * Source: Redis documentation, "Replication", "Safety of replication when master has persistence turned off".
  */
 import type { Fault } from '../contract/index.js';
 import { describeHolder } from './shared/held-lock.js';

@@ -7,7 +7,7 @@ import { names } from './shared/held-lock.js';
 import { clientsOf, countTouchedChunks } from './shared/links.js';
 
 const pollMs = 10;
-/** Maximum time to wait for a reply that can be interrupted. */
+/** Maximum time to wait until a server sends a reply. The fault needs a reply to interrupt. */
 const pollLimitMs = 1000;
 
 export default {
@@ -31,7 +31,8 @@ export default {
     const links = lab.links(lab.targets);
     await countTouchedChunks(links);
     const atMs = lab.nowMs();
-    // Idle connections are still set to break at their next reply. Resetting them when the fault ends prevents that.
+    // Resets all connections when the fault ends. Otherwise, a connection that was idle during the fault would break
+    // later, at its next reply.
     lab.onHeal(() => Promise.all(links.map((link) => link.reset())));
     await Promise.all(links.map((link) => link.reset(true)));
     let touched = 0;

@@ -85,8 +85,8 @@ async function isLost(lab: FaultLab, { holder }: Failure, how: string, promoted:
 }
 
 /**
- * Returns an explanation if the lease expired before the failover ended, so that the failover could not break the lock.
- * Otherwise returns null.
+ * A failover can break a lock only while the lease is valid. Returns a message for the user if the lease expired before
+ * the failover ended. Otherwise returns null.
  */
 function whyTooLate({ holder }: Failure, promotedMs: number): string | null {
   const { validUntilMs = null } = holder ?? {};
@@ -108,7 +108,7 @@ export default {
     },
   },
   scorecard: {
-    // A long pause between jobs ensures that the lock is free when the replicas are disconnected, even on a busy
+    // The lock must be free when the fault disconnects the replicas. The long think time ensures this, even on a busy
     // machine.
     options: { contenders: 1, think: '80ms' },
     predictions: losesLock('The new primary does not know the lock.'),
@@ -134,8 +134,8 @@ export default {
 
     promoted = promotion.server;
     const tooLate = whyTooLate(failure, promotion.toldMs);
-    // A short lease makes only the mode `lagging` ineffective. The other modes still measure how long the lock is
-    // unavailable.
+    // An expired lease matters only in the mode `lagging`. In the other modes, the fault is still useful, because it
+    // shows how long the lock is unavailable.
     const whyNoEffect = failure.whyNoEffect ?? (how === 'lagging' ? tooLate : null);
     return {
       what: [what, describePromotion(promotion, failure.atMs), ...(tooLate === null ? [] : [tooLate])].join('; '),

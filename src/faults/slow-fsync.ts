@@ -1,8 +1,10 @@
 /**
- * Simulates a slow disk by making each fsync take longer. A Redis server with `appendfsync always` confirms a lock only
- * after the fsync, but the lease begins before the fsync. etcd is not supported, because lockbench replaces the fsync
- * function of the C library, and Go programs do not use this function. PostgreSQL is not supported, because it does not
- * write advisory locks to disk.
+ * Simulates a slow disk by delaying each fsync. With `appendfsync always`, Redis replies only after the fsync, so a
+ * part of the lease has already passed when the client gets the lock.
+ *
+ * Two servers are not supported:
+ * - etcd: lockbench replaces fsync in the C library, but Go programs do not use that library function.
+ * - PostgreSQL: advisory locks are never written to disk.
  */
 import type { Fault, FaultServer } from '../contract/index.js';
 import { names } from './shared/held-lock.js';

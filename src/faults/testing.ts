@@ -17,8 +17,8 @@ const goneLimitMs = 30_000;
 const pollMs = 20;
 
 /**
- * Options for short tests. The retry delays are much shorter than the lease, so that other contenders ask for the lock
- * several times during each lease. Contenders do not wait long (`wait`), because a run ends only when nobody waits.
+ * Options for short tests. The retry delays are short, so that waiting clients retry several times during each lease.
+ * The acquire timeout (`wait`) is short too, because waiting clients delay the end of the run.
  */
 const short: RawOptions = {
   workers: '2',
@@ -54,7 +54,7 @@ export function failedIn(run: RunResult): string[] {
 export interface Case {
   readonly says: string;
   readonly plan: RawOptions;
-  /** One entry for each strategy in `plan`: the name of the check that is expected to fail, or null if none is. */
+  /** The name of the check that should fail, for each strategy in `plan`. Null means that no check should fail. */
   readonly fails: readonly (string | null)[];
   readonly needs?: 'postgres' | 'zookeeper';
   /** Whether the case is fast enough for `npm test`. Other cases run in `npm run test:rest`. */
@@ -64,10 +64,12 @@ export interface Case {
   readonly also?: (runs: readonly RunResult[]) => void;
 }
 
-/** Maximum delay of a fault. After a longer delay, a short run can end before the fault has an effect. */
+/**
+ * A fault may start at most this much later than planned. Otherwise a short run can end before the fault takes effect.
+ */
 const lateMs = 300;
 
-/** Returns the checks that failed, although the test case expects no failure (`expected` is null). */
+/** Returns the checks that failed unexpectedly. Applies only to test cases in which no check should fail. */
 function falseAlarmsIn(run: RunResult, expected: string | null): string[] {
   if (expected !== null) return [];
   // Ignores checks that failed only because the machine paused lockbench, or because a server did not restart.
@@ -83,8 +85,9 @@ function isNotHealed({ whyNotHealed, unhealthy }: FaultRecord): boolean {
 }
 
 /**
- * Returns why a test case must run again, or null if its result is final. A wrong result is always final: a check
- * failed for a correct lock, or a fault was injected in time and the expected check did not fail.
+ * Returns the reason to retry a test case, or null if there is none. Two real test failures are never retried:
+ * - A check failed for a correct lock.
+ * - The fault started on time, but the check that should fail passed.
  */
 export function whyCaseMissed(runs: readonly RunResult[], fails: Case['fails']): string | null {
   if (runs.some((run, i) => falseAlarmsIn(run, fails[i]).length > 0)) return null;

@@ -125,8 +125,8 @@ function forward(item: StreamItem, from: Socket, to: Socket): void {
 }
 
 /**
- * Closes a socket with a TCP reset. If the socket is already closing, closes it without a reset, because a reset would
- * prevent the thread from ending in Node.js 20.
+ * Closes a socket with a TCP reset. A socket that is already closing gets no reset: in Node.js 20, that reset would
+ * keep the thread from exiting.
  */
 export function abortSocket(socket: Socket): void {
   const ending = socket.writableEnded && !socket.writableFinished;

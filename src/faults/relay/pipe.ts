@@ -1,6 +1,6 @@
 /**
- * Buffers one direction of a proxied TCP connection. The end of the connection is buffered like data, because a client
- * cannot see the server close the connection during a network partition.
+ * Buffers one direction of a proxied TCP connection. Close events are buffered like data, because they must not pass
+ * through a simulated network partition either.
  */
 import { nowMs } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';

@@ -49,8 +49,8 @@ export class Relay {
   }
 
   /**
-   * Changes how the proxy treats traffic. Dropping and holding also apply to data that is already buffered. A new delay
-   * applies only to new data.
+   * Changes how the proxy treats traffic. A setting that drops or holds data also affects buffered data. A new delay
+   * affects only new data.
    */
   set(change: Partial<RelayState>): void {
     this.#state = { ...this.#state, ...change };
@@ -109,8 +109,8 @@ export class Relay {
 
 export async function startRelay(upstream: NodeEndpoint, settings: RelaySettings = {}): Promise<Relay> {
   refuseTls(upstream);
-  // Without `allowHalfOpen`, Node.js would answer immediately when a client closes the connection. During a simulated
-  // network partition, the client must not get an answer.
+  // By default, Node.js closes its side as soon as the client closes the connection. `allowHalfOpen` prevents this,
+  // because the client must get no response during a simulated network partition.
   const server = createServer({ allowHalfOpen: true });
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);

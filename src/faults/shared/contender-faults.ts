@@ -8,8 +8,8 @@ import type { FromWorker, ToWorker } from '../../measure/worker/protocol.js';
 import type { WorkerPool } from '../../measure/worker/worker-pool.js';
 
 /**
- * The actions that a fault may apply to a client at each event. Killing is not allowed at `acquire-sent`, because the
- * client does not hold the lock yet.
+ * Maps each client event to the actions that a fault may apply. A client cannot be killed at `acquire-sent`, because it
+ * does not hold the lock yet.
  */
 const allowed: Readonly<Record<FaultEvent, readonly ContenderAction['kind'][]>> = {
   'acquire-sent': ['stand-still'],
@@ -19,8 +19,8 @@ const allowed: Readonly<Record<FaultEvent, readonly ContenderAction['kind'][]>> 
 };
 
 /**
- * Returns a factory for the object through which a fault pauses or kills clients. The first affected client is in a
- * random worker. Each further one is in the next worker.
+ * Returns a factory for `FaultContenders`, which faults use to pause or kill clients. Workers are chosen round-robin,
+ * starting at a random worker.
  */
 export function contenderFaults(workerPool: WorkerPool): (random: () => number) => FaultContenders {
   const eventFaults = new EventFaults(workerPool);

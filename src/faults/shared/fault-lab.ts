@@ -43,8 +43,8 @@ export interface PreparedFault {
   readonly fault: Fault;
   readonly plan: FaultPlan;
   /**
-   * Resolves the target servers and creates the fault's context. Call this only when the fault begins, because the
-   * target may be the current leader. Rejects if the target is the leader and there is none.
+   * Selects the target servers and creates the context of the fault. Call this only when the fault begins, because the
+   * cluster leader can change. Rejects if the fault targets the leader but no leader exists.
    */
   createRun(eventTimeoutMs: number, leftMs: number): Promise<FaultRun>;
 }
@@ -76,8 +76,7 @@ export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[
     const kind = faults.find(({ name }) => name === fault.name)!;
     if (kind.hits !== 'contender' && strategy.topology.kind === 'none') return [];
     const serverless = kind.hits === 'contender' || kind.hits === 'replication';
-    // Clients of etcd use only the first node that works. A network fault between them and another node would have no
-    // effect.
+    // An etcd client uses only the first working node, so a network fault must target that node.
     const isFirstNodeOnly = kind.hits === 'network' && strategy.backend === 'etcd';
     const order = (indices: readonly number[]): readonly number[] =>
       isFirstNodeOnly ? indices : shuffled(indices, random('targets'));
@@ -148,7 +147,7 @@ function newFaultRun(
   const catchOne = async (...[event, nth, action, timeoutMs]: CatchArgs): Promise<AffectedContender | null> => {
     const found = await catchInAnyWorker(contenders, event, nth, action, timeoutMs);
     if (found === null) return null;
-    // lockbench does not know which token a user's own lock stores on the servers.
+    // For a user's own lock, lockbench does not know the token that is stored on the servers.
     const caught =
       strategy.file !== null && (strategy.library !== null || strategy.env !== undefined)
         ? { ...found, token: null }
@@ -206,8 +205,8 @@ function newFaultRun(
 type CatchArgs = Parameters<FaultContenders['affectAt']>;
 
 /**
- * Maximum number of workers to try when a fault looks for a client to pause or kill. One is not enough, because a
- * worker may have crashed or lost its connections.
+ * Maximum number of workers to search for a client that a fault can pause or kill. The first worker may have crashed or
+ * lost its connections.
  */
 const maxWorkers = 4;
 const minWaitMs = 150;

@@ -18,8 +18,8 @@ export function shimsFor(faults: readonly Fault[]): ShimNeeds {
 }
 
 /**
- * Throws if a fault needs local server processes, but the run uses containers or external servers. Call this after the
- * servers have been chosen, because `--servers auto` leaves the choice open.
+ * Throws if a fault needs local server processes, but the run uses containers or external servers. With `--servers
+ * auto`, the kind of server is chosen late, so call this function after that choice.
  */
 export function refuseForeignServers(hosts: readonly ServerHost[], faults: readonly Fault[]): void {
   const fault = faults.find(({ needs }) => needs.ownServers === true);
@@ -33,8 +33,8 @@ export function refuseForeignServers(hosts: readonly ServerHost[], faults: reado
 }
 
 /**
- * Returns an error if a fault would end PostgreSQL sessions that a connection pooler shares among clients. Call this
- * after connecting, because the address alone does not show whether sessions are shared.
+ * Returns an error if a fault ends PostgreSQL sessions and a connection pooler shares these sessions among clients.
+ * Call this after connecting, because lockbench cannot detect a pooler from its address.
  */
 export function sharedSessionsError(
   servers: readonly Pick<RunningServers, 'endpoints'>[],

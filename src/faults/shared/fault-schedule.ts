@@ -26,8 +26,8 @@ const pollMs = 20;
 interface Running {
   readonly result: Promise<CompletedFault>;
   /**
-   * Returns the client that the fault forced to keep its lock, if any. Call this at the end of the measurement, because
-   * the client may keep the lock after the fault has ended.
+   * Some faults force a client to keep holding its lock. Returns that client, if any. Call this at the end of the
+   * measurement, because the client may hold the lock for longer than the fault lasts.
    */
   kept(): Pick<CompletedFault, 'kept'> & Pick<FaultRecord, 'keptInside'>;
 }
@@ -175,7 +175,7 @@ export class FaultSchedule {
     await Promise.race([itself ?? (durationMs === null ? untilTheEnd : sleep(durationMs, ending)), this.#tooLate]);
   }
 
-  /** Calls `work`. Rejects if `work` fails, or if it is still not finished some seconds after the end of the run. */
+  /** Runs `work` with a timeout. The timeout expires a few seconds after the end of the run. */
   #withinRun<T>(work: () => Promise<T>): Promise<T> {
     const ended = this.#tooLate.then(() => {
       throw new Error('the run ended before the fault was complete');
@@ -197,8 +197,8 @@ export class FaultSchedule {
 }
 
 /**
- * Returns whether the fault paused a client and made it lose its lock. A lock that never expires is lost only if the
- * fault also removed it from a server.
+ * Returns whether a paused client lost its lock. A lease expires during the pause. A lock without expiry is lost only
+ * if the fault also deleted it from a server.
  */
 function losesLock({ pausedHolder, lost = [] }: InjectedFault): boolean {
   return pausedHolder !== undefined && (pausedHolder.validUntilMs !== Infinity || lost.length > 0);

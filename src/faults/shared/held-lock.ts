@@ -1,6 +1,6 @@
 /**
- * Waits until a client holds a lock, and selects servers that store this lock as the target of a fault. Prefers a lock
- * that is stored on few servers, because losing one server can break such a lock.
+ * Selects the target servers of a fault. Waits until a client holds a lock, and then picks servers that store this
+ * lock. Prefers a lock with few copies, because the loss of one server can break it.
  */
 import type { AffectedContender, FaultEvent, FaultLab, FaultServer } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
@@ -22,11 +22,11 @@ export interface HeldLockTarget {
   probe(): Promise<string | null>;
 }
 
-/** The holder keeps the lock for this share of its lease. The rest is left for the holder's last write. */
+/** The client is forced to hold the lock for 90 % of its lease. It needs the remaining time for its last write. */
 const keptInsideShare = 0.9;
 /**
- * Share of the time limit during which lockbench waits for a lock that the fault can break. After that, any held lock
- * is accepted.
+ * For the first 80 % of the time limit, lockbench accepts only a lock that the fault can break. After that, it accepts
+ * any held lock.
  */
 const selectiveShare = 0.8;
 /**
@@ -70,13 +70,12 @@ export function keepHolderInside(
 }
 
 /**
- * Share of the lease for which holders are forced to keep the lock. It is almost 1, because a lease that expires early
- * causes harm only while the lock is in use.
+ * Clients are forced to hold the lock for almost the whole lease. If a server ends the lease early, the client is then
+ * still working, and the problem becomes visible.
  */
 const wholeLeaseShare = 0.999;
 /**
- * Maximum time to wait until a contender gets the lock. The time is short, because the fault cannot end while lockbench
- * waits.
+ * Timeout for each wait for the next lock holder. The timeout is short, because the wait delays the end of the fault.
  */
 const catchLimitMs = 500;
 const retryMs = 20;
@@ -150,8 +149,8 @@ export async function serversWithLock(lab: FaultLab, holder: AffectedContender):
 }
 
 /**
- * Selects the target servers of the fault. If the target names no particular server (for example "2" or "minority"),
- * prefers servers that store the lock.
+ * Selects the target servers of the fault. If the user gave only a count, such as "2" or "minority", prefers servers
+ * that store the lock.
  * @param knowing The servers that store the lock.
  */
 function chooseServers(lab: FaultLab, knowing: readonly FaultServer[]): readonly FaultServer[] {
@@ -165,8 +164,8 @@ function chooseServers(lab: FaultLab, knowing: readonly FaultServer[]): readonly
 }
 
 /**
- * Returns why a loss of data on `hitServers` does not test the lock, for example because these servers did not store
- * it. Returns null if it does test the lock.
+ * Returns the reason why data loss on `hitServers` cannot affect the lock. For example, these servers may never have
+ * stored the lock. Returns null if the data loss is a valid test.
  */
 function whyNoProof(
   { claims, topology }: FaultLab,
@@ -209,7 +208,8 @@ export function targetLock(
     when: `while ${describeHolder(holder)}${where}${more}`,
     markHit,
     async killAll(kill) {
-      // A session-based lock can notice the kill, and stop its holder, before the server has fully exited.
+      // A client with a session can notice the kill and stop working before the server process has exited. So for such
+      // locks, `markHit` must run before the kill.
       const noticesKill = lab.claims.lease === 'session';
       if (noticesKill) markHit();
       await Promise.all(hitServers.map(kill));

@@ -31,10 +31,7 @@ export async function countTouchedChunks(links: readonly FaultLink[]): Promise<n
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/**
- * Returns the name of the client that uses the given connections, such as "worker 0", or "all workers" if there are
- * several clients.
- */
+/** Returns a name for the users of the connections: "worker 0" for a single worker, or "all workers" for several. */
 export function clientsOf(links: readonly FaultLink[]): string {
   const clients = new Set(links.map(({ name }) => name.split(' to ')[0]));
   return clients.size === 1 ? [...clients][0]! : 'all workers';

@@ -3,8 +3,8 @@ import type { AffectedContender, FaultEvent, FaultLab, InjectedFault } from '../
 import { eventTimeout } from './held-lock.js';
 
 /**
- * A pause lasts 1.5 times the lease, but at least 500 ms longer than the lease. In this additional time, another
- * contender can get the lock. By default, contenders try again after at most 500 ms.
+ * A pause lasts 1.5 times the lease, and at least 500 ms longer than the lease. This gives another client time to get
+ * the lock, because the default retry delay is at most 500 ms.
  */
 const leasesPerPause = 1.5;
 const leastExtraMs = 500;
@@ -33,7 +33,7 @@ export async function pauseHolder(
 }
 
 /**
- * Returns the report text and the effectiveness check for a paused client.
+ * Describes the pause of a client for the report. The returned `probe` checks that the pause lasted long enough.
  * @param moment When the pause began, such as "while its client w0.1 held the lock on key 0".
  */
 export function describePause(caught: AffectedContender, ms: number, moment: string): InjectedFault {

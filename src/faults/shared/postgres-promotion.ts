@@ -4,7 +4,10 @@ import { isCommitWaiting, promotePostgres, waitAtCommitsFor } from '../../backen
 import { keepHolderInside } from './held-lock.js';
 import { anyReplica } from './promotion.js';
 
-/** Time to wait for a client to get a lock, before checking whether commits are blocked by the disconnected replica. */
+/**
+ * Maximum time to wait until a client gets a lock. Afterwards, lockbench checks whether the disconnected replica blocks
+ * commits.
+ */
 const grantWaitMs = 300;
 const maxCatchUpMs = 20;
 
@@ -16,8 +19,8 @@ interface Lag {
 }
 
 /**
- * Disconnects a replica from the primary. Retries if the replica still stores an older lease of the lock, because that
- * lease would block other clients and hide the lost lock.
+ * Disconnects a replica from the primary, so that the replica misses the next lock. Retries if the replica still stores
+ * an older lease. After the failover, that lease would block other clients, and the test would show nothing.
  */
 async function cutOff(lab: FaultLab, replica: FaultServer): Promise<Lag> {
   const link = lab.replicationLink(replica);
@@ -25,7 +28,7 @@ async function cutOff(lab: FaultLab, replica: FaultServer): Promise<Lag> {
   for (;;) {
     const atMs = lab.nowMs();
     await link.set({ requests: 'hold', replies: 'hold' });
-    // Skips locks that were granted just before the replica was disconnected.
+    // Waits briefly, so that the next holder gets its lock clearly after the replica was disconnected.
     await lab.sleep(maxCatchUpMs);
     const holder = await keepHolderInside(lab, grantWaitMs);
     const hasCommitWaited = await isCommitWaiting(lab.servers[0]!);

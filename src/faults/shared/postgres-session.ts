@@ -15,8 +15,8 @@ export interface EndedSessions {
 }
 
 /**
- * Ends the PostgreSQL session that holds the client's lock. If lockbench cannot find that session, as with a user's own
- * lock, ends all sessions of the client's worker.
+ * Ends the PostgreSQL session that holds the client's lock. For a user's own lock, that session may be unknown. The
+ * fallback is to end all sessions of the client's worker.
  */
 export async function endSessionOf(holder: AffectedContender, lab: FaultLab): Promise<EndedSessions> {
   const name = lab.keyPrefix + holder.key;
@@ -35,8 +35,10 @@ const tablesOfWorker = `SELECT DISTINCT pg_class.oid::regclass::text FROM pg_cla
   WHERE application_name = $1 AND relkind = 'r' AND pg_relation_size(pg_class.oid) < 20000000 AND strpos(query, relname) > 0`;
 
 /**
- * Returns whether PostgreSQL appears to store a user's own lock. This is true if the worker has an advisory lock or an
- * open transaction, or if its last query used a table that contains the lock's key.
+ * Guesses whether PostgreSQL stores a user's own lock. Returns true in any of these cases:
+ * - The worker holds an advisory lock.
+ * - The worker has an open transaction.
+ * - The worker's last query used a table that contains the key of the lock.
  */
 export async function storesOwnLock({ worker, key }: AffectedContender, lab: FaultLab): Promise<boolean> {
   const rowsOf = async (sql: string, value: string): Promise<readonly (readonly [string])[]> =>

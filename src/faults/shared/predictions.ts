@@ -1,7 +1,7 @@
 /** Expected test outcomes that several faults share. `bench scorecard` compares them with the real outcomes. */
 import type { Prediction } from '../../contract/index.js';
 
-/** Returns the expected results of faults that make a server forget a lock while a client still holds it. */
+/** Returns the expected test results for a fault in which a server loses a held lock. */
 export const losesLock = (why: string): readonly Prediction[] => [
   { locks: ['tolerates-loss'], outcome: 'held', why: 'The other servers still know the lock.' },
   { outcome: 'BROKEN', why },
@@ -14,7 +14,7 @@ export const stopsServer: readonly Prediction[] = [
   { outcome: 'no lock', why: 'No other server can grant this lock.' },
 ];
 
-/** Expected result of a PostgreSQL failover for an advisory lock. Replicas do not store such locks. */
+/** Expected test result for a PostgreSQL advisory lock during a failover. Advisory locks are not replicated. */
 export const noticesFailover: Prediction = {
   locks: ['postgres'],
   outcome: 'held',

@@ -6,10 +6,7 @@ import type { AffectedContender, FaultLab, FaultServer, Topology } from '../../c
 import { delay } from '../../base/clock.js';
 import { eventTimeout, keepHolderInside } from './held-lock.js';
 
-/**
- * Returns why lockbench cannot promote a replica itself, for example because Redis Sentinel would undo the promotion.
- * Returns null if there is no such reason.
- */
+/** Returns an error text if lockbench cannot promote a replica in this topology. Otherwise returns null. */
 export function refusePromotion({ topology: { kind } }: { readonly topology: Topology }): string | null {
   if (kind === 'sentinel')
     return 'Redis Sentinel promotes the replicas of this strategy. Use the fault sentinel-failover';
@@ -42,8 +39,8 @@ export interface CutOff {
 }
 
 /**
- * Disconnects a replica from the primary, and waits until a client gets a lock that the replica does not store. If the
- * replica still stores an older key of that lock, reconnects the replica and retries.
+ * Disconnects a replica from the primary, and waits until a client gets a lock. The replica must not have a key for
+ * this lock. If it still has the key of a previous holder, this function reconnects the replica and retries.
  */
 export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOff> {
   const link = lab.replicationLink(replica);

@@ -1,7 +1,7 @@
 /**
- * Finds the primary of a Redis Cluster that stores a lock in use, kills this primary, and waits until a replica has
- * replaced it. The replica may not have the lock, because replication is asynchronous. Source: Redis documentation,
- * "Redis cluster specification", "Write safety".
+ * Causes a failover in a Redis Cluster. Kills the primary that stores a held lock, and waits until a replica takes
+ * over. The replica may not have the lock, because replication is asynchronous.
+ * Source: Redis documentation, "Redis cluster specification", "Write safety".
  */
 import type { FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
@@ -22,10 +22,7 @@ const maxCutMs = 500;
 const reconnectLimitMs = 3_000;
 const pollMs = 5;
 
-/**
- * Returns whether the fault targets a primary of a Redis Cluster. Each lock is stored on only one primary, so the fault
- * must first find a primary that stores a held lock.
- */
+/** Returns whether the fault targets a primary of a Redis Cluster. */
 export function hitsClusterPrimary({ topology, targets }: FaultLab): boolean {
   return topology.kind === 'redis-cluster' && targets.some(({ index }) => index < topology.nodes);
 }
@@ -62,8 +59,8 @@ export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Pr
 }
 
 /**
- * Waits until one of `servers` has become the primary for `key`. All other servers return an error for this key.
- * Returns the new primary and the value that it stores for the key, or null if no server takes over in time.
+ * Waits until one of `servers` has become the primary for `key`. Only that primary answers DUMP without an error.
+ * Returns the new primary and the value of the key, or null after a timeout.
  */
 async function awaitPromotion(lab: FaultLab, servers: readonly FaultServer[], key: string) {
   const untilMs = lab.nowMs() + failoverLimitMs;
@@ -105,9 +102,8 @@ export async function waitForUnreplicatedLock(lab: FaultLab): Promise<HeldLockTa
 }
 
 /**
- * Allows or forbids the replicas to copy data from `primary`, by changing the permissions (ACL) for the commands PSYNC
- * and SYNC. A network relay cannot do this, because the servers of a cluster connect directly to the addresses that
- * they announce to each other.
+ * Turns replication from `primary` on or off, with an ACL rule for the commands PSYNC and SYNC. A TCP proxy cannot
+ * block replication here, because the servers of a Redis Cluster connect to each other directly.
  */
 async function allowReplication(primary: FaultServer, isAllowed: boolean): Promise<void> {
   const sign = isAllowed ? '+' : '-';

@@ -10,8 +10,8 @@ import { demote, watchPrimary, type CutOff } from './promotion.js';
 const promotionLimitMs = 20_000;
 const pollMs = 5;
 /**
- * Default lease (TTL) in ms for Sentinel failover tests. A failover takes about 2 s, and can break a lock only if the
- * lease lasts longer.
+ * Default TTL in ms for Sentinel failover tests. The TTL must be longer than a failover, which takes about 2 s.
+ * Otherwise the lock expires before the failover can break it.
  */
 export const failoverDefaults = { ttl: 5000 } as const;
 /**
@@ -30,7 +30,7 @@ export function refuseWithoutSentinels({ topology }: { readonly topology: Topolo
 
 /**
  * Disconnects all replicas from the primary, and waits until a client gets a lock that no replica stores. Retries if a
- * replica still stores an earlier grant of the same lock.
+ * replica still has the key of a previous holder.
  * @param cut The network directions to block. Default: both
  */
 export async function cutOffReplicas(
@@ -69,13 +69,13 @@ export interface Promotion {
   readonly server: FaultServer;
   /** Time at which the promoted server began to accept writes. */
   readonly writableMs: number;
-  /** Time at which most sentinels had begun to tell clients that this server is the primary. */
+  /** Time at which a majority of the sentinels reported this server as the new primary. */
   readonly toldMs: number;
 }
 
 /**
- * Returns a function that waits until Redis Sentinel has promoted a replica, or resolves to null after a timeout. Call
- * `watchPromotion` before the primary fails, because it records the current primary.
+ * Records the current primary, so call this before the primary fails. The returned function waits until Redis Sentinel
+ * has promoted a replica. It resolves to null after a timeout.
  */
 export async function watchPromotion(lab: FaultLab): Promise<() => Promise<Promotion | null>> {
   const replicas = lab.servers.slice(1);
@@ -138,8 +138,8 @@ function isMaster(server: FaultServer): Promise<boolean> {
 }
 
 /**
- * Turns the old primary into a replica immediately. Redis Sentinel would do this only after 8 s, and all data that
- * clients write to the old primary during these 8 s would be lost.
+ * Turns the old primary into a replica immediately. Redis Sentinel would wait 8 s before it does this. All writes to
+ * the old primary during that time would be lost.
  */
 export function demoteOldPrimary(lab: FaultLab, promoted: FaultServer): Promise<void> {
   return demote(lab, promoted, catchUpLimitMs);

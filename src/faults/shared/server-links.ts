@@ -20,9 +20,7 @@ export interface ServerLinks {
   replicationLink(replica: number): FaultLink | null;
   /** Returns the proxies between a server and the other servers of its cluster. Empty if there are no proxies. */
   peerLinks(server: number): readonly FaultLink[];
-  /**
-   * Connects all clients of the primary to the server with the index `server`, and closes their existing connections.
-   */
+  /** Redirects all clients from the old primary to the server with the given index. Closes their old connections. */
   movePrimary(server: number): Promise<void>;
   close(): Promise<void>;
 }

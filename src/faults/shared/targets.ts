@@ -14,8 +14,8 @@ const targetHelp =
   'a target such as 2 (two servers), minority, majority, all, primary, replicas, leader or node-3 (the third server). Network faults can also say which clients they affect, such as 2/one or 2/all';
 
 /**
- * Resolves a fault target, such as "minority", to server indices. For an invalid target, returns a description of the
- * valid targets in the field `wrong`.
+ * Resolves a fault target, such as "minority", to server indices. If the target is invalid, returns `{ wrong }` with a
+ * help text.
  * @param taken Servers that other faults already target.
  */
 export function targetOf(

@@ -1,6 +1,8 @@
 /**
- * Checks that the records of a run can be trusted: no record is missing, the records are sorted by time, and no other
- * user disturbed the run, for example by restarting a server.
+ * Checks that the records of a run can be trusted:
+ * - No record is missing.
+ * - The records are sorted by time.
+ * - Nobody else disturbed the run, for example by restarting a server.
  */
 import type { Check, CountEvidence, CountName, Evidence } from '../../contract/index.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';

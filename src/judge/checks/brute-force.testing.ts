@@ -5,8 +5,9 @@ const isEntry = (rows: GrantRows, row: number): boolean => (rows.flags[row] & ro
 const heldUntilNs = (rows: GrantRows, row: number): number => Math.min(rows.leaveNs[row], rows.validUntilNs[row]);
 
 /**
- * Counts how often a lock was granted while another contender was still using it. `brokenLeases`: the lease of the
- * other contender was still valid. `overstays`: it had ended. `rows` must be sorted by the time of the grant.
+ * Counts how often a lock was granted while the previous holder was still working. `rows` must be sorted by grant time.
+ * - brokenLeases: the previous holder's lease was still valid
+ * - overstays: the previous holder's lease had ended
  */
 export function bruteForceOverlaps(rows: GrantRows): { readonly brokenLeases: number; readonly overstays: number } {
   const broken = new Set<number>();

@@ -9,8 +9,9 @@ import { SectionFinder, diagramOfGrants, refused, resourceEvidence } from './sha
 const maxEvidence = 4;
 
 /**
- * Row indices of two storage operations. `late` is a previous holder's operation that ran after `newer`, the first
- * operation of the next holder.
+ * Row indices of two storage operations that ran in the wrong order.
+ * - newer: the first operation of the new lock holder
+ * - late: an operation of the previous holder that ran after `newer`
  */
 interface Late {
   readonly newer: number;
@@ -21,7 +22,7 @@ export default {
   name: 'contiguity',
   help: 'when the next holder begins to use the protected data, the previous holder no longer uses it',
   open(history, context) {
-    // Skips the check if the lock only avoids duplicate work, because overlapping holders then damage no data.
+    // Skips the check if the lock's only purpose is to avoid duplicate work. Two holders then damage no data.
     if (history.resource?.kind !== 'server' || context.harm?.costOnly === true) return null;
     const { rows } = history.resource;
     const { grants, late } = findLate(rows);

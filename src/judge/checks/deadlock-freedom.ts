@@ -44,8 +44,8 @@ export default {
 } satisfies Check;
 
 /**
- * Returns how long a lock may stay free while contenders wait for it: the sum of the lease, the longest retry delay,
- * the time for a failover (in runs with faults), and 1 s for a busy machine.
+ * Returns how long a lock may stay free while contenders wait for it. The limit is lease + longest retry delay +
+ * failover time + 1 s of tolerance. The failover time counts only in runs with faults.
  */
 export function stallLimitMs({ ttlMs, retryMaxMs, claims }: CheckContext, history: History): number {
   const failoverMs = history.faults.length > 0 ? (claims.recoversMs ?? 0) : 0;
@@ -57,8 +57,8 @@ function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {
 }
 
 /**
- * Returns an external reason why a lock seemed to stay free while clients waited, such as missing records. Returns null
- * if there is none.
+ * Looks for a cause of a stall that is not the lock's fault: lockbench itself was paused, or records are missing.
+ * Returns null if there is no such cause.
  */
 export function excuseForStall(history: History): Evidence | null {
   const { standstillMs } = history;

@@ -1,6 +1,8 @@
 /**
- * Checks the fencing tokens, which are numbers that grow with every grant of a lock. Each holder must have its own
- * token, later holders must have larger tokens, and the protected resource must refuse writes with an old token.
+ * Checks the fencing tokens. A fencing token is a number that grows with every grant of a lock. The rules are:
+ * - Each holder has its own token.
+ * - Later holders have larger tokens.
+ * - The storage refuses writes with an outdated token.
  */
 import {
   resourceOps,
@@ -29,7 +31,8 @@ interface Problem {
   readonly what: ResourceEvidence['what'];
   readonly operation: number;
   /**
-   * Row index of the conflicting operation, such as an earlier one with the same fencing token. Null if there is none.
+   * Row index of a second operation that conflicts with `operation`. For example, both may have the same fencing token.
+   * Null if there is none.
    */
   readonly other: number | null;
   /**
@@ -47,8 +50,8 @@ export default {
     const { rows } = history.resource;
     const firsts = firstOperations(rows);
     const growth = new TokenGrowth(rows, firsts);
-    // Storage with unique keys refuses duplicate work regardless of the fencing token, so its refusals say nothing
-    // about tokens.
+    // In the mode `unique`, the storage refuses duplicate work and ignores fencing tokens. Its refusals therefore do
+    // not prove that fencing works.
     const refusal = context.fencing === 'unique' ? null : findRefusal(rows);
     const grantsToDraw = new SectionFinder(rows, refusal === null ? [] : [refusal.newer, refusal.refused]);
     return {
@@ -142,11 +145,11 @@ class TokenGrowth {
   readonly found: Problem[] = [];
   readonly #entries = new EntryCounts();
   /**
-   * A cursor for each client. `firsts` lists the row of the client's first storage operation in each grant, and `at` is
-   * the current position in that list.
+   * Maps each client to a list of row indices, with one entry per grant: the first storage operation of that grant.
+   * `at` is the current position in the list.
    */
   readonly #next = new Map<number, { readonly firsts: number[]; at: number }>();
-  /** For each lock: row number of the operation with the largest fencing token that an earlier holder used. */
+  /** Maps each lock to the row of the operation with the largest fencing token so far. Only earlier holders count. */
   readonly #highest = new Map<number, number>();
   readonly #inside = new Map<number, Holder[]>();
 

@@ -1,6 +1,6 @@
 /**
- * Checks that no update of the protected data was lost because two clients worked at the same time. Two signs of a lost
- * update are a counter that is too low, and two writes of the same value to the same item.
+ * Checks for lost updates, which happen when two clients change the protected data at the same time. An update was lost
+ * if a counter is too low, or if the same value was written to an item twice.
  */
 import type {
   Check,
@@ -55,8 +55,7 @@ function inMemory(
 ): CheckResult {
   const evidence: CountEvidence[] = believed.flatMap((expected, key) => {
     const seen = found[key];
-    // The shared memory may contain more updates than were reported, because a crashed worker cannot report its last
-    // ones.
+    // A crashed worker cannot report its last updates. The shared memory may then contain more updates than expected.
     const isExplained = seen === expected || (seen > expected && history.lost.length > 0);
     return isExplained ? [] : [{ kind: 'count', what: 'updates', seen, expected, key }];
   });

@@ -34,8 +34,8 @@ export default {
 function evidenceOf(history: History, context: CheckContext, broken: BrokenLease, isDrawn: boolean): OverlapEvidence {
   const story = diagramSourceOf(history);
   const { inside, entering, entered } = broken;
-  // Looks for a client that released another client's lock. Skips the search if only the owner can release the lock and
-  // the run has injected faults, because a fault is the more likely cause.
+  // Looks for a client that released another client's lock. If the lock checks its owner on release, an injected fault
+  // is the more likely cause. The search is then skipped in runs with faults.
   const releasedBy = context.claims.ownerRelease && history.faults.length > 0 ? null : findWrongRelease(story, broken);
   return {
     kind: 'overlap',

@@ -10,10 +10,7 @@ export interface DiagramSpan {
   readonly contenders: readonly number[];
 }
 
-/**
- * The recorded data from which a diagram is drawn. The method `sections` reads only the lock grants in a given time
- * range.
- */
+/** The recorded data for a sequence diagram. `sections` returns the lock grants in a given time range. */
 export interface DiagramSource extends Omit<History, 'rows'> {
   sections(span: Omit<DiagramSpan, 'contenders'>): readonly HoldingPeriod[];
 }
@@ -36,20 +33,17 @@ export interface DiagramMoment extends Pick<Moment, 'event' | 'text'> {
   readonly hit?: readonly string[];
 }
 
-/**
- * Maximum time until the answer to a release arrives. The next contender may get the lock before this answer arrives.
- */
+/** Maximum expected delay of the reply to a release. The next client may get the lock before this reply arrives. */
 export const answerNs = 20e6;
 
 /**
- * Finds a contender that released its lock too late, and so released the lock of the next holder. Returns null if there
+ * Finds a client that released the next holder's lock by mistake, after its own lease had ended. Returns null if there
  * is none.
  */
 export function findWrongRelease(story: DiagramSource, { inside, entering }: Overlap): HoldingPeriod | null {
   const isSame = (a: HoldingPeriod, b: HoldingPeriod): boolean =>
     a.contender === b.contender && a.enterNs === b.enterNs;
-  // The late release can come from a much older holder, so the search starts one lease before the current holder got
-  // the lock.
+  // A much earlier holder may have sent the late release. The search therefore goes back by one lease duration.
   const untilNs = inside.validUntilNs === Infinity ? entering.enterNs : inside.validUntilNs;
   const before = story.sections({
     key: inside.key,
@@ -68,11 +62,14 @@ export function findWrongRelease(story: DiagramSource, { inside, entering }: Ove
 }
 
 /**
- * Maximum difference between the two timestamps of one lock grant: one in the list of grants, and one in the command
- * trace.
+ * Each lock grant is recorded twice: in the list of grants, and in the command trace. Two records match if their
+ * timestamps differ by at most this time.
  */
 const linkLimitNs = 20e6;
-/** Events that the diagram takes from the list of lock grants, because the command trace has less precise times. */
+/**
+ * The diagram takes these events from the list of lock grants. The command trace has them too, but with less precise
+ * times.
+ */
 const describedByRows: ReadonlySet<string> = new Set(['granted', 'leaves', 'released']);
 
 /**
@@ -137,8 +134,8 @@ function isGranted({ node, what }: TraceStep): boolean {
 }
 
 /**
- * Returns the lock token that a client used while it held the lock. The token comes from the traced grant that is
- * closest in time. Returns null if no traced grant is close enough.
+ * Returns the lock token of a holder. Reads the token from the command trace, at the grant that is closest in time.
+ * Returns null if no grant is within `linkLimitNs`.
  */
 function tokenOf(granted: readonly TraceStep[], context: CheckContext, section: HoldingPeriod): string | null {
   const worker = context.workerOf(section.contender);

@@ -1,6 +1,4 @@
-/**
- * Creates the data for a diagram that shows step by step what clients and servers did with one lock before an error.
- */
+/** Creates the data for a sequence diagram. The diagram shows the steps that led to a violation of one lock. */
 import {
   duringLimit,
   resourceOps,
@@ -24,7 +22,7 @@ import { sinceOpeningMs, spanMs } from './verdict.js';
 const refusal = 'refused';
 const momentsLimit = 15;
 const contendersLimit = 4;
-/** If a holder stops within this time of the end of its lease, the diagram shows both as one event. */
+/** The diagram merges the events "holder stops" and "lease ends" if they are less than this time apart. */
 const sameTimeNs = 10_000;
 
 const operationWords: Readonly<Record<number, { readonly text: string; readonly answer: string }>> = {
@@ -105,10 +103,7 @@ export function diagramOf(
   };
 }
 
-/**
- * If a contender already has the lock at the start of the diagram, moves the start back to the time at which the
- * contender got the lock.
- */
+/** Extends the diagram into the past, so that it shows when the initial holders got the lock. */
 function withEntries(story: DiagramSource, scene: DiagramSpan): DiagramSpan {
   const entriesNs = story
     .sections({ ...scene, toNs: scene.fromNs })
@@ -127,7 +122,7 @@ function momentsOf(story: DiagramSource, context: CheckContext, scene: DiagramSp
   return moments.sort((a, b) => a.atNs - b.atNs);
 }
 
-/** Filters that select the events to drop from a diagram that is too long, the least important events first. */
+/** Decides which events to drop if a diagram is too long. Events that match an earlier filter are dropped first. */
 const importance: readonly ((moment: DiagramMoment) => boolean)[] = [
   ({ event, answers }) => event === 'step' && answers === undefined,
   ({ event }) => event === 'step',
@@ -162,7 +157,7 @@ function holderMoments(story: DiagramSource, scene: DiagramSpan): DiagramMoment[
     const moment = (atNs: number, event: Moment['event'], text = ''): DiagramMoment[] =>
       atNs < scene.fromNs || atNs > scene.toNs ? [] : [{ atNs, event, contender, text }];
     const endNs = releasedNs(section);
-    // A late release is also shown if its reply arrives shortly (`answerNs`) after the end of the diagram.
+    // The tolerance `answerNs` includes a release whose reply arrives just after the end of the diagram.
     const isReleasedLate = endNs > validUntilNs && endNs - leaveNs > lateReleaseNs && endNs <= scene.toNs + answerNs;
     const leavesWithLease = Math.abs(leaveNs - validUntilNs) < sameTimeNs;
     return [

@@ -14,8 +14,8 @@ export interface Gap extends Span {
 }
 
 /**
- * A period in which a lock was free. Its waiting clients are added afterwards, because a wait is recorded only when it
- * ends.
+ * A period in which a lock was free. `waitedSinceNs` and `waiting` are filled in later, because the wait of a client is
+ * recorded only after that wait has ended.
  */
 interface FreeTime extends Gap {
   /** Time at which the first of the waiting contenders began to wait. Infinity if no waiting contender is known yet. */
@@ -37,11 +37,11 @@ export interface GapOptions {
 }
 
 /**
- * Maximum number of idle periods of locks to keep in memory. Above this limit, the oldest period is evaluated early,
- * and some of its waiting clients may be missed.
+ * Limits the memory for `FreeTime` objects. Above this number, the oldest one is evaluated early, so its count of
+ * waiting clients may be too low.
  */
 const freeTimesLimit = 2 ** 18;
-/** Maximum difference between the recorded end of a wait and the recorded time of the grant that ended this wait. */
+/** A successful wait ends when the lock is granted. The two recorded times may differ by at most this tolerance. */
 const entryNs = 1e6;
 
 export class GapFinder {
@@ -49,8 +49,8 @@ export class GapFinder {
   readonly ofKey = new Map<number, KeyGaps>();
   readonly #heldUntilNs: Float64Array;
   /**
-   * For each lock, the waits that failed or needed several attempts. A wait that succeeded at its first attempt is part
-   * of the grant's record instead.
+   * Maps each lock to the waiting times of requests that failed or needed retries. For all other requests, the waiting
+   * time is stored with the grant.
    */
   readonly #waits = new Map<number, Span[]>();
   /**
@@ -145,14 +145,11 @@ export class GapFinder {
   }
 }
 
-/**
- * Minimum length of a gap, which is a period in which a lock was free although contenders waited. Shorter gaps are
- * normal on a busy machine.
- */
+/** A lock must be free for at least this time to count as a gap. Shorter periods are normal on a busy machine. */
 const leastGapMs = 250;
 /**
- * Minimum wait, as a share of the lease, that counts as waiting for a whole lease. Such a wait suggests that the lock
- * expired instead of being released.
+ * A wait of at least 90 % of the TTL counts as a wait for a whole lease. Such a wait suggests that nobody released the
+ * lock, and that it expired.
  */
 const leaseShare = 0.9;
 
@@ -207,8 +204,8 @@ function append<T>(lists: Map<number, T[]>, key: number, item: T): void {
 }
 
 /**
- * Returns the time at which a holder stopped using the lock. For a crashed holder, this is the end of its lease. If
- * that lease never expires, returns the time of the grant, so that the blocked lock counts as unused.
+ * Returns the time at which a holder stopped using the lock. For a crashed holder, returns the end of the lease. If a
+ * crashed holder's lock never expires, returns the time of the grant: the lock is blocked but unused from then on.
  */
 function heldUntilNs(rows: GrantRows, row: number): number {
   const validUntilNs = rows.validUntilNs[row];

@@ -23,7 +23,7 @@ export interface Overlap {
   readonly inside: HoldingPeriod;
 }
 
-/** A lease during which the lock was also granted to other clients. The field `entered` counts those other grants. */
+/** A violation in which other clients got the lock during a valid lease. `entered` counts their grants. */
 export interface BrokenLease extends Overlap {
   entered: number;
 }
@@ -32,26 +32,22 @@ export interface BrokenLease extends Overlap {
 const keptLimit = 16;
 
 export class OverlapSweep {
-  /**
-   * Number of leases during which the lock was also granted to another contender. If this happened several times during
-   * the same lease, the lease is counted once.
-   */
+  /** Number of leases during which another client also got the lock. Each lease counts at most once. */
   brokenLeases = 0;
-  /**
-   * Number of times that a contender got the lock while an earlier holder was still working, although the lease of this
-   * holder had ended.
-   */
+  /** Counts how often a client got the lock while the previous holder was still working with an expired lease. */
   overstays = 0;
   readonly broken: BrokenLease[] = [];
   readonly overstayed: Overlap[] = [];
   /**
-   * Two holders for each lock: the one that holds it longest with a valid lease, and the one that stops using it last.
-   * Each holder is stored as four numbers, at the offsets in the constant `at`.
+   * Stores two holders for each lock:
+   * - the holder whose valid use of the lock ends last
+   * - the holder that stops working last, even if its lease has expired
+   * Each holder takes four numbers. The constant `at` has their offsets.
    */
   readonly #inside: Float64Array;
   /**
-   * The locks whose current lease has already been counted as violated, with the example for the report. The example is
-   * null if the report already has enough examples.
+   * Contains the locks whose current lease was already counted as violated. The value is the example for the report, or
+   * null if the report has enough examples.
    */
   readonly #brokenOf = new Map<number, BrokenLease | null>();
 

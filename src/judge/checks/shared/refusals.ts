@@ -7,7 +7,7 @@ import { resourceOps, type ResourceRows } from '../../../contract/index.js';
 /** A storage operation that was refused, and the operation that caused the refusal. Both are row indices. */
 export interface Refusal {
   readonly refused: number;
-  /** Row index of the first operation with a newer fencing token than the refused one. */
+  /** Row index of the earlier operation whose fencing token was newer than that of the refused operation. */
   readonly newer: number;
 }
 
@@ -22,8 +22,8 @@ export function findRefusal(rows: ResourceRows): Refusal | null {
 }
 
 /**
- * Returns the row of an operation that preceded the refused one and had a newer fencing token. Prefers a write, because
- * some storage ignores the tokens of reads.
+ * Finds the cause of a refusal: an earlier operation with a newer fencing token. Returns its row index. Prefers writes
+ * to reads, because the storage may ignore the tokens of reads.
  */
 function newerOperation({ op, key, fence }: ResourceRows, refused: number): number | null {
   const firstOf = (wanted: number): number =>

@@ -72,9 +72,8 @@ function findRepeated(rows: ResourceRows): WritesSeen {
 }
 
 /**
- * Returns how often the protected data was damaged: the number of lost updates, or of values written twice. After a
- * stale write, later holders repeat values too. Those repeats are not counted, because the later holders behaved
- * correctly.
+ * Counts the lost updates, or the values that were written twice. One stale write can set a counter back, so that later
+ * holders repeat many values. Only the stale write counts, because the later holders behaved correctly.
  */
 export function countHarm(resource: ResourceHistory | null): number {
   if (resource === null) return 0;
@@ -135,8 +134,8 @@ interface GrantOf {
 }
 
 /**
- * Finds the period in which the lock was held for each of the given storage operations. An operation records only that
- * it belongs to its client's nth grant, so this class counts the grants of each client.
+ * Maps storage operations to the periods in which their clients held the lock. An operation records only a sequence
+ * number, such as "this client's third grant". This class counts each client's grants to find the right one.
  */
 export class SectionFinder {
   readonly found: HoldingPeriod[] = [];
@@ -165,8 +164,8 @@ export class EntryCounts {
   readonly #counts = new Uint32Array(2 ** 16);
 
   /**
-   * Returns the number of the grant: 0 for the first grant of a contender, 1 for its second grant, and so on. Returns
-   * -1 if the attempt to get the lock had no answer.
+   * Returns the sequence number of a grant. Each client's grants are numbered from 0. Returns -1 if the servers did not
+   * answer the request for the lock.
    */
   next({ flags, contender }: GrantRows, row: number): number {
     if ((flags[row] & rowFlags.unknown) !== 0) return -1;
@@ -177,8 +176,7 @@ export class EntryCounts {
 }
 
 /**
- * Creates a diagram of two conflicting storage operations. It starts when the first of the two clients requests the
- * lock.
+ * Creates a diagram of two conflicting storage operations. The diagram starts at the earlier client's lock request.
  * @param entries The periods in which the two clients held the lock, if known.
  * @param isShort If true, omits the clients' other operations and the commands to the lock servers.
  */

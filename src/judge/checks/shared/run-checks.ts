@@ -62,8 +62,10 @@ export function judgeHistory(
 }
 
 /**
- * Marks failed checks as harmless if a unique key in the storage prevented all duplicate work. This applies to late
- * storage operations, and to overlapping clients if the design does not guarantee mutual exclusion.
+ * Marks failed checks as harmless if a unique key in the storage prevented all duplicate work. Two kinds of failure can
+ * be harmless:
+ * - A previous holder accessed the storage too late.
+ * - Two clients worked at the same time, and the lock does not guarantee mutual exclusion.
  */
 function markHarmless(
   results: readonly CheckResult[],
@@ -77,8 +79,8 @@ function markHarmless(
 }
 
 /**
- * Changes failed checks to 'undecided' if the cause may be external, such as a suspended machine or another user of the
- * servers. The run then counts as invalid.
+ * Changes failed checks to 'undecided' if the failure may have an external cause. For example, the machine was
+ * suspended, or someone else used the servers. The run then counts as invalid.
  */
 function excuseViolations(results: readonly CheckResult[], { disturbances, doubts, standstillMs }: History): Verdict[] {
   const [incident] = [...disturbances, ...[standstillEvidence(standstillMs) ?? []].flat(), ...doubts];
@@ -126,7 +128,7 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
       verdicts.filter(({ verdict }) => verdict === kind),
     );
     const sum = (of: 'violations' | 'samples'): number => verdicts.reduce((total, one) => total + one[of], 0);
-    // Passed checks can have evidence, too, such as a write that the storage refused.
+    // If all checks passed, prefers a result with details for the report, such as a write that the storage refused.
     const shown =
       worst.find(isViolation) ?? worst[0] ?? verdicts.find(({ evidence }) => evidence.length > 0) ?? verdicts[0];
     return { ...shown, violations: sum('violations'), samples: sum('samples') };
@@ -135,10 +137,7 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
 
 /** Checks of the measurement itself. If one of them does not pass, the results of the run cannot be trusted. */
 const validity = new Set(['assumptions', 'accounting']);
-/**
- * Checks whose failure counts as a violation for every lock. Other checks count only if the lock design guarantees the
- * checked property.
- */
+/** Every lock must pass these checks. The other checks apply only to locks that guarantee the checked property. */
 const alwaysJudged = new Set([
   'mutual-exclusion',
   'mutual-exclusion-recheck',
@@ -200,8 +199,10 @@ export function violationsOf({ verdicts }: Pick<RunResult, 'verdicts'>): number 
 }
 
 /**
- * Returns the number of violations. If there are none, but a check was undecided or a fault had no effect, returns
- * 'undecided'. Returns null if mutual exclusion was not checked.
+ * Returns one of:
+ * - the number of violations
+ * - 'undecided' if no violation was found, but the test was inconclusive
+ * - null if mutual exclusion was not checked
  */
 export function violationsOrUndecided(run: Pick<RunResult, 'verdicts' | 'faults'>): number | 'undecided' | null {
   const exclusion = run.verdicts.filter(isExclusion);
@@ -215,8 +216,8 @@ export function violationsOrUndecided(run: Pick<RunResult, 'verdicts' | 'faults'
 }
 
 /**
- * Returns whether two contenders had the lock at the same time, as a text for the report. Returns null if this was not
- * checked.
+ * Returns the report's answer to the question "Did two clients hold the lock at the same time?" Returns null if this
+ * was not checked.
  */
 export function heldTwice({
   verdicts,
@@ -229,7 +230,7 @@ export function heldTwice({
   const isOpen =
     exclusion.some(({ verdict }) => verdict === 'undecided') ||
     faults.some((one) => !one.effective) ||
-    // A control run without a lock showed no overlap either, so this run could not have detected one.
+    // Even the control run without a lock had no violations, so these settings cannot detect a broken lock.
     detectionPower?.violationsPer1000 === 0;
   return isOpen ? 'not decided' : 'never';
 }
