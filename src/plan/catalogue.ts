@@ -27,7 +27,7 @@ interface OwnFile extends Pick<StrategyPlan, 'revision'> {
 
 export interface Catalogue {
   readonly strategies: readonly LockStrategy[];
-  /** Locks from the user's own files, by path. The key also has the git revision, if the user has named one. */
+  /** The user's own locks, by file path and optional git revision, such as `./lock.mjs@git=main`. */
   readonly files: ReadonlyMap<string, OwnFile>;
   readonly workloads: readonly Workload[];
   readonly shapes: readonly LoadShape[];
@@ -39,8 +39,8 @@ export async function openCatalogue(raw: RawOptions = {}): Promise<Catalogue> {
 }
 
 /**
- * Loads only the plug-ins and files that the options name. If a name is unknown, loads all plug-ins of that kind, so
- * that the error message can suggest a similar name.
+ * Loads only the plug-ins and files that appear in the options. For an unknown name, it loads all plug-ins of that
+ * kind, so that the error message can suggest a similar name.
  */
 export async function catalogueFor(raw: RawOptions): Promise<Catalogue> {
   const own = parseOptions(raw);
@@ -85,8 +85,8 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
   const { env = [], backend } = given;
   if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
   const { lookAtLock } = await import('../judge/own-lock/first-look.js');
-  // Tries the lock with one kind of server address after the other. A Redis client, for example, would not connect to
-  // the address of a PostgreSQL server.
+  // Detects the lock's protocol by trying each likely server type. Each try passes the lock a URL of that type, because
+  // a Redis client would not connect to a PostgreSQL URL.
   for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {
     const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
     const { speaks } = await lookAtLock({ label: own.strategy.name, file: own.file, env, backend: guess, topology });

@@ -17,7 +17,7 @@ export function fieldsOf(section: ConfigSection): Readonly<Record<string, Option
   return Object.fromEntries(Object.entries(optionsOf(section)).filter(([, option]) => option.isInConfigFile !== false));
 }
 
-/** Returns whether the configuration file may give an option a list of values. The benchmark runs once per value. */
+/** Returns whether an option accepts a list of values in the configuration file. The benchmark runs once per value. */
 export function canVary(section: ConfigSection, { severalValues }: Option): boolean {
   return section === 'run' && severalValues !== undefined;
 }

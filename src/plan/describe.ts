@@ -31,7 +31,7 @@ export function describePlan(plan: Plan): string[] {
   ];
 }
 
-/** Returns a line with the TTL that the test of late releases uses instead of `--ttl`. Empty without such a test. */
+/** Describes the test in which clients release the lock too late, including its TTL. Empty if the test does not run. */
 function lateLines({ measurements, strategies }: Plan): string[] {
   const ttlMs = measurements.find(({ name }) => name === 'late')?.settings.ttlMs;
   if (ttlMs === undefined) return [];
@@ -43,7 +43,7 @@ function lateLines({ measurements, strategies }: Plan): string[] {
   ];
 }
 
-/** Returns a sentence that says for how long `--threshold` is measured. Empty if it applies to the whole run. */
+/** Returns a sentence that says how long the thresholds are measured. Empty if they apply to the whole run. */
 function hotText({ measurements }: Plan): string {
   const hot = measurements.find(({ name }) => name === 'hot');
   return hot === undefined
@@ -52,8 +52,8 @@ function hotText({ measurements }: Plan): string {
 }
 
 /**
- * Returns text such as `8 clients in 4 threads use 20 locks (--key-choice uniform)`. Leaves out the locks if the run
- * has several measurements, because each one has its own number of locks.
+ * Returns text such as `8 clients in 4 threads use 20 locks (--key-choice uniform)`. Omits the number of locks if the
+ * run has several measurements, because that number varies between them.
  */
 function clientsText({ workers, machines = 1, contenders, isolate, measurements, keys, keyChoice }: Plan): string {
   const clients = workers * contenders;

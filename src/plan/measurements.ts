@@ -1,7 +1,9 @@
 /**
- * Decides what a benchmark measures, and for how long. By default, it measures three cases: no contention, all clients
- * on one lock, and clients that release too late. With options such as --keys or --fault, it measures only the case
- * that the options describe.
+ * Decides what a benchmark measures, and for how long. By default, it measures three cases:
+ * - no contention
+ * - all clients compete for one lock
+ * - clients release the lock after it has expired
+ * Options such as --keys or --fault replace these cases with a single measurement.
  */
 import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs } from './threshold-time.js';
@@ -10,31 +12,30 @@ type Given = Omit<Plan, 'measurements' | 'generations'>;
 type Measured = Pick<Plan, 'measurements' | 'generations'>;
 
 /**
- * Number of times that the workers are restarted and measured to compare locks. Five would be too few, because one of
- * two equally fast locks would win all five comparisons in 1 of 16 runs.
+ * A comparison of locks is repeated this many times, each time with new workers. Five repetitions are too few: with two
+ * equally fast locks, the chance that the same lock wins all five is 1 in 16.
  */
 const neededGenerations = 6;
 /**
- * Share of `--duration` for each measurement: no contention (`free`), all clients on one lock (`hot`), and late
- * releases (`late`). With `--threshold`, `hot` takes the whole `--duration`.
+ * Share of `--duration` for each measurement:
+ * - free: no contention
+ * - hot: all clients compete for one lock. With `--threshold`, it gets the whole duration
+ * - late: clients release the lock after it has expired
  */
 const shares = { free: 0.3, hot: 0.5, late: 0.2 };
 /**
- * Share of `--duration` that is measured if several locks take turns. Starting and stopping the workers takes the rest,
- * so the run still lasts about `--duration` per lock.
+ * In a comparison of several locks, only this share of `--duration` is spent on measuring. The rest is reserved for
+ * starting and stopping the workers.
  */
 const shareByTurns = 0.5;
 /**
- * Time in ms for which one lock is measured without contention before it is the next lock's turn. Turns are short, so
- * that a slowdown of the machine affects all locks equally.
+ * Length in ms of one lock's turn in the measurement without contention. The compared locks take short turns, so that a
+ * slowdown of the machine affects all of them equally.
  */
 const freeWindowMs = 125;
-/**
- * Minimum time in ms to measure one lock with contention. In a shorter time, the start and the end would influence the
- * result too much.
- */
+/** Minimum length in ms of a measurement with contention. Start-up and shutdown would distort a shorter one. */
 const minHotWindowMs = 500;
-/** A measurement with contention lasts long enough for at least this many clients to hold the lock in turn. */
+/** A measurement with contention lasts at least this many times the hold time (`--hold`). */
 const minHoldersPerWindow = 5;
 /**
  * Minimum time in ms to measure clients that release their lock too late. A shorter measurement would contain too few
@@ -43,7 +44,7 @@ const minHoldersPerWindow = 5;
 const minLateMs = 1000;
 /** TTL in ms for the test in which clients release too late. A short TTL allows more late releases per second. */
 const shortLateTtlMs = 200;
-/** TTL in ms for the test of late releases if a user's lock takes part. Many such locks need whole seconds. */
+/** TTL in ms for testing late releases with a user's own lock. Such locks often support only whole seconds. */
 const wholeLateTtlMs = 1000;
 /** Minimum length of the test of late releases, in TTLs. One late release takes about 1.5 TTLs. */
 const minLateTtls = 3;
@@ -51,13 +52,13 @@ const lateHoldMs = 50;
 
 export interface MeasurementChoice {
   readonly hasDefaultMeasurements: boolean;
-  /** True if the load is constant, so that several locks can take turns in short measurement intervals. */
+  /** True if the load is constant. Only then can the benchmark alternate between locks at short intervals. */
   readonly isSteady: boolean;
   /** True if the user has set `--duration`. */
   readonly isDurationFixed: boolean;
 }
 
-/** Returns the measurements of a run. They take longer than `plan.durationMs` if a threshold needs more time. */
+/** Returns the measurements of a run. Extends the default duration if a threshold needs more samples. */
 export function chooseMeasurements(
   plan: Given,
   { hasDefaultMeasurements, isSteady, isDurationFixed }: MeasurementChoice,
@@ -84,8 +85,8 @@ function chosenMeasurement(plan: Given, isSteady: boolean): Measured {
 }
 
 /**
- * Returns the default measurements: no contention, all clients on one lock, and (in longer runs) late releases.
- * @param thresholdMs Total time to measure all clients on one lock for `--threshold`. Null without thresholds
+ * Returns the default measurements: without contention and with contention. Longer runs also test late releases.
+ * @param thresholdMs Duration of the measurement with contention if `--threshold` is set. Otherwise null
  */
 function defaultMeasurements(
   { durationMs, strategies, workers, contenders, holdMs }: Given,
@@ -97,7 +98,7 @@ function defaultMeasurements(
   const maxWindows = Math.floor((thresholdMs ?? durationMs * shares.hot) / leastHotWindowMs);
   const generations = Math.max(1, Math.min(maxGenerations, maxWindows));
   const measuredMs = generations === neededGenerations ? durationMs * shareByTurns : durationMs;
-  // Unless the user has set --duration, the measurement is extended until several clients can hold the lock in turn.
+  // Makes the measurement long enough for several lock holders, unless the user's --duration is too short for that.
   const leastHotMs = maxWindows === 0 && isDurationFixed ? 0 : generations * leastHotWindowMs;
   const hotMs = thresholdMs ?? Math.max(measuredMs * shares.hot, leastHotMs);
   const freeMs = (measuredMs * shares.free) / generations;

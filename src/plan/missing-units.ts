@@ -9,10 +9,10 @@ export const minMsWithoutUnit = 100;
 
 const numberPattern = /^(\d+(\.\d+)?|\.\d+)$/;
 
-/** The expected format of a list of durations, as an error message states it. */
+/** Part of the error message for a list of durations in which some units are missing. */
 export const mixedUnits = 'a unit after each value, because a comma separates several values';
 
-/** Returns whether only some durations have a unit, as in `1,5s`, which probably means 1.5 s and not 1 ms and 5 s. */
+/** Returns whether only some durations in a list have a unit. This is often a typo, such as `1,5s` for `1.5s`. */
 export function hasMixedUnits(texts: readonly string[]): boolean {
   // A 0 needs no unit, except in `0,5s`, which probably means 0.5 s.
   const isDecimal =
@@ -21,7 +21,7 @@ export function hasMixedUnits(texts: readonly string[]): boolean {
   return numbers.length > 0 && texts.some((text) => !numbers.includes(text) && parseDurationMs(text) !== null);
 }
 
-/** Returns a hint for each option with a short duration without a unit, such as `--ttl 2`. */
+/** Returns a hint for each duration that probably lacks its unit, such as `--ttl 2`. */
 export function missingUnits(raw: RawOptions): string[] {
   return Object.entries(raw).flatMap(([name, value]) => {
     const text = String(value).trim();

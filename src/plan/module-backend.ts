@@ -7,12 +7,12 @@ import { isPath, parseStrategies } from './strategy-text.js';
 import { backendNames, backendOfVariables, backends } from '../backends/registry.js';
 
 /**
- * Returns the kind of server for a user's lock, such as Redis or PostgreSQL. Default: Redis
- * @param spoken The kind of server whose protocol the lock was seen to use. Null if unknown
+ * Returns the server type for a user's lock, such as Redis or PostgreSQL. Default: Redis
+ * @param spoken The server type that was detected from the lock's network traffic. Null if unknown
  */
 export function backendOfModule(given: GivenOptions, spoken: BackendName | null = null): BackendName {
   const [addressed, ...more] = backendNames.filter((name) => Boolean(given[name]));
-  // An option such as --postgres is a hint only if no built-in lock takes part, because it could be meant for that.
+  // If the run also has built-in locks, an option such as --postgres says nothing about the user's lock.
   const isAlone = parseStrategies(given.strategy ?? []).every(({ name }) => isPath(name));
   const named = isAlone && more.length === 0 ? addressed : undefined;
   return given.backend ?? spoken ?? backendOfVariables(given.env ?? []) ?? named ?? 'redis';

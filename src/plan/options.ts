@@ -20,7 +20,7 @@ interface TextFieldOf<Kind> {
 
 /** An option that can be repeated. Its value is a list. */
 export interface TextsField extends TextFieldOf<'texts'> {
-  /** Separator between several values in one text. Default: one text is one value */
+  /** Splits one argument into several values. Default: the argument is not split */
   readonly separator?: RegExp;
 }
 
@@ -44,9 +44,9 @@ export type Command =
   | 'doctor';
 
 type Entry = (OptionField | TextField) & {
-  /** Text that the help shows as the default. Default: the default value, or `none` if that is empty */
+  /** Replaces the default value in the help text. Without it, the help shows the value, or `none` for an empty one. */
   readonly defaultText?: string;
-  /** Commands that accept this option. Default: only `run`, which is `lockbench` without a command */
+  /** Commands that accept this option. Default: only the main command, `run` */
   readonly commands?: readonly Command[];
   /** Overrides the help text or the default of this option for single commands. */
   readonly byCommand?: Readonly<
@@ -55,13 +55,13 @@ type Entry = (OptionField | TextField) & {
   /** Reasons why some commands cannot use this option, for the error message. */
   readonly whyNot?: Readonly<Partial<Record<Command, string>>>;
   /**
-   * True if commands that measure nothing, such as `list`, reject this option. By default they ignore benchmark
-   * options, because a script may pass the same options to several commands.
+   * Commands such as `list` normally ignore benchmark options, so that scripts can pass the same options to every
+   * command. If true, these commands reject this option instead.
    */
   readonly isNeverIgnored?: boolean;
   /**
-   * How the user lists several values to benchmark each of them: with commas (`--ttl 200ms,2s`), or by repeating the
-   * option. Missing if the option takes only one value, such as `--seed`.
+   * The syntax for benchmarking several values of this option: separated by commas (`--ttl 200ms,2s`), or by repeating
+   * the option. Missing if the option takes only one value.
    */
   readonly severalValues?: 'commas' | 'repeated';
   /** Regular expression for the strings that a numeric option also accepts, such as `max` for `--rate`. */
@@ -129,7 +129,7 @@ const table = {
     env: {
       kind: 'texts',
       default: '',
-      // Does not split at a comma without a name on both sides, so that an empty name is reported.
+      // Splits only at commas between two names. A stray comma stays in the name and causes an error later.
       separator: /(?<=\w\s*),(?=\s*\w)/,
       help: 'environment variables from which your own lock reads the addresses of its servers, such as REDIS_URL, REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench sets them to the servers of the run',
       commands: testing,
@@ -448,7 +448,7 @@ const table = {
     fault: {
       kind: 'texts',
       default: '',
-      // A duration can also contain a space, as in `kill@2s+500 ms`.
+      // Splits at spaces, except before a unit, as in `kill@2s+500 ms`.
       separator: /\s+(?!(?:us|ms)\b)(?=[a-z][a-z-])/,
       help: 'fault to cause during the run. Example: cut:2@1s+500ms disconnects one client from 2 servers after 1s, for 500ms. Can be used several times. The command "list faults" shows all faults',
       commands: ['run', 'simulate'],

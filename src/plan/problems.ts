@@ -9,8 +9,8 @@ const decimalComma = /(?:(?:^|[@+])\d+,\d+ ?[a-zµμ]+|[<>=] ?\d+,\d+.*)$/;
 export class Problems {
   readonly #list: string[] = [];
   /**
-   * The invalid values that the user typed, by option name. Validation continues with the defaults, but error messages
-   * must show what was typed.
+   * The user's invalid values, by option name. They are kept for error messages, because validation replaces them with
+   * defaults.
    */
   readonly #replaced = new Map<string, string>();
 

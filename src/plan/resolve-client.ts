@@ -17,9 +17,9 @@ export function clientsOf({
 }
 
 /**
- * Returns the Redis client library for a lock, or the reason why the lock cannot use the requested one.
- * @param requested The client that the user chose. Null for the lock's preferred client
- * @param isOwn True if the user chose the client only for this lock, as in `redlock@client=ioredis`
+ * Chooses the Redis client library for a lock. Returns a reason if the lock cannot use the requested library.
+ * @param requested The user's choice. Null selects the lock's preferred library
+ * @param isOwn True if the choice applies only to this lock, as in `redlock@client=ioredis`
  */
 export function clientFor(
   strategy: Pick<LockStrategy, 'name' | 'backend' | 'library' | 'clients'>,

@@ -1,6 +1,4 @@
-/**
- * Parses the option `--fault`, such as `kill@2s`, and checks that the fault is possible with the servers of every lock.
- */
+/** Parses the option `--fault`, such as `kill@2s`. Checks that each lock's servers support the fault. */
 import {
   faultEvents,
   type Fault,
@@ -76,7 +74,7 @@ export const clusterConnects =
   'clients of a Redis Cluster connect to its servers directly, so lockbench cannot disturb these connections';
 
 interface FaultedPlan extends Pick<Plan, 'strategies' | 'persistence' | 'workers' | 'resource' | 'durationMs'> {
-  /** The user's options that select external servers or containers, such as `--redis`. Some faults cannot use those. */
+  /** Options such as `--redis`, which select external servers or containers. Some faults do not work on these. */
   readonly namedServers: readonly string[];
 }
 

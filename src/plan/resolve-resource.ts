@@ -1,6 +1,6 @@
 /**
- * Decides where the data that the lock protects is stored: in shared memory, which is fast, or in a separate process,
- * which also records the order of operations.
+ * Decides where the test data is stored: in shared memory or in a separate process. Shared memory is faster, but only
+ * the process records the order of reads and writes.
  */
 import type { Isolate, ResourcePath, StrategyPlan, Workload } from '../contract/index.js';
 import type { Problems } from './problems.js';

@@ -54,7 +54,7 @@ export function resolveStrategies(
   const texts = parseStrategies(given.strategy ?? defaultValues.strategy);
   if (texts.length === 0) problems.add('--strategy', '', 'at least one strategy');
   const plans = texts.flatMap((text) => resolveStrategy(text, given, catalogue, problems) ?? []);
-  // Unused options are reported only if all locks are valid, because an invalid lock might be the one that uses them.
+  // Checks for unused options only if all locks are valid. Otherwise, an option of an invalid lock would look unused.
   if (plans.length === texts.length) checkUse(given, plans, problems);
   checkAddresses(plans, external, problems);
   for (const name of given.env ?? [])
@@ -232,8 +232,8 @@ export function settingsOf(
 }
 
 /**
- * Calls a lock's `judge` function, which returns the lock's guarantees for these options and servers. An error names
- * the lock, because the function may come from a user's file.
+ * Calls `strategy.judge()`, which returns the lock's guarantees for the given options and servers. Adds the lock's name
+ * to errors, because the function may be user code.
  */
 export function callJudge(strategy: StrategyDescription, options: Options, topology: Topology): Judgement {
   const pluginError = (what: string): LockbenchError =>
@@ -284,8 +284,8 @@ function strategyOptions(
 }
 
 /**
- * Returns the server layout of a lock: the requested one if the lock supports it, or else the lock's default. Without
- * `--topology`, `--nodes` above 1 selects `quorum` (independent servers) if the lock supports that.
+ * Returns the requested server topology if the lock supports it, and otherwise the lock's default. Several `--nodes`
+ * without `--topology` count as a request for `quorum` (independent servers).
  */
 function kindOf(
   { topology, topologies = [] }: StrategyDescription,
@@ -299,7 +299,7 @@ function topologyOf(strategy: StrategyDescription, options: GivenOptions): Topol
   const kind = kindOf(strategy, options);
   const { nodes, replicas } = options;
   if (kind === 'redis-cluster') {
-    // If --redis lists only primaries, the run uses no replicas. A single address is a cluster with one shard.
+    // Infers the cluster's size from the addresses in --redis. For example, one address means one primary, no replicas.
     const listed = options.redis?.split(',').length ?? Infinity;
     const primaries = nodes ?? (listed < defaultClusterSize ? 1 : defaultClusterSize);
     const each = replicas ?? (listed === primaries ? 0 : defaultReplicasInRedisCluster);

@@ -28,10 +28,7 @@ import type { RawOptions, RunValues } from './options.js';
 const operationsLimitMs = 600_000;
 /** Additional time in ms at the end of a run with faults, so that their effects are visible. */
 const settlingMs = 1000;
-/**
- * Default warm-up in ms for runs with several measurements. It is short, because it is repeated before each
- * measurement.
- */
+/** Default warm-up in ms if a run has several measurements. It is short, because each measurement repeats it. */
 const shortWarmupMs = 300;
 const usualRampMs = 60_000;
 const maxLatencyMs = 10_000;
@@ -241,12 +238,12 @@ function resolveLatency(text: string, strategies: readonly StrategyPlan[], probl
   return [];
 }
 
-/** Latest start of a fault without `--duration`. Prevents a run of hours after a typo such as `--fault kill@2h`. */
+/** Without `--duration`, a fault must start before this time. Otherwise, a typo such as `kill@2h` would cost hours. */
 const latestDefaultStartMs = 600_000;
 
 /**
- * Returns the length of the measurement if the user did not set `--duration`. After the last fault, it continues for
- * two lease times, so that the effects of the fault are visible.
+ * Returns the default for `--duration`. A run with faults continues for at least two TTLs after the last fault, so that
+ * the fault's effects are visible.
  */
 function defaultDurationMs({ operations, trials, ttl }: GivenOptions, faults: readonly ChosenFault[]): number {
   if (operations !== undefined) return operationsLimitMs;

@@ -1,6 +1,6 @@
 /**
- * Reads the settings of an earlier run from its plan.json, and validates them like command-line options. Files from
- * older versions of lockbench lack some fields, which get their defaults.
+ * Reads the settings of an earlier run from plan.json, and validates them like command-line options. Missing fields get
+ * their defaults, so files from older lockbench versions still work.
  */
 import {
   LockbenchError,
@@ -88,13 +88,13 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
   return deepFreeze(plan);
 }
 
-/** The measurements in a plan.json are accepted if they add up to between 0.25 and 2 times its `durationMs`. */
+/** Allowed range for the total measurement time in a plan.json, as a multiple of the run's duration. */
 const leastShare = 0.25;
 const mostShare = 2;
 
 /**
- * Returns the measurement schedule from a plan.json, because another version of lockbench may have split the duration
- * differently. Falls back to the schedule in `resolved` if the stored one is missing or does not fit the duration.
+ * Returns the measurement schedule from a plan.json, so that a repeated run has the same timing in every lockbench
+ * version. Falls back to `resolved` if the stored schedule is missing, too short or too long.
  */
 function measurementsOf(
   { measurements, generations, durationMs }: Plan,
@@ -119,12 +119,12 @@ export function storedOptions(plan: Plan): RawOptions {
     image: plan.image,
     persistence: plan.servers === 'external' ? undefined : plan.persistence,
     'key-prefix': plan.keyPrefix,
-    // If the original run needed this permission, the user has already given it.
+    // The user already allowed global keys for the original run, if that run needed them.
     'allow-global-keys': true,
     machines: plan.machines,
     workers: plan.workers === undefined ? undefined : plan.workers / (plan.machines ?? 1),
     contenders: plan.contenders,
-    // Setting --keys or --key-choice would replace the default measurements with a single one.
+    // Omits --keys and --key-choice for a default run, because these options disable the default measurements.
     ...(hasDefaultMeasurements(plan) ? {} : { keys: plan.keys, 'key-choice': plan.keyChoice }),
     workload: plan.workload,
     resource: plan.resource === 'none' ? undefined : plan.resource,

@@ -17,15 +17,15 @@ import { callJudge, settingsOf } from './resolve-strategies.js';
 import { argumentsOf, type DescribeAnswer, type DescribeRequest } from './strategy-file.js';
 import { serverUrl } from '../backends/registry.js';
 
-/** Time in ms that a file gets to finish loading after it has tried to connect to a server. */
+/** After the user's file tries to connect to a server, its import must finish within this time. */
 const connectWaitMs = 1000;
 
 /**
- * Imports a user's lock file while its network connections are blocked, because no test server is running yet. A file
- * that waits for a connection during import is treated as a plain lock file that brings its own client.
+ * Imports a user's lock file with network access blocked, because no test server is running yet. If the import hangs on
+ * a connection, returns a default description of the lock.
  */
 async function loadUnconnected(file: string, given: GivenOptions): Promise<LockStrategy> {
-  // Starts a placeholder server, because the connections of a native add-on cannot be blocked.
+  // Native add-ons can connect despite the network block, so give them a dummy server.
   const url = serverUrl(await startStandInServer(), backendOfModule(given));
   Object.assign(process.env, serverVariables(given.env ?? [], { kind: 'single' }, [url]));
   return new Promise((resolve, reject) => {
@@ -38,7 +38,7 @@ async function loadUnconnected(file: string, given: GivenOptions): Promise<LockS
       return false;
     });
     watchUnseenCode(() => void (hasUnseenCode = true));
-    // A connection error during the import is expected. The client's timeout can be shorter than `connectWaitMs`.
+    // Tolerates errors from the blocked network. The user's client may time out before `connectWaitMs` has passed.
     loadPluginFile<LockStrategy>('strategy', file).then(resolve, (error: Error) =>
       (isWaiting && /timed? ?out/i.test(String(error.cause))) || (hasUnseenCode && /connect/i.test(String(error.cause)))
         ? giveUp()
@@ -51,7 +51,7 @@ async function describe({ path, file, texts, given }: DescribeRequest): Promise<
   const strategy = checkStrategy(path, await loadUnconnected(file, given));
   const { judge: _, open: __, scripts: ___, ...facts } = strategy;
   const judgements = texts.flatMap((text) => {
-    // Pass a new list of problems and ignore it, because `resolvePlan` reports wrong settings later.
+    // Ignores invalid settings here, because `resolvePlan` reports them later.
     const { options, topology } = settingsOf(text, given, strategy, new Problems());
     return options === null
       ? []

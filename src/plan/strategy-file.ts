@@ -24,7 +24,7 @@ export interface DescribeRequest {
 export interface DescribeAnswer {
   readonly kind: 'described';
   readonly facts: Omit<StrategyDescription, 'judge'>;
-  /** Precomputed results of the lock's `judge` function. `of` contains the arguments of each call as JSON. */
+  /** Cached results of the lock's `judge()` function. The field `of` is the cache key: the arguments as JSON. */
   readonly judged: readonly { readonly of: string; readonly judgement: Judgement }[];
 }
 

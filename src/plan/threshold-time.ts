@@ -2,10 +2,7 @@
 import type { Plan, ThresholdPlan } from '../contract/index.js';
 import { neededSamples } from '../measure/metrics/metrics.js';
 
-/**
- * Estimated time in ms that a contended lock needs to pass from one holder to the next. Most locks are faster, so the
- * estimate also covers slow machines.
- */
+/** Estimated time in ms to pass a lock from one holder to the next. The value is high, to allow for slow machines. */
 const handoffMs = 18;
 /**
  * Upper limit for the estimated duration, so that nobody starts a run of hours by mistake. `--duration` can exceed it.
@@ -28,6 +25,6 @@ function sampleMs({ metric }: ThresholdPlan, plan: Load): number {
   const lockMs = (holdMs + handoffMs + 2 * Math.max(0, ...latencyMs)) / Math.min(keys, workers * contenders);
   const cycleMs = rateHz === null ? lockMs : 1000 / rateHz;
   if (!metric.startsWith('extend.') || extendEveryMs === null) return cycleMs;
-  // A lease that is released before its first extension gives no samples, so a longer run would not help.
+  // A short hold time means that leases are never extended. Return 0, because a longer run would add no samples.
   return holdMs < extendEveryMs ? 0 : cycleMs / Math.floor(holdMs / extendEveryMs);
 }

@@ -1,7 +1,4 @@
-/**
- * Prints JSON for the GitHub Action github-action-benchmark, which draws charts. Contains the values for which bigger
- * is better.
- */
+/** Prints the "bigger is better" metrics as JSON for github-action-benchmark, a GitHub Action that draws charts. */
 import { chartJson } from './github-action-benchmark.js';
 import type { Reporter } from './shared/page.js';
 

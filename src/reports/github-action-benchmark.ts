@@ -1,7 +1,4 @@
-/**
- * Prints JSON for the GitHub Action github-action-benchmark, which draws charts. Contains the values for which smaller
- * is better.
- */
+/** Prints the "smaller is better" metrics as JSON for github-action-benchmark, a GitHub Action that draws charts. */
 import type { Reporter, ChartPoint } from './shared/page.js';
 
 export default {
@@ -11,8 +8,8 @@ export default {
 } satisfies Reporter;
 
 /**
- * Returns JSON for the GitHub Action github-action-benchmark. Contains only the values for which `direction` (smaller
- * or bigger) is better.
+ * Returns JSON for github-action-benchmark.
+ * @param direction Selects either the "smaller is better" or the "bigger is better" metrics
  */
 export function chartJson(points: readonly ChartPoint[], direction: ChartPoint['better']): string {
   const entries = points

@@ -1,6 +1,6 @@
 /**
- * Prints latency percentiles in us, in the text format of HdrHistogram. Each section contains one latency of one lock.
- * Chart tools read only one section at a time.
+ * Prints latency percentiles in microseconds, in HdrHistogram's text format. The output has one section per lock and
+ * latency metric. Chart tools can read only one section at a time.
  */
 import { percentileDistribution, tagOf, taggedHistograms } from '../measure/record/hdr-text.js';
 import type { Reporter } from './shared/page.js';

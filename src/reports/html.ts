@@ -127,7 +127,7 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
   );
 }
 
-/** Draws the timelines of runs without faults or outages. They look alike, so all but the first are collapsed. */
+/** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
 function calmCharts({ overTime = [] }: Page, labels: readonly string[]): readonly Part[] {
   const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
   if (more.length === 0) return [first ?? nothing];
@@ -144,7 +144,7 @@ function chartsOf({ histograms, shares = [], trends = [] }: Page, labels: readon
   if (trends.length > 0) {
     const drawn = (of: readonly Trend[], suffix: (others: string) => string): readonly Part[] =>
       of.map((trend) => section(`${trend.title}${suffix(trend.others)}`, trendChart(trend), trend.hint));
-    // Shows the first chart with each title, and collapses the rest.
+    // If several charts have the same title, only the first one is expanded.
     const first = trends.filter(({ title }, at) => trends.findIndex((one) => one.title === title) === at);
     const more = trends.filter((trend) => !first.includes(trend));
     return [

@@ -7,12 +7,15 @@ import { result } from './benchmark/testing.js';
 
 export const commandMetrics = ['commandsPerGrant', 'roundTripsPerGrant'] as const;
 
-/** Metrics that count events. All other metrics of a working lock are larger than 0 if they were measured. */
+/** Event counters, which may be 0. For a working lock, every other measured metric must be positive. */
 const mayBeZero = /^(violations|starved|unknown|errors|handoffs|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
 const mayBeMissing = /^(trialsViolated|(cost|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
-/** Checks that thresholds and the CSV report agree on each metric. `unmeasured`: metrics that must have no value. */
+/**
+ * Asserts that threshold checks and the CSV report see the same value for each metric.
+ * @param unmeasured Names of the metrics that must be null
+ */
 export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[]): void {
   const { columns, rows } = csvTableOf(result([run]));
   for (const { name, unit, field = name } of metrics) {
@@ -23,7 +26,7 @@ export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[
     if (field !== null) expect(rows[0][columns.indexOf(field)], about).toBe(observed);
     if (unmeasured.includes(name)) expect(observed, about).toBeNull();
     else if (!mayBeMissing.test(name)) expect(observed, about).not.toBeNull();
-    // Without a lock, there is no request that could take time.
+    // The strategy `none` sends no requests, so its latencies may be 0.
     if (!mayBeZero.test(name) && run.design !== 'none') expect(observed, about).not.toBe(0);
   }
   for (const name of commandMetrics.filter((one) => unmeasured.includes(one)))

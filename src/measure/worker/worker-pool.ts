@@ -6,7 +6,7 @@ import { fromErrorData } from '../../contract/errors.js';
 import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
 import type { WorkerHandle, StartedWorker } from './start-workers.js';
 
-/** Timeout for the workers to connect to the servers. A lock from a user's file gets extra time to load. */
+/** Timeout for the workers to connect to the servers. If they load a user's lock file, `loadLimitMs()` is added. */
 const connectLimitMs = 15_000;
 /** Time limit for workers to finish their last operations and to send their reports. */
 const stopLimitMs = 10_000;
@@ -47,10 +47,7 @@ export class WorkerPool {
     this.#workers = tasks.map((task, i) => this.#start(task, startedWorkers[i]));
   }
 
-  /**
-   * Resolves when all workers are connected to the servers. Returns the options of the client library in the first
-   * worker.
-   */
+  /** Waits until all workers are connected to the servers. Returns the first worker's client library options. */
   async ready(): Promise<Readonly<Record<string, unknown>>> {
     const readyLimitMs = connectLimitMs + (this.tasks[0].strategy.file === null ? 0 : loadLimitMs());
     const timeout = backgroundDelay(readyLimitMs).then(() => {
@@ -82,7 +79,7 @@ export class WorkerPool {
     return this.#workers.every((running) => running.finished);
   }
 
-  /** Returns whether the counters in shared memory include everything that the workers did until `atNs`. */
+  /** Returns whether the shared counters of all workers are up to date at the time `atNs`. */
   hasCountersUpTo(atNs: number): boolean {
     return this.#workers.every((running) => running.finished || running.member.countersNs() >= atNs);
   }

@@ -1,6 +1,6 @@
 /**
- * Simulates a queue that delivers each message again and again until it is marked as handled. Without a lock, two
- * clients could handle the same message. The lock protects the number of the last handled message.
+ * Simulates a queue that redelivers each message until a client marks it as handled. Without a lock, two clients could
+ * handle the same message. The lock protects the ID of the last handled message.
  */
 import type { Workload } from '../../contract/index.js';
 

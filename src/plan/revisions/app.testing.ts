@@ -1,4 +1,4 @@
-/** A small app with a git history, as test data. Each change is a commit on a branch of its own, which begins at main. */
+/** Test fixture: a small app in a git repository. Each change is committed on its own branch from main. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -65,7 +65,7 @@ async function copy(folder: string, revision: string, options: CheckoutOptions):
   const current = join(trees.tree, inside.startsWith('..') ? '' : inside);
   mkdirSync(current, { recursive: true });
   symlinkSync(current, join(top, currentName));
-  // Links the user's .env files into the copy, because they configure the machine and do not depend on the revision.
+  // Links the user's .env files into the checkout. They are local settings that apply to every revision.
   for (const name of readdirSync('.').filter((one) => /^\.env(\.|$)/.test(one) && !existsSync(join(current, one))))
     symlinkSync(join(process.cwd(), name), join(current, name));
   const ofLock = relative(root, realPath(folder));

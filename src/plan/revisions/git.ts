@@ -11,7 +11,7 @@ import { LockbenchError } from '../../contract/index.js';
 const limitMs = 300_000;
 
 async function git(folder: string, words: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<string> {
-  // Removes the variables that git sets for a hook, because they point to the user's own index and work tree.
+  // Inside a git hook, these variables point to the user's index and work tree. Do not pass them on.
   const { GIT_INDEX_FILE: _, GIT_DIR: __, GIT_WORK_TREE: ___, ...env } = process.env;
   const options = {
     cwd: folder,
@@ -48,7 +48,7 @@ export async function repositoryOf(path: string): Promise<string> {
   }
 }
 
-/** Returns the commit of a revision. Fetches it if the clone does not have it, as is usual in CI. */
+/** Resolves a git revision to a commit. Fetches the commit if it is missing, which is common in CI. */
 export async function commitOf(root: string, revision: string, onPhase: (text: string) => void): Promise<string> {
   const find = (name: string): Promise<string | null> =>
     ask(root, 'rev-parse', '--verify', '--quiet', '--end-of-options', `${name}^{commit}`);

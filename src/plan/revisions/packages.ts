@@ -1,6 +1,6 @@
 /**
- * Provides the npm packages for the copy of a git revision. Links the packages of the work tree, or chooses an install
- * command if the lockfile differs.
+ * Provides the npm packages for a temporary checkout of a git revision. If the lockfile is unchanged, the checkout
+ * links to the user's installed packages. Otherwise, it needs its own installation.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
@@ -77,8 +77,8 @@ function entriesOf(modules: string): readonly string[] {
 }
 
 /**
- * Links the work tree's npm packages into the copy of a git revision, unless the copy has installed its own. The link
- * for a workspace package of a monorepo points into the copy.
+ * Links the user's installed npm packages into the temporary checkout. Skips folders with their own installation. In a
+ * monorepo, links to workspace packages point to the checkout's version.
  * @param paths All files of the revision
  */
 export function linkPackages({ root, tree }: Trees, paths: readonly string[], installed: Installation | null): void {
@@ -107,7 +107,10 @@ export interface PackageChange {
   readonly candidate: string | null;
 }
 
-/** Returns the npm packages visible from `folder` whose versions differ between the git revision and the work tree. */
+/**
+ * Returns the npm packages whose versions differ between the git revision and the work tree. Looks in the
+ * `node_modules` of `folder` and of its parent folders.
+ */
 export function changedPackages({ root, tree }: Trees, folder: string): readonly PackageChange[] {
   const versionsIn = (top: string): ReadonlyMap<string, string> =>
     new Map(

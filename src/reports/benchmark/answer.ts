@@ -52,7 +52,7 @@ function hasMistake({ lockTest }: RunResult): boolean {
   return lockTest?.findings.some(({ isMistake }) => isMistake) === true;
 }
 
-/** Returns whether a run is invalid only because it missed the requested `--rate`. `diagnosisOf` reports that case. */
+/** Returns whether a run's only problem is that it did not reach the requested `--rate`. */
 function isOnlyTooSlow(run: RunResult): boolean {
   return !rateReached(run) && invalidity(run).length === 1;
 }
@@ -92,7 +92,7 @@ function failureOf(run: RunResult): string[] {
   if (runsWithoutLock(run))
     return [`Without a lock (${strategy}), several clients worked at the same time, as expected.`];
   const [verdict] = mostSerious.flatMap((name) => violated.find(({ check }) => check === name) ?? []);
-  // Skips the entries about untested behaviour, because `lockNotes` reports those.
+  // Leaves out untested behaviour, because the report lists it separately (see `lockNotes`).
   if (verdict?.check === 'real-jobs')
     return verdict.evidence
       .filter(({ kind }) => kind !== 'untested')
@@ -140,14 +140,14 @@ function causeOf(run: RunResult, check: string): string {
 }
 
 function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
-  // Skips runs that ended, for example by Ctrl-C, before their thresholds were measured.
+  // Skips runs that ended too early to measure their thresholds, for example after Ctrl-C.
   const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
   return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met.`];
 }
 
-/** Explains a run in which no client got the lock: quotes the server's error, and hints at an unsupported TTL. */
+/** Explains why no client got the lock. Quotes the server's error, and warns if the TTL may be the cause. */
 function ungrantedAnswer(run: RunResult): readonly string[] {
   const { strategy, grants, ttlMs, lockTest, nodeFailures } = run;
   if (grants > 0 || endedBeforeMetrics(run) || (run.freeKey?.grants ?? 0) > 0) return [];
@@ -171,7 +171,7 @@ function lateAnswer({ strategy, lateHolders }: RunResult): readonly string[] {
   ];
 }
 
-/** The report says that a lock ignores `--retry` if it never retried in at least this many estimated conflicts. */
+/** If a lock never retries in at least this many conflicts (estimated), the report says that it ignores `--retry`. */
 const leastConflicts = 20;
 
 function retryAnswer(run: RunResult): readonly string[] {
@@ -253,8 +253,8 @@ function ratioText({ ratio }: Comparison): string {
 }
 
 /**
- * Returns a sentence that names the locks that were never held by two clients at once. For comparison, it says how
- * often clients overlapped in the control run without a lock.
+ * Returns a sentence that lists the locks that kept mutual exclusion. For comparison, the sentence also gives the
+ * number of violations in a run without a lock.
  */
 function cleanAnswer(runs: readonly RunResult[]): string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));

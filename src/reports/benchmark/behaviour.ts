@@ -15,18 +15,15 @@ import { isUnanswered } from '../../measure/record/counters.js';
  */
 const fairJain = 0.8;
 const jainTitle = "Jain's fairness index";
-/** The report calls a lock unfair if the last holder gets it again in more than half of all cases. */
+/** A lock is reported as unfair if less than this share of acquires passes it to a different client. */
 const handoffShare = 0.5;
-/**
- * If a lock needs at least three times as many commands as without contention, the report says that most commands were
- * retries.
- */
+/** The report blames retries if contention multiplies the commands per acquire by at least this factor. */
 const herdFactor = 3;
 /** The report mentions clients that gave up waiting for the lock if this happened in at least 1 % of all attempts. */
 const refusedShare = 0.01;
-/** The report adds a note if the acquire latency is known for at most this share of the granted locks. */
+/** The report adds a note if 1 % or more of the acquires have no latency sample. */
 const knownShare = 0.99;
-/** Descriptions of the error codes that mean that a server did not answer a command. */
+/** Descriptions of unanswered commands, by error code. */
 const silences: Readonly<Record<string, string>> = {
   TIMEOUT: 'without an answer in time',
   DOWN: 'not sent because there was no connection',
@@ -34,12 +31,9 @@ const silences: Readonly<Record<string, string>> = {
 };
 /** The report warns if the lock was free for at least 10 % of the time, although clients were waiting for it. */
 const gapShare = 0.1;
-/**
- * Number of commands that each Redis server receives for one lock without contention: one to acquire it and one to
- * release it.
- */
+/** Commands per Redis server for one uncontended use of a lock: one to acquire it and one to release it. */
 const commandsPerNode = 2;
-/** Number of commands that a cluster receives for one lock without contention. The number of nodes does not matter. */
+/** Commands for one uncontended use of a lock on a cluster, regardless of the number of nodes. */
 const commandsPerCluster = 3;
 
 export function behaviourFindings({ runs }: Result): Finding[] {
@@ -89,9 +83,9 @@ function gapCauses({ grants, tries, errors, commandsPerGrant, topology, nodeFail
         ? '1 client is stuck, because its call to acquire or release the lock never returned'
         : `${formatCount(hung)} clients are stuck, because their calls to acquire or release the lock never returned`,
     ];
-  // Gives no cause if no retries were seen and commands were not counted, because the lock's behaviour is unknown.
+  // Without a command count or recorded retries, the cause is unknown.
   if (tries <= grants && !commandsPerGrant) return [];
-  // Detects retries from the number of commands, because `tries` counts only the attempts that have ended.
+  // A high command count also indicates retries. `tries` can miss them, because it counts only finished attempts.
   const askedAgain = (commandsPerGrant ?? 0) > topology.nodes * 2 * commandsPerNode;
   if (tries <= grants && !askedAgain)
     return ['waiting clients did not retry, and were not notified when the lock became free'];
@@ -157,15 +151,15 @@ function refusals(run: RunResult): Finding[] {
 }
 
 /**
- * Reports servers that did not answer or refused commands. Users might not notice them, because a lock on five servers
- * also works without one of them.
+ * Warns about failed commands and unresponsive servers. Such failures are easy to miss, because a lock on five servers
+ * still works with four.
  */
 function failures(run: RunResult): Finding[] {
   const silent = groupBy(run.nodeFailures.filter(isUnanswered), ({ node }) => `server ${node + 1}`);
   const unanswered = groupBy(silent, ([, of]) =>
     of.map(({ code, count }) => `${formatCount(count)} ${silences[code] ?? code}`).join(', '),
   ).map(([counts, servers]) => `${inWords(servers.map(([server]) => server))} (${counts})`);
-  // Refused writes make the run invalid, so `invalidityFindings` reports them instead.
+  // Skips refused writes, because `invalidityFindings` already reports them.
   const decisive: readonly NodeFailure[] = refusedWrites(run);
   return [
     ...(unanswered.length === 0

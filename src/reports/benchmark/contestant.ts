@@ -7,7 +7,7 @@ import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 
 /**
- * Returns true for the control run (`--strategy none`), which uses no lock. Its violations prove that the checks work.
+ * Returns whether this is the control run, `--strategy none`. It uses no lock, so the checks should find violations.
  */
 export function runsWithoutLock(run: RunResult): boolean {
   return run.topology.kind === 'none' && !run.claims.exclusion;
@@ -78,8 +78,8 @@ export function createFinding(
 }
 
 /**
- * Returns how often clients overlapped in the control run without a lock. This shows how likely the benchmark is to
- * catch a broken lock. Null if there was no control run.
+ * Returns the rate of violations in the control run, which uses no lock. A high rate means that the benchmark would
+ * probably detect a broken lock. Returns null if there was no control run.
  */
 export function detectionPowerOf(runs: readonly RunResult[]): RunResult['detectionPower'] {
   const control = runs.find((run) => runsWithoutLock(run) && run.grants > 0);

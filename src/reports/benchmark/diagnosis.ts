@@ -1,6 +1,6 @@
 /**
- * Explains what limited the throughput of a run, such as an outage or a busy server, and when. Advice about the load
- * belongs in this file, so that two warnings cannot contradict each other.
+ * Explains what limited the throughput of a run, such as an outage or a busy server. Keep all advice about the load in
+ * this file, to avoid contradictory warnings.
  */
 import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
@@ -11,12 +11,12 @@ import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/i
 import { rateHzAt, startMs } from '../shared/timeline.js';
 import { inWords } from '../shared/text.js';
 
-/** With a rising `--rate`, reports the point from which waiting times stay above this multiple of their first value. */
+/** With a rising `--rate`, the report says when waiting times have grown by this factor and stay that high. */
 const growthFactor = 3;
-/** A measurement interval has fallen behind if it reached less than this share of the requested rate. */
+/** A time interval counts as too slow if its throughput is below this share of the requested rate. */
 const keptUpShare = 0.95;
 
-/** Returns sentences about server outages, a missed `--rate`, and the limits that a rising rate has found. */
+/** Describes server outages, and whether the run kept up with a fixed or rising `--rate`. */
 export function diagnosisOf(run: RunResult): readonly string[] {
   const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText(run) : rampTexts(run))];
   return texts.map((text) => `${run.strategy}${text.startsWith('cannot') ? '' : ':'} ${text}.`);
@@ -128,7 +128,8 @@ function rampTexts(run: RunResult): readonly string[] {
   const causes = behind.map(({ limitedBy = 'unknown' }) => limitedBy);
   const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
   const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!);
-  // Names the first requested rate that is clearly above the reached one. Retry delays can make a run lag earlier.
+  // Reports the first requested rate that clearly exceeds the achieved rate. A lag at a lower rate may only be caused
+  // by retry delays.
   const wanted = rate((behind.find(({ wantedHz }) => keptUpShare * wantedHz! > reachedHz) ?? last).wantedHz);
   const result = cause.isOfLock ? `cannot carry ${wanted}` : `the run fell behind at ${wanted}`;
   return [...limits, waiting, `${result}; it reached ${formatNumber(reachedHz)}. ${cause.text}`];

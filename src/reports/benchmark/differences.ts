@@ -1,7 +1,8 @@
 /**
- * Explains differences between the locks of one run. A difference is reported only if one value is at least 1.5 times
- * the other, and repeated measurements do not overlap. Speeds that `src/measure/run/ranking.ts` has already compared
- * are left out.
+ * Explains differences between the locks of one run. Two values count as different if:
+ * - one is at least 1.5 times the other, and
+ * - their ranges over repeated measurements do not overlap.
+ * Skips the speed comparisons that `src/measure/run/ranking.ts` has already made.
  */
 import type { Result, RetryPlan, RunResult } from '../../contract/index.js';
 import { formatFigure, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
@@ -29,8 +30,8 @@ export function differenceFindings({ runs, comparisons }: Result): Finding[] {
 }
 
 /**
- * Returns how a variant of a lock differs from the original, such as `redlock@fanout=sequential compared with redlock
- * in this run: acquire p50 1.20ms instead of 414us`.
+ * Compares a variant of a lock with the original. Example:
+ * `redlock@fanout=sequential compared with redlock in this run: acquire p50 1.20ms instead of 414us`
  */
 function variantText(run: RunResult, base: RunResult, isRanked: boolean): string[] {
   const isRetryOnly = differByRetryOnly(run, base);
@@ -53,10 +54,7 @@ function variantText(run: RunResult, base: RunResult, isRanked: boolean): string
   ];
 }
 
-/**
- * Returns which lock has the lowest median latency, such as `single had the lowest acquire latency in this run (p50
- * 212us); redlock needed 2.10 times as long`.
- */
+/** Returns a sentence that names the lock with the lowest median latency, and says how much slower the others are. */
 function quickestText(heads: readonly RunResult[]): string[] {
   const typicalUs = (run: RunResult): number => valueOf(acquireP50, run) ?? 0;
   const measured = heads.filter((run) => typicalUs(run) > 0);

@@ -12,14 +12,14 @@ const machineBusyLimit = 0.9;
  * The report warns if the event loop of a worker is delayed by 20 ms or more, because this makes all latencies wrong.
  */
 const eventLoopDelayLimitUs = 20_000;
-/** The report warns if operations started late and this delay is more than a quarter of their response time. */
+/** The report warns if late starts of operations cause more than this share of the response time. */
 const sendDelayShare = 0.25;
 
 export function doubtFindings(result: Result): Finding[] {
   const { runs } = result;
-  // Warnings that repeat why a run is invalid are skipped, because `invalidityFindings` reports those reasons.
+  // The reasons why runs are invalid. `invalidityFindings` reports them, so they are not repeated as warnings.
   const known = runs.flatMap((run) => invalidity(run).map(sentence));
-  // Skips runs with a missed or rising `--rate`, because `diagnosisOf` already names their bottleneck.
+  // Skips runs that did not reach their `--rate` or used a rising rate. `diagnosisOf` explains their bottleneck.
   const open = runs.filter((run) => rateReached(run) && run.load.rampToHz === undefined);
   const warnings = result.warnings.filter((text) => !known.some((reason) => text.includes(reason)));
   return [

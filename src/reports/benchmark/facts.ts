@@ -42,9 +42,7 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
   ];
 }
 
-/**
- * Returns a line for each additional test that uses its own TTL instead of `--ttl`, such as the test of late releases.
- */
+/** Returns a line for each test that ignores `--ttl` and uses its own TTL. */
 function otherTtls(runs: readonly RunResult[]): readonly string[] {
   const parts = [
     ['the test with real jobs', ({ lockTest }: RunResult) => lockTest?.ttlMs],
@@ -152,7 +150,7 @@ export function checkFacts({ runs }: Result): readonly Fact[] {
     const titles = { fail: 'FAILED', undecided: 'Checks without a result' } as const;
     const parts = (['fail', 'undecided'] as const).flatMap((kind) => {
       const found = verdicts.filter(({ verdict }) => verdict === kind);
-      // Mutual exclusion is checked twice. If both checks have this result, only the first is listed.
+      // Two checks test mutual exclusion. If both have the same result, list only the first.
       const second = found.filter(isExclusion).at(1);
       const shown = found.filter((verdict) => verdict !== second);
       return shown.length === 0 ? [] : `${titles[kind]}: ${shown.map(checkText).join(', ')}`;
@@ -170,8 +168,8 @@ function checkText(verdict: Verdict): string {
 }
 
 /**
- * Describes runs that start a fixed number of operations per second. The response time begins at the planned start of
- * an operation, even if it started late.
+ * Describes runs with a fixed request rate. Response times are measured from each request's scheduled start, so they
+ * include any delay in sending it.
  */
 export function rateFacts({ runs }: Result): readonly Fact[] {
   return runs

@@ -11,7 +11,7 @@ const events: Readonly<Record<FaultEvent, string>> = {
   'extend-sent': 'when a client has requested a longer lease',
 };
 
-/** The report mentions it if no client got the lock in the last 100 ms of the measurement. */
+/** The report adds a note if no client got the lock in the last 100 ms of the measurement. */
 const gapMs = 100;
 /** The report warns if no client got the lock in the last 500 ms of the measurement. */
 const stuckMs = 500;
@@ -63,7 +63,7 @@ function whenText(fault: FaultRecord, run: RunResult): string {
     : `${began} and ended at ${formatMs(healedMs)}`;
 }
 
-/** Returns text such as "for 2.00s" or "for the moment when a client has got the lock". */
+/** Describes when a fault was scheduled, such as "for 2.00s". */
 function plannedText({ intendedMs, event }: FaultRecord): string {
   if (event === null) return `for ${formatMs(intendedMs)}`;
   return intendedMs === 0
@@ -76,7 +76,7 @@ function afterTexts(fault: FaultRecord, run: RunResult): readonly string[] {
   const wasHealed = healedMs !== null && healedMs < windowMs(run);
   const since = healedMs !== null && healedMs - startedMs! < 1 ? 'the fault' : 'the end of the fault';
   const isStuck = longestGap !== null && longestGap.untilMs === null && longestGap.ms > gapMs;
-  // lockbench can keep a holder inside the lock on purpose. The outage is then counted from the end of that time.
+  // Some faults make a client hold the lock longer. The report then says whether the outage came after that time.
   const isAfterHolder = keptInside !== null && (longestGap?.untilMs ?? Infinity) > keptInside.untilMs;
   return [
     ...(keptInside === null
@@ -174,8 +174,8 @@ function inRounds(found: readonly FaultRecord[], all: Repeated, run: RunResult):
 }
 
 /**
- * Returns when a check failed, in ms since the start of the measurement. For a period in which no client got the lock,
- * `fromMs` and `untilMs` are its start and end. Otherwise they are equal.
+ * Returns the time at which a check failed, in ms since the start of the measurement. For an outage, the result is a
+ * time range. For other failures, `fromMs` equals `untilMs`.
  */
 export function timeOfFailure(
   { verdicts, series }: RunResult,
@@ -189,8 +189,8 @@ export function timeOfFailure(
 }
 
 /**
- * A lock is only safe under certain conditions, for example if no server loses data. If a fault broke such a condition
- * before the lock failed, returns sentences that say so. Otherwise, returns null.
+ * Explains a failure that the lock's design allows. For example, a lock may assume that servers never lose data, and a
+ * fault may break that assumption. Returns null if no assumption was broken before the failure.
  */
 export function brokenAssumption(run: RunResult, check: string): string | null {
   const { faults, claims, seriesRound } = run;

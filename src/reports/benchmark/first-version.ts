@@ -37,7 +37,7 @@ function runOf(run: RunResult): unknown {
   };
 }
 
-/** Converts a fault to schema version 1, in which `what` also says why the fault had no effect or was not undone. */
+/** Converts a fault record to schema version 1, which merges `whyNoEffect` and `whyNotHealed` into `what`. */
 function faultOf(fault: FaultRecord): unknown {
   const { startedMs, what, whyNoEffect, whyNotHealed, steps } = fault;
   const done = startedMs === null ? [whyNoEffect ?? what] : [what, ...named('no effect', whyNoEffect)];

@@ -3,8 +3,8 @@ import { formatMs, formatNumber, formatUs } from '../../base/units.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
 
 /**
- * Returns a table with the results of each machine of a distributed run. Its round-trip times show whether the network
- * is the reason why a machine gets the lock less often.
+ * Returns a table with one row per machine of a distributed run. The table includes round-trip times, because a slow
+ * network can explain why a machine rarely gets the lock.
  */
 export function machinesOf(runs: readonly RunResult[]): readonly Table[] {
   const rows = runs.flatMap(({ strategy, machines = [] }) =>

@@ -36,8 +36,8 @@ export function overviewOf(runs: readonly RunResult[]): Table {
 }
 
 /**
- * Returns a column with the longest time in which no client got the lock, although clients were waiting. Returns no
- * column if there was no such time.
+ * Returns a column with each lock's longest outage, or no column if there was none. In an outage, clients wait but
+ * nobody gets the lock.
  */
 export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   if (runs.every((run) => runsWithoutLock(run) || run.unheld === null)) return [];
@@ -45,7 +45,7 @@ export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   return [{ title: 'longest outage', head: ['longest', 'outage'], cells }];
 }
 
-/** Returns the damage to the protected data, such as lost updates. Null if there was none, or only duplicate work. */
+/** Returns the damage to the test data, such as lost updates, or null. Duplicate work does not count as damage. */
 export function damageOf({ harm }: RunResult): RunResult['harm'] {
   return harm === null || harm.count === 0 || harm.costOnly ? null : harm;
 }
@@ -57,7 +57,7 @@ function damageCell(run: RunResult): Cell {
     : { text: formatCount(damage.count), level: 'violation' };
 }
 
-/** Returns the locks per second without contention. Null if the measurement was missing, too short or suspended. */
+/** Returns the throughput without contention. Null if it was not measured, or if the measurement is unreliable. */
 function freeRateHz(run: RunResult): number | null {
   const { freeKey } = run;
   return freeKey === null || hasNoFreeRate(run) || freeKey.standstillMs !== undefined ? null : freeKey.throughputHz;

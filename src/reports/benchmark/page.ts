@@ -88,8 +88,8 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
 }
 
 /**
- * Returns the event logs of the test runs in which a user's lock broke. The short report shows only the first log, and
- * only if no command can replay it.
+ * Returns an event log for each bug in a user's lock. The short report shows at most the first log. It omits that log
+ * too if the user can replay the bug with a command.
  */
 function storiesOf({ strategy, lockTest }: RunResult): readonly Block[] {
   return (lockTest?.findings ?? []).flatMap(({ name, isMistake, story, lockWords }, at) =>
@@ -167,7 +167,7 @@ function findingsBlock(findings: readonly Finding[]): Block[] {
   return findings.length === 0 ? [] : [{ kind: 'findings', title: 'What stands out', findings }];
 }
 
-/** Returns the checks and thresholds as test cases for CI servers. A test case fails only if the command also fails. */
+/** Converts checks and thresholds to test cases for CI. Only results that cause a non-zero exit code are failures. */
 function suiteOf(run: RunResult, result: Result): TestSuite {
   const reasons = invalidity(run).map(sentence);
   return {

@@ -1,4 +1,4 @@
-/** Reports the late reads and writes that the storage refused because of an old fencing token or a unique key. */
+/** Reports reads and writes that the storage refused, because of an outdated fencing token or a unique constraint. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
 import { hasHarmlessOverlaps, isViolation } from '../../judge/checks/shared/run-checks.js';
@@ -40,14 +40,13 @@ export function refusalFindings(runs: readonly RunResult[]): readonly Finding[] 
       if (evidence.length === 0) return [];
       const count = run.refusedOperations;
       const text = `the storage refused ${formatCount(count)} late ${plural(count, wordOf(evidence[0]!), 'reads and writes')}, because ${plural(count, 'its fencing token was', 'their fencing tokens were')} too old`;
-      // Keeps only the diagrams, because the sentences in the evidence would repeat them.
+      // Keeps only the diagrams from the evidence, because its sentences describe the same events.
       const diagrams = evidenceItemsOf({ ...verdict, evidence }).filter((item) => typeof item !== 'string');
       return createFinding(isDamaged(run) ? 'note' : 'protected', run, text, diagrams);
     }),
   );
 }
 
-/** Returns whether the run had a violation. Data can be damaged even if the storage refused some late operations. */
 function isDamaged({ verdicts }: RunResult): boolean {
   return verdicts.some(isViolation);
 }

@@ -92,8 +92,9 @@ export function fault(changes: Partial<FaultRecord> = {}): FaultRecord {
 }
 
 /**
- * Creates a time series with one point every 500 ms. `grants` contains the number of grants of each point, and
- * `violations` the number of violations by index.
+ * Creates a time series with one point every 500 ms.
+ * @param grants Number of successful acquires at each point
+ * @param violations Number of violations, by the index of the point
  */
 export function series(grants: readonly number[], violations: Readonly<Record<number, number>> = {}): SeriesPoint[] {
   return grants.map((count, at) => {

@@ -35,7 +35,7 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
     case 'contiguity':
       return `a client read or wrote the protected data after the next holder had begun to use it (${times})`;
     case 'fencing-order':
-      // If the lock guarantees increasing tokens (`claimed`), the failure is the lock's. Otherwise it is the storage's.
+      // Blames the lock if it guarantees increasing fencing tokens (`claimed`). Otherwise, blames the storage.
       return claimed
         ? 'the fencing tokens did not grow with every new holder'
         : `the storage accepted a write with an old fencing token (${times})`;
@@ -71,7 +71,7 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
   }
 }
 
-/** Explains a duplicate job with a self-renewing lock: a blocked event loop prevented the renewal. */
+/** Explains why a job ran twice: the event loop was blocked, so the lock could not renew its lease. */
 export const blockedRenewalText =
   'a job ran twice, because its client blocked the event loop for longer than the TTL. The lock could not be extended during this time, so it expired, and the next client got it';
 
@@ -106,8 +106,7 @@ function failuresOf(run: RunResult): Finding[] {
     .filter((one) => one.verdict === 'fail' && one.isHarmless !== true && !isInvalid(one))
     .filter((one) => isViolation(one) || !runsWithoutLock(run))
     .sort((a, b) => Number(isExclusion(b)) - Number(isExclusion(a)));
-  // Two checks find out in different ways whether two clients held the lock at once. If both fail, report this only
-  // once.
+  // Two separate checks test mutual exclusion. If both fail, report only one finding.
   const [first, second] = failed.filter(isExclusion);
   return failed
     .filter((verdict) => verdict !== second)
@@ -137,9 +136,9 @@ function isResourceFailure({ check, verdict }: Verdict): boolean {
 }
 
 /**
- * Explains how data can be damaged although the lock worked correctly: a holder checks its lock, pauses, and writes
- * after the lock has expired. Returns null if this is not what happened. Source: Kleppmann, "How to do distributed
- * locking".
+ * Explains why data was damaged although mutual exclusion held. Typically, a client checks its lease, pauses, and
+ * writes after the lease has expired. Returns null if this explanation does not apply.
+ * Source: Kleppmann, "How to do distributed locking".
  */
 export function whyDespiteExclusion(run: RunResult): string | null {
   const exclusion = run.verdicts.filter(isExclusion);
@@ -204,7 +203,7 @@ function harmOf(run: RunResult): Finding[] {
   return found;
 }
 
-/** Returns a note for the locks without violations, which says how many samples support that result. */
+/** Returns a note that lists the locks without violations, and the sample size for each. */
 export function cleanFindings({ runs }: Result): Finding[] {
   const clean = runs.filter((run) => !runsWithoutLock(run) && violationsOrUndecided(run) === 0);
   if (clean.length === 0) return [];
@@ -235,8 +234,8 @@ function cleanText(run: RunResult): string {
     const count = faults.filter(({ effective }) => effective).length;
     return `${ofRun} with ${formatCount(count)} ${plural(count, 'fault')}`;
   }
-  // Gives a confidence bound per acquire only for runs without faults. With a fault, most acquires happen before or
-  // after it, so they prove little.
+  // Only runs without faults get a confidence bound per acquire. A fault affects only a few acquires, so the total
+  // number of acquires would overstate the confidence.
   if (trials === null)
     return samples === 0
       ? ofRun

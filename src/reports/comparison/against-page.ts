@@ -28,7 +28,7 @@ import { storyBlock } from '../simulation/page.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
 import { figureText, gatedWords } from './words.js';
 
-/** Metrics that make clients wait. If one of them gets worse, the report calls the lock "slower". */
+/** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
   'cost.roundTrips',
   'cost.releaseRoundTrips',

@@ -10,7 +10,7 @@ const counts: Readonly<Record<string, (side: SideCounts) => Field>> = {
   Grants: ({ grants }) => grants,
   CheckedGrants: ({ checked }) => checked,
   Violations: ({ checked, violations }) => (checked === 0 && violations === 0 ? null : violations),
-  // Earlier versions stored 0 for commands that they did not count.
+  // In results from older lockbench versions, 0 means "not counted".
   CommandsPerGrant: ({ commandsPerGrant }) => commandsPerGrant || null,
   RoundTripsPerGrant: ({ roundTripsPerGrant }) => roundTripsPerGrant || null,
 };

@@ -1,6 +1,4 @@
-/**
- * Describes how a lock's costs, such as round trips, changed between two versions. Names a cause only with evidence.
- */
+/** Describes how costs, such as round trips, changed between two versions of a lock, and the cause if it is known. */
 import { formatFigure, formatNumber, formatSettingMs } from '../../base/units.js';
 import { costKinds, type CostName, type Costs, type JobCommand, type Origin } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';

@@ -95,7 +95,7 @@ function titleOf(document: CompareDocument): string {
   return `${labelOf(document, 'candidate')} against ${labelOf(document, 'baseline')}`;
 }
 
-/** Returns the metrics and checks as test cases for CI servers. A test case fails only if the command also fails. */
+/** Converts metrics and checks to test cases for CI. Only results that cause a non-zero exit code are failures. */
 function casesOf(document: CompareDocument): readonly TestCase[] {
   const { invalid, partial, exact, metrics } = document;
   const { violations, checked } = exact.candidate;
@@ -136,8 +136,8 @@ function isProven({ verdict, confirmation }: CompareDocument, { name, gated, ver
 }
 
 /**
- * Returns whether a metric counts as failed because the result is inconclusive and `--inconclusive fail` is set. An
- * inconclusive p99 never fails, because p99 varies too much.
+ * Returns whether `--inconclusive fail` turns this metric into a failure. An inconclusive p99 is exempt, because p99 is
+ * too noisy.
  */
 function isOpenAndFails(
   { verdict, inconclusiveFails }: CompareDocument,

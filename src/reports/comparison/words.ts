@@ -16,15 +16,15 @@ export const metricTitles: Readonly<Record<MetricName, string>> = {
 };
 
 /**
- * The report mentions it if the candidate got fewer than half as many locks as the baseline, because fewer locks were
- * then checked.
+ * The report adds a note if the candidate had fewer than half as many acquires as the baseline. Fewer acquires make the
+ * safety check weaker.
  */
 const fewerShare = 0.5;
 /** Increases of more than 200 % are printed as a factor, such as "3.5 times". */
 const multipleRatio = 2;
 /**
- * Differences below 1 % in the number of commands are ignored. They occur because a lock can be acquired in one time
- * window and released in the next.
+ * Command counts that differ by less than 1 % are treated as equal. The counts are slightly inexact, because a release
+ * can fall into a later time window than its acquire.
  */
 const strayShare = 0.01;
 
@@ -60,10 +60,7 @@ function changeInWords({ name, change }: Metric): string {
   return `${metricTitles[name]} ${signedPercent(change.estimate)}${change.estimate > multipleRatio ? ' as high' : ''}`;
 }
 
-/**
- * Returns a sentence if the candidate gave the lock to two clients at once. The report prints it before the speed,
- * because the speed of a broken lock does not matter.
- */
+/** Returns a sentence if the candidate violated mutual exclusion. The report shows it before any speed results. */
 export function violatedSentence({ exact }: CompareDocument): string[] {
   const { violations, checked } = exact.candidate;
   if (violations === 0) return [];
@@ -150,7 +147,7 @@ export function countSentences(document: CompareDocument): string[] {
       ['round trips per lock', baseline.roundTripsPerGrant, candidate.roundTripsPerGrant],
     ] as const
   ).map(([what, ...values]) => {
-    // Earlier versions stored 0 for commands that they did not count.
+    // In results from older lockbench versions, 0 means "not counted".
     const [before, now] = values.map((value) => value || null);
     if (before === null || now === null) {
       const textOf = (value: number | null): string => (value === null ? 'not counted' : formatNumber(value));

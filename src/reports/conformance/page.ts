@@ -116,7 +116,7 @@ function matrix(results: readonly ContestantResult[]): Matrix {
   };
 }
 
-/** Returns a remark with the number of test cases that are hidden because they do not apply to a user's lock file. */
+/** Returns a remark that says how many tests are hidden. Tests are hidden if they cannot run on a user's lock file. */
 function leftOutText({ cases }: ContestantResult): string {
   const count = cases.filter(({ evidence }) => evidence === needsCompleteStrategy).length;
   return count === 0 ? '' : ` (${count} of them are not listed, because they need a complete strategy)`;
@@ -166,7 +166,7 @@ function summaryOf(results: readonly ContestantResult[]): string {
     : `${broken.length} of ${results.length} locks failed at least one test.`;
 }
 
-/** Returns a sentence for each bug in a user's lock. Without bugs, describes the lock's limitations instead. */
+/** Returns a sentence for each bug in a user's lock. If the lock has no bugs, describes its limitations. */
 function lockFileAnswer(result: ContestantResult): string[] {
   const textsOf = (cases: readonly CaseResult[]): string[] => [
     ...new Set(cases.flatMap(({ evidence }) => (evidence === '' ? [] : evidence.split('\n')))),
@@ -256,7 +256,7 @@ function contestantName(result: ContestantResult): string {
   return `${result.strategy} on ${platformName(result)}, ${topologyText(result.topology)}`;
 }
 
-/** Returns whether the result belongs to a user's lock file. Only those locks run the test case `realJobsName`. */
+/** Returns whether the tested lock comes from a user's file. Built-in locks never run the test `realJobsName`. */
 function isLockFile({ cases }: ContestantResult): boolean {
   return cases.some((one) => one.case === realJobsName && one.verdict !== 'not-applicable');
 }

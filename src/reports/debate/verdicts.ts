@@ -16,7 +16,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
   const { lock, worker, server, checksTokens } = choice;
   const { paid, hasRefusal } = story;
   const strategy = `${lock}${checksTokens ? '-fenced' : ''}`;
-  // For Redlock, the page's main subject, suggests a real benchmark. It is slower than `simulate`, but makes payments.
+  // For Redlock, suggests a real benchmark with the payments workload. Other locks get the faster `simulate` command.
   const late =
     lock === 'redlock'
       ? `--strategy ${strategy} --fault pause-before-write --workload payments${checksTokens ? ' --fencing reads+writes' : ''}`

@@ -14,7 +14,7 @@ export function browserScript(name: 'debate' | 'stories'): string {
     const code = readFileSync(file, 'utf8').replace(/^\/\/# sourceMappingURL=.*$/gm, '');
     for (const [, path] of code.matchAll(/^import .* from '(\..+)';$/gm)) add(new URL(path!, file));
     texts.delete(file.href);
-    // Inserts the file again after its imports, so that they run first.
+    // Adds the file's code after the code of its imports, so that the imports run first.
     texts.set(file.href, code.replace(/^import .*$/gm, '').replace(/^export /gm, ''));
   };
   add(new URL(`../player/${name}.js`, import.meta.url));

@@ -1,4 +1,4 @@
-/** Draws how many locks each client got and how long it waited for them, as SVG. */
+/** Draws SVG bar charts of each client's number of acquires and waiting time. */
 import { formatCount, formatUs } from '../../base/units.js';
 import type { ClientShares } from '../shared/page.js';
 import { plural } from '../shared/text.js';
@@ -10,8 +10,8 @@ import { colourOf } from './style.js';
 const clientLimit = 200;
 
 /**
- * Draws how many locks each client got, and how long it waited for them. Each client is a bar. Both drawings show the
- * clients in the same order, from the most locks to the fewest.
+ * Draws two bar charts with one bar per client: the number of acquires, and the waiting time. Both charts are sorted by
+ * the number of acquires, highest first.
  */
 export function sharesChart(shares: readonly ClientShares[], labels: readonly string[]): Markup {
   const hasWaits = shares.some(({ waitUsOf }) => waitUsOf.length > 0);

@@ -1,4 +1,4 @@
-/** Draws latency by percentile, latency by load, and results by option, each as SVG with a logarithmic y-axis. */
+/** Draws SVG line charts with a logarithmic y-axis, such as latency by percentile or latency by load. */
 import type { LatencyName, StoredHistograms } from '../../contract/index.js';
 import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js';
 import { percentileCurve } from '../../measure/record/hdr-text.js';

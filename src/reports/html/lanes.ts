@@ -1,7 +1,8 @@
 /**
- * Draws a sequence diagram of clients and servers as SVG. Time runs downwards. A bar marks a client that holds the
- * lock, and a red area marks a time with several holders. On phones, the servers have no columns, and their replies are
- * part of the text.
+ * Draws an SVG sequence diagram of clients and servers. Time runs downwards.
+ * - A bar shows that a client holds the lock.
+ * - A red area shows that several clients hold it at once.
+ * On phones, server replies appear as text instead of columns.
  */
 import type { Diagram, Moment } from '../../contract/index.js';
 import { commonPrefix, momentText } from '../shared/diagram.js';
@@ -134,9 +135,9 @@ function drawForPhones({ diagram, caption, isGood }: DiagramItem, { width }: Lay
 }
 
 /**
- * Draws a vertical line for each client and server, and a bar while a client holds the lock.
+ * Draws the diagram's vertical lines. A bar on a client's line shows when the client holds the lock.
  * @param rows Vertical position of each event
- * @param area Left and right edge of the red areas that mark several holders. Null to draw no such areas
+ * @param area Left and right edge of the red highlight for overlapping holders. Null disables the highlight
  * @param lanes Horizontal position of each line
  */
 function barsOf(

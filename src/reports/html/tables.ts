@@ -11,7 +11,7 @@ export function isLong(block: Block): boolean {
   return block.kind === 'table' && block.rows.length > longTable;
 }
 
-/** The table of all CSV figures has a column per result. With more results than this, it is left out as unreadable. */
+/** Maximum number of result columns in the table of all figures. A wider table is unreadable, so it is omitted. */
 export const mostColumns = 24;
 
 /** Returns a table with all figures of the CSV report: a row for each figure, and a column for each lock. */

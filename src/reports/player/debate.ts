@@ -48,9 +48,7 @@ const levers: Readonly<Record<Lever, LeverTexts>> = {
 interface Round {
   readonly task: string;
   readonly lever: Lever;
-  /**
-   * The two values that the user can choose in this round: the initial one, and the one that the round demonstrates.
-   */
+  /** The two choices in this round. The first is preselected, and the user is asked to try the second. */
   readonly options: readonly [string, string];
   readonly state: Partial<State>;
 }
@@ -94,7 +92,7 @@ const stage = new ScenePlayer(find('#stage'), showMoment);
 const bill = find('#bill');
 const end = find('#end');
 
-/** The options that the user has selected. Some of them may not exist with the selected lock. */
+/** The user's selection. It can include options that the selected lock does not support. */
 let wanted = first;
 /** Index of the current guided round. `rounds.length` means free play. */
 let round = 0;
@@ -196,7 +194,7 @@ function showMoment(player: ScenePlayer): void {
 
 function showEnd(story: DebateStory): void {
   const key = JSON.stringify([round, currentState()]);
-  // Leaves an unchanged result alone, because a screen reader would announce it again.
+  // Skips the update if the result is unchanged, so that screen readers do not announce it again.
   if (end.dataset['key'] === key) return;
   end.dataset['key'] = key;
   const result = `The customer pays ${story.paid > 20 ? 'twice' : 'once'}.`;

@@ -178,7 +178,7 @@ class Drawing {
   /** Returns a short text inside a bar, if there is enough space. */
   #label({ kind, lane, of, fromMs, untilMs }: SceneBar): readonly Element[] {
     const text = { holds: 'has the lock', late: 'lock expired', pause: 'stands still', asks: '', stored: '' }[kind];
-    // The label must end before the client's next pause, because the pause is drawn over this bar.
+    // Pauses are drawn on top of this bar, so the label must fit before the next pause.
     const pauses = this.scene.bars.filter((one) => one.kind === 'pause' && one.lane === lane && kind !== 'pause');
     const endMs = Math.min(untilMs, this.nowMs, ...pauses.map((one) => (one.untilMs > fromMs ? one.fromMs : Infinity)));
     const [from, until] = [this.#along(fromMs), this.#along(endMs)];

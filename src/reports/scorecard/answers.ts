@@ -28,7 +28,7 @@ export function aboutLock({ backend, topology, servers, hasTokens, endsWithSessi
   return hasTokens && backend === 'redis' ? `${where}, with tokens` : where;
 }
 
-/** Returns the name of a recommended lock, followed in brackets by its description and any untested faults. */
+/** Returns a lock's name, followed by a short description in parentheses. The description lists untested faults. */
 function named(row: ScorecardRow): string {
   const untested = untestedOf(row);
   const parts = [
@@ -49,7 +49,7 @@ function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly s
   return texts.length === 0 ? [] : [`Libraries like ${strategy}: ${texts.join(', ')}.`];
 }
 
-/** Returns advice on whether users can keep their own lock, and which server layouts they should also test. */
+/** Tells users whether they can keep their own lock, and suggests further server topologies to test. */
 function keepText(row: ScorecardRow, recommended: ScorecardRow): string {
   const { strategy, backend, topology, servers } = row;
   if (servers > 1 && cellOf(row, situations[0]!)?.outcome === 'no lock')
@@ -122,7 +122,7 @@ export function questionsOf(rows: readonly ScorecardRow[]): readonly Question[] 
   return [duplicateWork(choice), sharedData(choice), payments()];
 }
 
-/** Returns a sentence for each bug in a user's lock. The scorecard's table has no row for such a lock. */
+/** Returns a sentence for each bug in a user's lock. Locks with bugs are left out of the scorecard's table. */
 export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
   const mistakes = rows.flatMap(({ strategy, lockTest }) =>
     mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),

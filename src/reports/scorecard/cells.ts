@@ -8,7 +8,7 @@ import type { Situation } from '../../judge/scorecard/tests.js';
 import type { Cell } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 
-/** The label and the explanation that reports show for each test outcome. Sorted from worst to best, then undecided. */
+/** Label and explanation of each test outcome, from worst to best. Outcomes without a verdict come last. */
 export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [word: string, meaning: string]>> = {
   BROKEN: ['BROKEN', 'Two clients had the lock at the same time, or a client got it after its lease had ended.'],
   'late write': [
@@ -28,7 +28,7 @@ export function isGood({ outcome }: ScorecardCell): boolean {
 
 export function isUnexpected(cell: ScorecardCell): boolean {
   const { outcome, prediction, simulated } = cell;
-  // A simulation checks only safety, so its pass does not contradict a prediction that the lock is unavailable.
+  // Simulations do not test availability. So a simulated pass is no surprise, even if an outage was predicted.
   if (simulated === true && outcome === 'held' && prediction?.outcome === 'no lock') return false;
   return prediction !== null && !isOpen(cell) && prediction.outcome !== outcome;
 }

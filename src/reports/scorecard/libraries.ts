@@ -1,9 +1,7 @@
-/**
- * Published npm libraries that are similar to a recommended lock, and the bugs that `lockbench conform` finds in them.
- */
+/** Lists npm libraries that implement the recommended lock designs, with their known bugs from `lockbench conform`. */
 import type { TopologyKind } from '../../contract/index.js';
 
-/** For each conformance test, describes the bug of a library that fails it. */
+/** Maps the name of a conformance test to the bug that the test detects. */
 export const faultOfCase = {
   'does-not-grant-after-late-answers': 'can return an expired lock',
   'lease-ends-before-key-expires': 'trusts its lease a little too long',

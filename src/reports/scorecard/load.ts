@@ -16,7 +16,7 @@ export function loadText({ rateHz, holdMs, keys, clients, latencyMs }: Load): st
   return `${rateHz.toLocaleString('en-US')} jobs of ${formatSettingMs(holdMs)} per second on ${counted(keys, 'key')} with ${counted(clients, 'client')}${away}`;
 }
 
-/** Returns an explanation if the load has too few keys or clients for any lock to reach its rate. Otherwise empty. */
+/** Explains why no lock can reach the requested rate: there are too few keys or clients. Empty if there are enough. */
 export function impossibleTexts(load: Load): readonly string[] {
   const shortages = shortagesOf(load);
   if (shortages.length === 0) return [];

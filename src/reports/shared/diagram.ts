@@ -12,7 +12,7 @@ import type { EvidenceItem } from './page.js';
 const widthLimit = 96;
 const leastColumn = 6;
 const answerLimit = 7;
-/** Space for text such as " of 15", which is printed if only some of the 15 servers fit into the diagram. */
+/** Width reserved for a suffix such as " of 15". The suffix gives the total if the diagram omits some servers. */
 const restWidth = 6;
 const noAnswer: ReadonlySet<string> = new Set(['TIMEOUT', 'DOWN', 'RESET']);
 

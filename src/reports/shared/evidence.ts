@@ -25,8 +25,8 @@ export function formatExactMs(ms: number): string {
 }
 
 /**
- * Returns the highest plausible rate of violations if `samples` locks were tested and no violation was found. This is
- * the "rule of three" for 95 % confidence.
+ * Returns an upper bound for the violation rate after `samples` acquires without a violation. Uses the statistical
+ * "rule of three", which gives 95 % confidence.
  */
 export function highestRate(samples: number): number {
   return Math.min(1, 3 / samples);

@@ -1,4 +1,4 @@
-/** Turns the bugs and notes about a lock into sentences. A sentence suggests a fix only if the cause is certain. */
+/** Formats the findings about a lock as sentences. Suggests a fix only if the cause of a bug is certain. */
 import { basename } from 'node:path';
 import type {
   Coverage,
@@ -143,7 +143,7 @@ export function replayOf({ story, lockWords }: LockFinding): string | null {
   );
 }
 
-/** Describes a bug in a lock, followed by its name in brackets and the command that reproduces it. */
+/** Returns the description of a lock's bug, the bug's name in brackets, and a command that reproduces the bug. */
 export function mistakeText(finding: LockFinding): string {
   const replay = replayOf(finding);
   const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
@@ -208,8 +208,8 @@ export function coverageText(coverage: Coverage, hasMistake: boolean): string {
 }
 
 /**
- * Returns a line for each finding that is not a bug. Omits that a dead client's lock stays for up to two TTLs, because
- * that is normal for a lease.
+ * Returns a line for each finding that is not a bug. A crashed client's lock is reported only if it stays for more than
+ * two TTLs, because a shorter time is normal.
  */
 export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly string[] {
   return findings
@@ -219,7 +219,7 @@ export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlM
     );
 }
 
-/** Returns a sentence for each bug in a lock. Without bugs, returns the test coverage and the notes instead. */
+/** Returns a sentence for each bug in a lock. If the lock has no bugs, returns the test coverage and the notes. */
 export function lockTestSentences(test: LockTest): readonly string[] {
   const { findings, untested, coverage } = test;
   const mistakes = findings.filter(({ isMistake }) => isMistake);

@@ -20,8 +20,8 @@ export interface Page {
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
   /**
-   * Groups lines of `answer` into cards that the HTML report shows side by side. If `headline` is null, the first line
-   * of `answer` is the page's headline.
+   * The summary as cards for the HTML report, one card per question. If `headline` is null, the report uses the first
+   * line of `answer`.
    */
   readonly questions?: { readonly headline: string | null; readonly all: readonly Question[] };
   readonly intro: readonly string[];
@@ -57,7 +57,7 @@ export interface Page {
 }
 
 export interface Question {
-  /** A use case, such as "If the lock only prevents duplicate work". `lines[0]` begins with this text and a comma. */
+  /** The use case that this recommendation is for, such as "If the lock only prevents duplicate work". */
   readonly question: string;
   /** The recommendation in a few words, such as the name of a lock. */
   readonly answer: string;
@@ -70,13 +70,11 @@ export interface Trend {
   readonly title: string;
   /** Explains how to read the chart. */
   readonly hint: string;
-  /**
-   * The options that are fixed in this chart, such as "--ttl 2s". Empty if the runs were not split into several charts.
-   */
+  /** The option values that all curves share, such as "--ttl 2s". Empty unless the results are split across charts. */
   readonly others: string;
   /** Unit of the measured values. */
   readonly unit: MetricUnit;
-  /** Either evenly spaced labels, or the unit of a logarithmic axis, such as "locks per second". */
+  /** An array gives evenly spaced labels. A string gives the unit of a logarithmic axis, such as "locks per second". */
   readonly xAxis: readonly string[] | string;
   readonly curves: readonly TrendCurve[];
 }
@@ -92,8 +90,7 @@ export interface TrendCurve {
 }
 
 /**
- * Number of locks that each client got, and how long it waited for them. If the measurement was repeated, each round
- * adds one number per client.
+ * Each client's number of acquires and waiting time. A repeated measurement has one entry per client and repetition.
  */
 export interface ClientShares {
   readonly label: string;
@@ -106,8 +103,8 @@ export type Block = Table | Matrix | Timeline | Facts | Findings;
 
 interface AnyBlock {
   /**
-   * True if the short report omits this section. Default: false. The HTML report collapses a `Facts` section unless
-   * this is explicitly false.
+   * True hides this section in the short report. Default: false
+   * In the HTML report, a `Facts` section is expanded only if this field is set to false.
    */
   readonly isDetail?: boolean;
 }

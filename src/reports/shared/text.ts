@@ -2,8 +2,9 @@ import { printable } from '../../base/terminal-text.js';
 import { splitAtCommand } from '../../base/command-line.js';
 
 /**
- * Splits text into lines of at most `width` characters. The first line begins with `first`. The other lines are
- * indented by `hang` spaces. A command at the end of the text gets one line of its own, however long it is.
+ * Wraps text to `width` characters. A shell command at the end of the text gets its own line and is never wrapped.
+ * @param first Prefix of the first line
+ * @param hang Indentation of the other lines
  */
 export function wrap(text: string, width: number, first = '', hang = first.length): string[] {
   const lines: string[] = [];

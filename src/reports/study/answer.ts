@@ -16,7 +16,7 @@ import { loadAnswer, searchAnswer } from './rate-answer.js';
  * runs happen at different times.
  */
 const clearFactor = 2;
-/** The report names `--hold` as the limit of the throughput only if the lock is held for this share of the time. */
+/** The report blames `--hold` for limited throughput only if the lock is held for at least this share of the time. */
 const busyShare = 0.5;
 
 export function studyAnswer(study: Study): readonly string[] {
@@ -39,8 +39,8 @@ export function studyAnswer(study: Study): readonly string[] {
 }
 
 /**
- * Returns a sentence for each kind of failed run: violations, invalid results and missed thresholds.
- * @param hasRateAnswer True if the summary already says which rates are too high. Runs at those rates are skipped
+ * Returns a sentence for each kind of failure: violations, invalid results and missed thresholds.
+ * @param hasRateAnswer True skips runs with too high a rate, because the summary already covers them
  */
 function failures(study: Study, hasRateAnswer: boolean): readonly string[] {
   const results = resultsOf(study);
@@ -65,7 +65,8 @@ function failures(study: Study, hasRateAnswer: boolean): readonly string[] {
 }
 
 /**
- * Returns whether a run failed only because its `--rate` was too high. Always true in a search for the highest rate.
+ * Returns whether a run failed only because its `--rate` was too high. In a search for the maximum rate, every failure
+ * counts as such.
  */
 function isRateTooHigh({ thresholds }: Study, { runs }: Result): boolean {
   if (thresholds !== undefined) return true;
@@ -76,8 +77,8 @@ function isRateTooHigh({ thresholds }: Study, { runs }: Result): boolean {
 type Comparable = readonly Measured[];
 
 /**
- * Describes how an option changes the p90 waiting time. The median would hide unfairness, because it stays low if a few
- * clients get the lock repeatedly while the rest wait.
+ * Describes how an option changes the p90 waiting time. Uses p90, because the median can stay low while an unfair lock
+ * starves some clients.
  */
 function waitAnswer(option: string, measured: readonly Measured[]): string {
   const valid = measured.filter(({ run }) => isValid(run));
@@ -117,8 +118,8 @@ function highWaitUs({ run }: Measured): number {
 }
 
 /**
- * Returns a sentence if `--hold` limits the throughput. For example, holding for 10 ms allows 100 locks per second.
- * Empty if the demand is lower, or if something else, such as the retry delay, is the limit.
+ * Returns a sentence if the hold time (`--hold`) is the bottleneck. For example, a hold time of 10 ms allows at most
+ * 100 acquires per second.
  */
 function limitAnswer(runs: readonly RunResult[]): readonly string[] {
   const limited = runs.filter((run) => {

@@ -36,12 +36,12 @@ export function curvesOf(study: Study, option: string): readonly StudyCurve[] {
 
 /**
  * Returns the charts for a series of benchmarks. The x-axis shows the load, or the option with the most values. Each
- * combination of the remaining options gets its own curve, or its own chart if there are too many curves.
+ * combination of the other options is one curve. Too many curves are split across several charts.
  */
 export function trendsOf(study: Study): readonly Trend[] {
   const names = study.options.map(({ name }) => name);
   const [{ name, values }] = [...study.options].sort((a, b) => b.values.length - a.values.length);
-  // --contenders counts as the load only if no other option varies, because the curves would cross too often.
+  // Uses --contenders as the load axis only if no other option varies. Otherwise, the curves would cross too often.
   const load = names.includes('rate') ? 'rate' : names.join() === 'contenders' ? 'contenders' : undefined;
   const percentile = highPercentile(study);
   const lines = `The thick line is the ${percentile}, and the thin line is the median.`;

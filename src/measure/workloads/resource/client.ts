@@ -1,6 +1,6 @@
 /**
- * Connects a worker to the process that keeps the protected data. If the connection is lost, unfinished operations are
- * rejected and not repeated, because nobody knows whether they were executed.
+ * Connects a worker to the process that stores the test data. If the connection is lost, pending operations fail. They
+ * are not retried, because they may already have been executed.
  */
 import { connect, type Socket } from 'node:net';
 import { LockbenchError } from '../../../contract/index.js';
@@ -34,8 +34,8 @@ interface RemoteResource {
 
 interface ContenderResource {
   /**
-   * Returns the data that the lock with this key protects.
-   * @param grant Number of times that this client got a lock before.
+   * Returns access to the test data for one critical section.
+   * @param grant Number of earlier acquires by this client
    */
   section(key: number, grant: number, fence: bigint | undefined): RemoteResource;
 }
@@ -67,8 +67,8 @@ class ResourceClient {
   }
 
   /**
-   * Fetches a timestamp in ns from the process that stores the protected data. Holders call this at the start and end
-   * of a critical section, so that holders on different machines are compared on one clock.
+   * Returns the current time of the data storage process, in ns. Lock holders read this clock at the start and end of
+   * each critical section, because the clocks of their own machines may differ.
    */
   async visit(): Promise<number> {
     return (await this.#request(visitFrame))!;

@@ -1,8 +1,8 @@
 /**
- * Binary messages between workers and the process that stores the protected data. All numbers are little-endian.
+ * The binary protocol between the workers and the process that stores the test data. All numbers are little-endian.
  * Request, 40 bytes: id u32, kind u8, unused u8, contender u16, key u32, grant u32, item f64, value f64, fence i64.
  * Answer, 16 bytes: id u32, refused u32, value f64.
- * A timestamp request (`visit`) sets only id and kind. The value of its answer is the time of that process in ns.
+ * A request of the kind `visit` sets only id and kind. It is answered with a timestamp in ns.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { resourceOps } from '../../../contract/index.js';

@@ -1,6 +1,6 @@
 /**
- * Stores the data that the lock protects. With fencing, it refuses an operation whose token is lower than the highest
- * token so far, because the operation comes from a previous holder.
+ * Stores the test data that the lock protects. With fencing, the storage remembers the highest fencing token so far. It
+ * refuses operations with a lower token, because they come from a previous lock holder.
  * Source: Kleppmann, "How to do distributed locking" (2016).
  */
 import { resourceOps, type Fencing } from '../../../contract/index.js';
@@ -9,7 +9,7 @@ export interface Operation {
   readonly write: boolean;
   readonly key: number;
   readonly contender: number;
-  /** Number of times that the client got a lock before. */
+  /** Number of earlier acquires by this client. */
   readonly grant: number;
   readonly item: number;
   /** The value to write. Ignored if the operation is a read. */
@@ -47,7 +47,7 @@ export class Ledger {
     }
     const stored = state.items.get(operation.item) ?? 0;
     if (!operation.write) return { op: resourceOps.read, value: stored };
-    // Simulate a unique constraint. Values are increasing IDs, such as invoice numbers, so an old value is a duplicate.
+    // Simulates a unique constraint. Values are increasing IDs, so a value that does not increase is a duplicate.
     if (this.fencing === 'unique' && operation.value <= stored) return refusedWrite;
     state.items.set(operation.item, operation.value);
     return { op: resourceOps.write, value: operation.value };

@@ -1,14 +1,8 @@
-/**
- * Writes each operation on the protected data to a log file, in the background. Operations that cannot be written are
- * only counted.
- */
+/** Logs all reads and writes of the test data to a file, in the background. Counts the entries that are dropped. */
 import { open, type FileHandle } from 'node:fs/promises';
 import { ResourceChunk, type ResourceRow } from '../../record/resource-rows.js';
 
-/**
- * Maximum size of the log file. Further operations are only counted, and lockbench then reports that the log is
- * incomplete.
- */
+/** Maximum size of the log file. Further entries are dropped, and lockbench reports that the log is incomplete. */
 const defaultLimitBytes = 2 ** 30;
 
 export class ResourceLog {

@@ -1,5 +1,5 @@
 /**
- * Stores the data that the lock protects in shared memory, as one number per key. This is faster than a separate
+ * Stores the test data in shared memory, as one number per lock key. Shared memory is faster than a separate storage
  * process, but does not support fencing tokens.
  */
 import type { Resource } from '../../../contract/index.js';

@@ -21,7 +21,7 @@ import { Ledger } from './ledger.js';
 import { ResourceLog } from './log.js';
 import type { ResourceAnswer, ResourceRequest } from './start.js';
 
-/** Open connections have this much time to end by themselves before they are closed. */
+/** Grace period at shutdown. Connections that are still open afterwards are destroyed. */
 const drainMs = 1000;
 const drainStepMs = 5;
 const localHost = '127.0.0.1';
@@ -77,7 +77,7 @@ async function serveResource(fencing: Fencing, publicHost: string | null, log: R
       if (answers === null) socket.destroy();
       else if (answers.length > 0) socket.write(answers);
     });
-    // Ignore this error. It happens if a worker was killed, and all data from this worker has already arrived.
+    // A killed worker causes a socket error. The error is harmless, because the worker's data has already arrived.
     socket.on('error', () => {});
     socket.on('close', () => sockets.delete(socket));
   });

@@ -10,10 +10,10 @@ const endMs = 10_000;
 export type ResourceRequest =
   | {
       readonly kind: 'open';
-      /** Folder for the log of operations. Null if they are not recorded. */
+      /** Folder for the log of reads and writes. Null disables the log. */
       readonly folder: string | null;
       readonly fencing: Fencing;
-      /** Address of this machine for workers on other machines. Null if there are none. */
+      /** The address at which remote workers reach this machine. Null if all workers are local. */
       readonly publicHost: string | null;
     }
   | { readonly kind: 'end' };
@@ -36,9 +36,9 @@ export interface ResourceProcess {
 }
 
 /**
- * Starts the process that stores the data that the lock protects.
- * @param onLost Called if the process ends before `stop` was called.
- * @param publicHost Address of this machine for remote workers. Null if there are none.
+ * Starts the process that stores the test data.
+ * @param onLost Called if the process ends unexpectedly
+ * @param publicHost The address at which remote workers reach this machine. Null if all workers are local
  */
 export async function startResource(
   folder: string | null,
