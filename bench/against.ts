@@ -1,7 +1,7 @@
 /**
- * `npm run bench:against`: tests `lockbench compare --against` with known changes to a small app, on an idle and on a
- * busy machine. Also compares simulated waiting times with real ones. Writes results/published/against.md. Exits with 1
- * if a verdict is wrong.
+ * `npm run bench:against`: checks the verdicts of `lockbench compare --against` for known changes to a small app. Each
+ * change is tested on an idle and on a busy machine. Also compares simulated and real waiting times.
+ * Writes results/published/against.md. Exits with 1 if a verdict is wrong.
  */
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -67,7 +67,7 @@ async function verdictRow(name: ChangeName, runs: number): Promise<{ row: string
   return { row: `| ${[...cells, ...more].join(' | ')} |`, isRight: right === runs && exactParts.size === 1 };
 }
 
-/** Returns the duration of `compare --against --budget 0` divided by the duration of a default `simulate`. */
+/** Measures how many times longer the command `compare --against --budget 0` takes than the command `simulate`. */
 async function searchesPerComparison(): Promise<number> {
   const cwd = appWith('a comment');
   const ratios: number[] = [];
@@ -86,7 +86,7 @@ async function waitRow(name: string): Promise<string> {
   const { out } = await lockbench(folder, '--strategy', file, ...`${load} ${more}`.split(' '));
   const { waitUs, latencyUs, thresholds } = (JSON.parse(out) as Result).runs[0]!;
   const [virtual, real] = [thresholds[0]!.observed!, waitUs.p90!];
-  // The release latency stands for the network round-trip time, because a release takes one round trip.
+  // Releasing a lock takes one network round trip, so its latency serves as the round-trip time.
   const [tripMs, jobMs] = [latencyUs.release.p50! / 1000, await realLengthOf(holdMs)];
   const slowed = await virtualWaitUs(file, { clients, holdMs: jobMs, keys: 1, rateHz: 0, latencyMs: [tripMs] });
   const figures = [virtual, real].map(formatUs);
@@ -121,7 +121,8 @@ try {
   const harmless = names.filter((name) => changes[name].exitCode === 0);
   const rows = [];
   for (const name of names) {
-    // Each pair is one run on an idle and one on a busy machine. The harmless changes share `harmlessRuns` runs.
+    // Runs come in pairs: one on an idle machine, one on a busy machine. The runs for harmless code changes add up to
+    // `harmlessRuns`.
     const pairs = harmless.includes(name)
       ? Math.ceil((harmlessRuns / 2 - harmless.indexOf(name)) / harmless.length)
       : 1;

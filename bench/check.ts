@@ -1,7 +1,7 @@
 /**
- * `npm run bench:check`: measures how much time and memory the command `bench check` needs. This command searches the
- * records of a run for lock violations. The records are generated, and `--grants` sets their number. With `--endless`,
- * one lock is held from the start to the end of the run.
+ * `npm run bench:check`: measures the time and memory that `bench check` needs to search a log for lock violations. The
+ * script generates this log.
+ * `--grants` sets the number of acquired locks in the log. `--endless` adds a lock that is held for the whole run.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
@@ -180,9 +180,7 @@ interface ProcessUsage {
   readonly peakMb: number;
 }
 
-/**
- * Runs `bench check` in a new process. Returns how much time and memory it needed, including the start of the process.
- */
+/** Runs `bench check` in a new process. Returns the time and memory used, including process startup. */
 function judge(folder: string): Promise<ProcessUsage & { readonly seconds: number }> {
   const startNs = nowNs();
   const args = [fileURLToPath(import.meta.url), '--judge', folder];

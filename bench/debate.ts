@@ -1,6 +1,6 @@
 /**
- * `npm run docs:debate`: simulates the scenarios of the interactive page about Redlock's safety on real Redis servers.
- * Writes the page to `docs/debate.html`, and a screenshot to `docs/debate.png`. The screenshot needs Chromium.
+ * `npm run docs:debate`: generates `docs/debate.html`, an interactive page about Redlock's safety. The page's scenarios
+ * are run on real Redis servers. Also saves the screenshot `docs/debate.png`, which needs Chromium.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

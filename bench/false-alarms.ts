@@ -19,7 +19,7 @@ const single = new URL('../strategies/single.js', import.meta.url).href;
 const dataFile = join(root, 'results', 'false-alarms.jsonl');
 const reportFile = join(root, 'results', 'published', 'false-alarms.md');
 
-/** The experiments, and how much slower the second lock is in each. 0.05 means 5 % more CPU time. */
+/** The slowdown of the second lock in each experiment. 0.05 means 5 % more CPU time. */
 const studies = { 'A/A': 0, 'A/B 5 %': 0.05, 'A/B 10 %': 0.1 } as const;
 type Study = keyof typeof studies;
 
@@ -78,9 +78,7 @@ function compare(args: readonly string[], cwd: string): Promise<CompareDocument>
   );
 }
 
-/**
- * Writes a file with a copy of the lock `single`. Each acquire of the copy uses `busyUs` microseconds more CPU time.
- */
+/** Writes a slower copy of the lock `single` to a file. The copy busy-waits `busyUs` microseconds in each acquire. */
 function writeSlowed(folder: string, busyUs: number): void {
   const source = `import single from '${single}';
 export default { ...single, name: 'slowed', async open(...given) {
@@ -123,8 +121,8 @@ async function trial(study: Study, folder: string, cycleUs: number): Promise<Tri
 }
 
 /**
- * Returns the time for one acquire and release, in microseconds. If there are earlier results, uses their value instead
- * of measuring again, so that all results can be compared.
+ * Measures the time for one acquire and release, in microseconds. A resumed experiment reuses the time from its first
+ * trial, so that all trials are comparable.
  */
 async function cycleUsOf(folder: string, before: readonly Trial[]): Promise<number> {
   if (before.length > 0) return before[0].cycleUs;

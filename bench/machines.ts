@@ -37,7 +37,7 @@ function gather(coordinating: NodeEndpoint): Promise<Machines> {
   return Machines.gather(coordinating, 1, { tested: {}, observer: silent, signal: new AbortController().signal });
 }
 
-/** Measures the error of the clock synchronisation. All connections share one clock, so any offset is an error. */
+/** Measures the error of the clock synchronisation. Everything runs on one machine, so the true clock offset is 0. */
 async function clocks(coordinating: NodeEndpoint): Promise<string> {
   const readings = [];
   for (let i = 0; i < connections; i += 1) {
@@ -51,7 +51,9 @@ async function clocks(coordinating: NodeEndpoint): Promise<string> {
   return `${connections} machines start within ${spreadUs.toFixed(0)} us (round trip ${roundTripUs.toFixed(0)} us)`;
 }
 
-/** Compares the throughput of a local worker with that of a worker that is started through the coordinating server. */
+/**
+ * Compares the throughput of two workers. One is started directly, the other in the same way as on a remote machine.
+ */
 async function witness(coordinating: NodeEndpoint, tested: NodeEndpoint): Promise<string> {
   const plan = await planOf(
     { strategy: 'single', machines: 1, 'key-choice': 'own', hold: 0, think: 0, duration: '1s' },
@@ -83,8 +85,8 @@ async function witness(coordinating: NodeEndpoint, tested: NodeEndpoint): Promis
 }
 
 /**
- * Runs a benchmark with simulated remote workers. Returns the CPU usage of the coordinating thread, and the time from
- * the end of the measurement until the result is ready.
+ * Runs a benchmark with simulated remote workers. Returns the coordinator's CPU usage, and the time that it needs to
+ * build the final result.
  */
 async function simulated(
   coordinating: NodeEndpoint,

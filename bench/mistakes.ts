@@ -1,8 +1,12 @@
 /**
- * `npm run bench:mistakes`: checks that lockbench's commands give the right verdict for known correct and broken locks.
- * Writes results/published/mistakes.md, and exits with 1 if a verdict is wrong or the commands disagree. It takes about
- * 45 minutes on two cores, and resumes from results/mistakes.jsonl after an interruption. Arguments such as `renewal`
- * select locks by name and print their table. `--quick` runs only `simulate`, with one server version per lock.
+ * `npm run bench:mistakes`: runs lockbench on locks that are known to be correct or broken. Exits with 1 if a verdict
+ * is wrong, or if two lockbench commands disagree. Writes results/published/mistakes.md.
+ *
+ * Takes about 45 minutes on two cores. An interrupted run resumes from results/mistakes.jsonl.
+ *
+ * Arguments:
+ * - a word such as `renewal`: tests only the locks with this word in their name, and prints the results
+ * - `--quick`: runs only `simulate`, with one server version per lock
  */
 import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,13 +21,13 @@ const root = join(import.meta.dirname, '..', '..');
 const isQuick = process.argv.includes('--quick');
 const parts = process.argv.slice(2).filter((word) => word !== '--quick');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-mistakes-'));
-/** Findings that the table omits, because nearly every lock has one of them. */
+/** The result table omits these warnings, because they apply to nearly every lock. */
 const usualNotes: readonly LockFindingName[] = ['kept-after-death', 'no-renewal'];
 
 const keptRows = join(root, 'results', `mistakes${isQuick ? '-quick' : ''}.jsonl`);
-/** The latest Redis and Valkey from `doctor --install`. If one is missing, the default Redis server is used instead. */
+/** The latest Redis and Valkey servers that `doctor --install` has downloaded. The fallback is the default Redis. */
 const [redis, valkey] = ['Redis', 'Valkey'].map((name) => findNewestServers().find((one) => one.name === name));
-/** Each lock is also tested with one of these commands, in rotation. `scorecard` is rare, because it is the slowest. */
+/** Each lock gets one extra test, chosen round-robin from these commands. The slow `scorecard` is listed only once. */
 const turns = ['conform', 'ci', 'conform', 'ci', 'conform', 'ci', 'scorecard'] as const;
 
 function lockbench(server: typeof redis, ...words: readonly string[]): Promise<string> {

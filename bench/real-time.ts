@@ -1,8 +1,10 @@
 /**
- * `npm run bench:real-time`: checks the verdicts of `simulate --real-time` for known correct and broken locks. Writes
- * results/published/real-time.md, and resumes from results/real-time.jsonl after an interruption. Exits with 1 if a
- * correct lock is blamed, or if a lock that cannot run in virtual time gets a wrong verdict. Arguments such as
- * `postgres` select locks by name and print their rows.
+ * `npm run bench:real-time`: runs `simulate --real-time` on locks that are known to be correct or broken. Writes
+ * results/published/real-time.md. An interrupted run resumes from results/real-time.jsonl.
+ *
+ * Exits with 1 if a verdict is wrong. A missed bug is tolerated if the lock can also be tested with a simulated clock.
+ *
+ * An argument such as `postgres` tests only the locks with this word in their name, and prints the results.
  */
 import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,7 +24,7 @@ interface Lock {
   readonly name: string;
   readonly words: readonly string[];
   readonly expected: LockFindingName | null;
-  /** True if the lock normally runs in virtual time, and this script forces it to run in real time. */
+  /** True if lockbench would normally test this lock with a simulated clock. This script forces the real clock. */
   readonly isForced: boolean;
 }
 

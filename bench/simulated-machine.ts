@@ -107,7 +107,7 @@ export async function simulateMachine(): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Returns a function that creates a worker's next progress message, with random latencies for one second. */
+/** Returns a function that creates fake progress messages for a worker. Each message covers one second. */
 function simulatedFrames({ plan, index }: ProcessTask): () => ReturnType<FrameSource['next']> {
   const shared = allocateOwn(plan, index);
   const columns = workerColumns(shared.workers[index]);
@@ -120,8 +120,8 @@ function simulatedFrames({ plan, index }: ProcessTask): () => ReturnType<FrameSo
 }
 
 /**
- * Generates the compressed lock records of one worker, with a separate lock for each client. This happens before the
- * measurement ends, because real machines compress in parallel and that time must not count.
+ * Generates the compressed log of one fake worker, in which each client uses its own lock. Call this early, so that the
+ * compression does not count as the coordinator's time. Real workers compress on their own machines.
  */
 async function createRecords(file: string, { plan, index }: ProcessTask, rows: number): Promise<readonly Uint8Array[]> {
   let atNs = nowNs();

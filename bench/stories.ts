@@ -1,7 +1,9 @@
 /**
- * `npm run bench:stories`: measures how long `lockbench simulate` takes, and checks that its test runs are
- * deterministic. Pass paths of lock files to measure those instead of the built-in locks. `--against FOLDER` compares
- * the speed with a built clone of another lockbench version.
+ * `npm run bench:stories`: measures how long `lockbench simulate` takes, and checks that it is deterministic.
+ *
+ * Arguments:
+ * - paths of files that export a lock. Default: the built-in locks
+ * - `--against FOLDER`: compares the speed with another lockbench version, which is already built in FOLDER
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -7,10 +7,7 @@ const key = 'lockbench:orders/4711';
 const token = 'f3b1c0de5a9e4d7788aa0123456789ab';
 const setCommand = (): Command => ({ name: 'SET', args: [key, token, 'NX', 'PX', 2000] });
 
-/**
- * The parser receives this many Redis replies at a time. `batch`, the total number of replies, must be a multiple of
- * this number.
- */
+/** Number of Redis replies in each chunk of parser input. `batch` must be a multiple of this number. */
 const repliesPerChunk = 50;
 const replies = {
   '+OK': '+OK\r\n',

@@ -25,15 +25,13 @@ import { speedMethod, speedTable } from './speed-page.js';
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const raw = (name: string): string => fileURLToPath(new URL(`./${name}.js`, import.meta.url));
 
-/**
- * Returns two variants of a lock library: one with the default settings of the Redis client, and one in which the
- * client sends several commands in one write.
- */
+/** Returns two variants of a lock library: with the Redis client's default settings, and with pipelining. */
 const library = (name: string, client = ''): string[] =>
   ['default', 'pipelined'].map((profile) => `${name}@${client}profile=${profile}`);
 
 /**
- * Generates the lock of `lockbench init --like` for ioredis and node-redis. Returns the two values for `--strategy`.
+ * Writes the lock template of `lockbench init --like` to two files, for ioredis and for node-redis. Returns the file
+ * paths as values for `--strategy`.
  */
 function codeOf(design: 'single' | 'redlock'): string[] {
   const folder = join(root, 'results', 'code');
@@ -67,8 +65,8 @@ const groups: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * The loads that `--only` can select, such as `--only contended`. A suffix selects the number of servers, as in
- * `contended-5`. Default: `free` and `contended`
+ * Workloads that the option `--only` can select. Example: `--only contended-5` runs `contended` on 5 servers.
+ * Default: `free` and `contended`
  */
 const loads: Readonly<Record<string, RawOptions>> = {
   free: { 'key-choice': 'own', hold: '0', think: '0' },
@@ -85,7 +83,7 @@ interface Part {
 
 /**
  * Returns the benchmarks to run.
- * @param words The values of `--only`: names of loads, and parts of the names of locks
+ * @param words The values of `--only`. Each is a workload name or a substring of a lock name.
  */
 function chooseParts(words: readonly string[]): readonly Part[] {
   const cases = words.flatMap((word) => {
@@ -113,10 +111,10 @@ const { values } = parseArgs({
   },
 });
 
-/** `--only releases` compares releasing a lock by a Lua script with releasing it by a native command. */
+/** `--only releases` compares two ways to release a lock: a Lua script and a native Redis command. */
 const releases = 'releases';
 
-/** Compares release by Lua script and by native command, on the latest Redis and Valkey if they are downloaded. */
+/** Benchmarks two ways to release a lock: a Lua script and a native command. Uses the downloaded Redis and Valkey. */
 async function releaseParts(): Promise<readonly string[]> {
   const tables: string[] = [];
   for (const path of ['redis/bin/redis-server', 'valkey/bin/valkey-server']) {

@@ -1,6 +1,6 @@
 /**
- * A lock that sends only the commands that every Redis lock needs. It shows the lowest possible cost of a lock. Do not
- * use it in production, because it does not clean up after a failed acquire.
+ * A minimal Redis lock, used as the baseline in speed comparisons. Do not use it in production: it does not clean up
+ * after a failed acquire.
  */
 import type {
   AcquireOutcome,
@@ -80,10 +80,7 @@ class RawSession implements LockSession {
     };
   }
 
-  /**
-   * Sends a command to all servers. Resolves with true when a majority of the servers has sent the expected answer, or
-   * with false when a majority is no longer possible.
-   */
+  /** Sends a command to all servers. Resolves with whether a majority answered `expected`, as soon as this is known. */
   async #majorityAnswers(send: (client: RawClient) => Promise<unknown>, expected: unknown): Promise<boolean> {
     const { clients } = this;
     if (clients.length === 1) return (await send(clients[0]!)) === expected;

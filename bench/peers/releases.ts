@@ -1,6 +1,6 @@
 /**
- * Compares releasing a lock by a Lua script with the native commands of newer servers (`DELEX`, `DELIFEQ`). Both
- * methods alternate on the same server, so that changes in machine speed affect them equally.
+ * Compares two ways to release a lock: a Lua script, and a native command of newer servers (`DELEX`, `DELIFEQ`). The
+ * two take turns on the same server, so that changes in machine speed affect both equally.
  */
 import { openNodes, type NodeSet } from '../../src/backends/redis/client/open.js';
 import { settings, startServer, tell } from '../../src/backends/redis/client/testing.js';
@@ -70,7 +70,8 @@ const figures = [
 ] as const;
 
 /**
- * Benchmarks the server in BENCH_REDIS_SERVER, and returns a Markdown table. Null if it has no native release command.
+ * Benchmarks lock releases on the Redis program in BENCH_REDIS_SERVER, and returns a Markdown table. Returns null if
+ * this Redis has no native command to release a lock.
  */
 export async function compareReleases(): Promise<string | null> {
   const server = await startServer();

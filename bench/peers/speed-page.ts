@@ -2,7 +2,7 @@
 import { formatRate, formatUs, noFigure } from '../../src/base/units.js';
 import type { Comparison, Measurement, Result, RunResult } from '../../src/contract/index.js';
 
-/** Returns how many times faster the fastest lock is, with the limits of the confidence interval. */
+/** Formats how many times slower a lock is than the fastest lock, with the confidence interval. */
 function slowdown(
   { comparisons }: Pick<Result, 'comparisons'>,
   name: Measurement['name'],

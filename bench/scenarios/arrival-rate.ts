@@ -1,6 +1,6 @@
 /**
- * Compares the latency of two locks at the same number of requests per second. Without this limit, a faster lock would
- * get more requests, and its latency would look worse.
+ * Compares the latency of two locks at a fixed request rate. Without a fixed rate, the faster lock would get more
+ * requests, which would raise its latency.
  */
 import type { Scenario } from '../../src/cli/make-plan.js';
 

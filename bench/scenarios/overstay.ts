@@ -1,6 +1,6 @@
 /**
- * Shows what happens if holders work for longer than their lock is valid: a release with a plain DEL then deletes the
- * lock of the next holder.
+ * Shows why a plain DEL is not a safe way to release a lock. A slow client works until after its lock has expired. Its
+ * DEL then deletes the lock of the next client.
  */
 import type { Scenario } from '../../src/cli/make-plan.js';
 

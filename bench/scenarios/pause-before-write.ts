@@ -1,6 +1,6 @@
 /**
- * Shows that it is not enough to check the lock before a write. The holder can be paused after the check, and write
- * when the lock has already expired. Source: Kleppmann, "How to do distributed locking".
+ * Shows that checking the lock before a write is not enough. The lock can expire between the check and the write, if
+ * the process is paused. Source: Kleppmann, "How to do distributed locking".
  */
 import type { Scenario } from '../../src/cli/make-plan.js';
 

@@ -54,7 +54,7 @@ export interface BenchmarkOptions extends CurrentOptions {
 
 /**
  * Loads the available locks and other plug-ins.
- * @param given The benchmark options. Programs for earlier versions pass paths instead, such as `['./our-lock.mjs']`.
+ * @param given The benchmark options. For backward compatibility, a list of file paths is also accepted.
  */
 export async function openCatalogue(given: RawOptions | readonly string[] = {}): Promise<Catalogue> {
   const paths = isList(given) ? (given as readonly string[]) : [];
@@ -88,7 +88,7 @@ export function resolvePlan(
   return Object.freeze({ ...plan, ...addressesInFirstVersion(plan), strategies: plan.strategies.map(withEngine) });
 }
 
-/** Runs a benchmark. If the settings (`plan`) have the format of earlier versions, the result has that format too. */
+/** Runs a benchmark. If `plan` is in the legacy format, the result is also returned in the legacy format. */
 export async function runBenchmark(
   plan: Plan | EarlierPlan,
   { endpoints, addresses, ...options }: BenchmarkOptions,
@@ -108,7 +108,7 @@ function isEarlierPlan(plan: Plan | EarlierPlan): plan is EarlierPlan {
 async function toCurrentPlan(plan: Plan | EarlierPlan): Promise<Plan> {
   if (!isEarlierPlan(plan)) return plan;
   if (plan.schemaVersion !== planSchemaVersion) {
-    // The program has read the plan from a file.
+    // An old schema version means that the caller has loaded these settings from a saved file.
     const stored = parseStoredPlan(JSON.stringify(plan));
     return restorePlan(stored, await openCurrentCatalogue(storedOptions(stored)));
   }

@@ -48,7 +48,7 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
     .finally(removeCheckouts);
   const message = simulationText(simulation, simulateCommand(lock, given));
   const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
-  // Throws if the result is inconclusive. Otherwise, a user's test that checks only `isBroken` would pass.
+  // An inconclusive result throws, so that a user's test cannot mistake `isBroken: false` for success.
   if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);
   return { kind: 'simulated', result: { ...simulation, isBroken, message } };
 });

@@ -14,8 +14,8 @@ export interface SimulateOptions {
   /** Path of a file with the SQL statements that create the tables of the lock. Default: none */
   readonly sql?: string;
   /**
-   * If true, the test uses real processes and real time instead of a simulated clock. This takes up to a minute. Your
-   * own lock is always tested in real time if its server is not Redis. Default: false
+   * If true, tests the lock with real processes and the real clock instead of a simulated clock. Takes up to a minute.
+   * Custom locks for servers other than Redis always use this mode. Default: false
    */
   readonly realTime?: boolean;
   /** Name of the Redis client to use. Applies only to the locks that come with lockbench. */
@@ -28,15 +28,16 @@ export interface SimulateOptions {
   /** Names of the faults to inject, such as `clock-jump`. Default: the faults that every lock should survive */
   readonly fault?: string | readonly string[];
   /**
-   * Exact number of test scenarios to run. Default: each fault at each possible point, plus a sample of fault pairs and
-   * random scenarios
+   * Exact number of test scenarios to run. By default, lockbench injects every fault at every possible moment. It then
+   * adds some scenarios with two faults and some random scenarios.
    */
   readonly stories?: number;
   /** Number of test scenarios that inject two faults. Default: 100 */
   readonly pairs?: number | 'all';
   /**
-   * Replays a test scenario from an earlier result. Pass `Story.text` to run exactly that scenario. Pass `Story.number`
-   * to run all scenarios of the same failure category.
+   * Replays test scenarios from an earlier result:
+   * - `Story.text` replays one scenario.
+   * - `Story.number` replays all scenarios of one failure category.
    */
   readonly story?: string | number;
   /** Random seed that selects the fault pairs and the random test scenarios. Default: 0 */
@@ -86,7 +87,7 @@ export async function simulateLock(lock: string | URL, options: SimulateOptions 
 }
 
 function pathOf(lock: unknown): string {
-  // Test environments such as jsdom have their own class `URL`.
+  // Avoids `instanceof URL`, because test environments such as jsdom have their own `URL` class.
   if (String(lock).startsWith('file:')) return fileURLToPath(String(lock));
   if (typeof lock === 'string' && lock.trim() !== '') return lock;
   throw new LockbenchError(

@@ -1,4 +1,4 @@
-/** The exports for people who write a full strategy. See docs/full-strategy.md. */
+/** Public helpers for writing a lock as a lockbench plug-in. See docs/full-strategy.md. */
 export { acquireWithRetry, retryPolicy, type Pause, type Try } from '../base/retry.js';
 export { Lease, letGo } from '../../strategies/shared/lease.js';
 export { evalSha, setIfAbsent, withSource } from '../../strategies/shared/scripts.js';

@@ -1,6 +1,6 @@
 /**
- * Lists the supported kinds of server (backends). The exported name is also the name of the command-line option for the
- * addresses of such servers, as in `--etcd`.
+ * Lists the supported kinds of server (backends). Each export name is also a command-line option: for example, `--etcd`
+ * takes the addresses of etcd servers.
  */
 export { default as etcd } from './etcd/etcd.js';
 export { default as postgres } from './postgres/postgres.js';

@@ -16,9 +16,10 @@ type ClientChoice = Pick<StrategyPlan, 'backend' | 'library' | 'client'> &
   Partial<Pick<StrategyPlan, 'topology' | 'env'>>;
 
 /**
- * Returns the kind of client that a lock gets. Third-party Redis locks get 'library': plain ioredis or node-redis
- * objects. A user's lock with `--env` also gets 'library', but uses only the server addresses. All other locks get
- * lockbench's client for their backend.
+ * Returns the kind of client to create for a lock:
+ * - 'library' (plain ioredis or node-redis) for third-party Redis locks
+ * - 'library' also for locks that open their own connections (`--env`)
+ * - the name of the backend, such as 'etcd', for all other locks
  */
 function portOf({ backend, library, env }: ClientChoice): PortName {
   return env !== undefined || (library !== null && backend === 'redis') ? 'library' : backend;

@@ -1,7 +1,7 @@
 /**
- * Decides whether a user's lock may connect to unexpected servers, which lockbench did not assign to it. This protects
- * real databases from test load. The main process stores the decision in an environment variable, because the lock runs
- * in other processes and threads.
+ * Protects real databases from test load. A user's lock may try to connect to a server that is not part of the test.
+ * This module decides whether to allow that. The policy is stored in an environment variable, so that child processes
+ * and threads inherit it.
  */
 import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
 import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../base/user-code/connections.js';
@@ -17,11 +17,12 @@ export interface OtherServer {
 
 export interface Permission {
   /**
-   * Policy for connections to servers that lockbench did not assign to the lock:
-   * - all: every server is allowed (`--allow-other-servers`)
-   * - announced: lockbench prints a notice and allows it. Exception: with `--env`, a second server of the lock's own
-   *   kind, such as another Redis, is refused
-   * - known: like `announced`, but only for the addresses in `known`
+   * Policy for connections to servers that are not part of the test:
+   * - 'all': allows every server (`--allow-other-servers`).
+   * - 'announced': allows the server and prints a notice.
+   * - 'known': allows only the addresses in `known`.
+   *
+   * With `--env`, only 'all' lets a Redis lock use a second Redis. The same applies to other kinds of server.
    */
   readonly allows: 'all' | 'announced' | 'known';
   /** Addresses that lockbench has already shown to the user. */
@@ -30,7 +31,7 @@ export interface Permission {
 
 const variable = 'LOCKBENCH_OTHER_SERVERS';
 
-/** Sets which unexpected servers a user's lock may connect to. Processes and threads that start later inherit it. */
+/** Sets the policy for connections to servers outside the test. New child processes and threads inherit the policy. */
 export function setPermission(permission: Permission): void {
   process.env[variable] = JSON.stringify(permission);
 }
@@ -50,8 +51,8 @@ export interface OwnLock {
 const allowAdvice = 'To put this load on that server anyway, add --allow-other-servers.';
 
 /**
- * Returns an error if a lock ignores the address that lockbench passed with `--env`, and connects to another server of
- * the same kind, such as another Redis. Otherwise returns null.
+ * Returns an error if the lock connects to the wrong server, otherwise null. Example: lockbench has set `REDIS_URL`
+ * (option `--env`), but the lock connects to a different Redis.
  */
 export function wrongServerError(
   { label, backend, env = [] }: OwnLock,
@@ -90,7 +91,7 @@ export function announcement({ label, env = [] }: OwnLock, servers: readonly Oth
 export interface GuardSetup {
   readonly lock: OwnLock;
   readonly topology: Pick<Topology, 'kind'>;
-  /** Returns the expected servers: those that lockbench assigned to the lock, and those that it uses itself. */
+  /** Returns the servers that belong to the test, including the servers that only lockbench uses. */
   named(): readonly Connected[];
   announce(text: string): void;
   /** Called when a connection to a forbidden server is blocked. That connection never sends any data. */
@@ -98,8 +99,8 @@ export interface GuardSetup {
 }
 
 /**
- * Checks every socket that this process or thread opens from now on, and blocks data to servers that the lock may not
- * use. Returns a live set of all addresses to which connections were attempted.
+ * Monitors all new sockets of this thread, and blocks data to forbidden servers. Returns the set of addresses that the
+ * sockets try to reach. The set grows with each new address.
  */
 export function guardConnections({ lock, topology, named, announce, refuse }: GuardSetup): ReadonlySet<string> {
   const { allows, known } = currentPermission();

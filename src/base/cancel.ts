@@ -1,8 +1,8 @@
 import type { Cancel } from '../contract/index.js';
 
 /**
- * Calls each listener once, when `cancel` is called. The listeners are in an array, because a Map uses more memory if
- * thousands of listeners are added and removed.
+ * `cancel` calls each listener once. Listeners are kept in an array, because a Map needs more memory when thousands of
+ * them come and go.
  */
 export class CancelSource implements Cancel {
   #cancelled = false;

@@ -35,8 +35,8 @@ const neededVariables = [
 ];
 
 /**
- * Size in MB of V8's semi-space (the heap for new objects) in processes and threads under load. With the default of 16
- * MB, the garbage collector runs more often and copies short-lived objects.
+ * Size in MB of V8's heap for new objects (the semi-space), for busy processes and threads. The default of 16 MB causes
+ * more frequent garbage collections.
  */
 export const semiSpaceMb = 64;
 
@@ -65,13 +65,13 @@ export interface ChildOptions {
   /** Environment variables that the child process gets in addition to `env`. */
   readonly extraEnv?: NodeJS.ProcessEnv;
   /**
-   * If true, the output of the child process is not printed. If false, it goes to standard error, because standard
-   * output is for the report. Default: false
+   * If true, hides the output of the child process. Otherwise, the output goes to stderr, because stdout is reserved
+   * for the report. Default: false
    */
   readonly quiet?: boolean;
   /**
-   * If true, the process gets a larger heap for new objects (`semiSpaceMb`). It starts 50 ms more slowly, because any
-   * V8 option disables the code cache of Node's built-in modules. Default: false
+   * If true, the process gets a larger heap for new objects (`semiSpaceMb`). This adds 50 ms to the startup, because V8
+   * options disable Node's code cache. Default: false
    */
   readonly isBusy?: boolean;
 }
@@ -141,10 +141,7 @@ export class Child<Sent, Received extends Message> {
 }
 
 export interface RequestChildOptions extends ChildOptions {
-  /**
-   * Creates the error if the child process has ended or does not answer a request. Default: an error with the code
-   * WORKER_LOST
-   */
+  /** Creates the error for a child process that has ended or timed out. Default: a WORKER_LOST error */
   readonly lostError?: (reason: string) => Error;
 }
 
@@ -227,7 +224,7 @@ function receiveFromPipe<T>(pipe: Readable, receive: (message: T) => void): void
       receive(deserialize(body) as T);
     }
   });
-  // Ignores errors of the pipe. They mean that the child process has ended, which the event "close" also reports.
+  // A pipe error means that the child process has ended. The "close" event already handles that.
   pipe.on('error', () => {});
 }
 
@@ -252,9 +249,9 @@ export function sendToParentNow(message: Message): void {
 }
 
 /**
- * Makes this child process exit when its parent process ends. Signals such as Ctrl-C are ignored, because the parent
- * decides when the child must stop.
- * @param save Called before the child exits because its parent has ended.
+ * Makes this child process exit when its parent ends. The child ignores signals such as Ctrl-C, because only the parent
+ * decides when to stop.
+ * @param save Called after the parent has ended, before the child exits.
  * @param survives Called with each uncaught error. Returns true to keep the process running.
  */
 export function exitWithParent(
@@ -270,8 +267,7 @@ export function exitWithParent(
   const end = (): void => void Promise.resolve(save?.()).finally(killThisProcess);
   process.on('disconnect', end);
   if (!process.connected) end();
-  // A separate thread also checks whether the parent has ended, because the main thread may be blocked by the code of a
-  // lock.
+  // Also watches the parent from a separate thread, because the tested lock may block the main thread.
   if (save === undefined) new Worker(parentWatch, { eval: true, workerData: [process.ppid, progress] }).unref();
 }
 
@@ -297,9 +293,8 @@ export function failOnEndlessLoop(file: string): void {
 }
 
 /**
- * Answers the requests that the parent process sends. Call this function in the child process. The child exits when the
- * parent ends.
- * @param save Called before the child exits because its parent has ended.
+ * Answers requests from the parent process. Call this in the child process. The child exits when the parent ends.
+ * @param save Called after the parent has ended, before the child exits.
  * @param survives Called with each uncaught error. Returns true to keep the process running.
  */
 export function answerRequests<Request, Answer extends Message>(

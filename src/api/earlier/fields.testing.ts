@@ -1,4 +1,4 @@
-/** Compares the fields of JSON documents, whatever their values are. */
+/** Compares the structure of JSON documents: field names and types, but not values. */
 import { readFileSync } from 'node:fs';
 
 /** Reads a JSON file of an earlier version, such as `1661b1c/results/faults/plan.json`. */
@@ -8,7 +8,7 @@ export function releasedDocument(path: string): unknown {
 
 type Fields = Map<string, Set<string>>;
 
-/** Returns the types at each path of a document, such as `runs[].grants`. All items of a list have the same path. */
+/** Maps each field path in a JSON document, such as `runs[].grants`, to the types that occur there. */
 function fieldsOf(value: unknown, path = '', fields: Fields = new Map()): Fields {
   const type = value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value;
   fields.set(path, (fields.get(path) ?? new Set<string>()).add(type));
@@ -20,8 +20,8 @@ function fieldsOf(value: unknown, path = '', fields: Fields = new Map()): Fields
 }
 
 /**
- * Returns the fields of an earlier document that are missing in a current one, or that have another type there. Ignores
- * the fields inside a value that is null or an empty list, because such values differ from run to run.
+ * Returns the fields of `earlier` that `current` has removed or changed to another type. A null value or an empty list
+ * does not count as a change, because these vary from run to run.
  */
 export function lostFields(earlier: unknown, current: unknown): string[] {
   const found = fieldsOf(current);

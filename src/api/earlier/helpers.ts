@@ -1,4 +1,4 @@
-/** Wrappers that let locks written for earlier versions use the current helper classes under the old method names. */
+/** Backward compatibility: wraps the current helper classes, so that their old method names still work. */
 import type { ExtendOutcome, Grant, LockSession, RedisNode, StrategyEnv } from '../../contract/index.js';
 import { keepAlive as keepLeaseAlive, type KeepAliveLimits } from '../../base/keep-alive.js';
 import { FairQueue as CurrentFairQueue } from '../../../strategies/fair-queue/fair-queue.js';
@@ -13,8 +13,8 @@ export class FairQueue extends CurrentFairQueue {
 }
 
 /**
- * Wraps the current `Releases` class, so that it also accepts Redis clients with the old property `incarnation`. A
- * program may have written such a client itself, for example as a mock.
+ * Backward compatibility: also accepts Redis clients that use the old property name `incarnation`, such as mocks in a
+ * user's tests.
  */
 export class Releases extends CurrentReleases {
   constructor(nodes: readonly RedisNode[], env: StrategyEnv, timeoutMs: number) {

@@ -3,10 +3,7 @@ import type { RedisConnection, RedisNode } from '../../contract/index.js';
 /** Cache of the wrapped Redis clients. Each is wrapped only once, because `Releases` compares clients with `===`. */
 const converted = new WeakMap<RedisNode, RedisNode>();
 
-/**
- * Returns a Redis client whose connections have both the property `connectionNumber` and its earlier name,
- * `incarnation`.
- */
+/** Wraps a Redis client, so that its connections offer `connectionNumber` under the old name `incarnation` too. */
 export function withBothNames(node: RedisNode): RedisNode {
   const known = converted.get(node) ?? convert(node);
   converted.set(node, known);

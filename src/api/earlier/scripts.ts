@@ -1,6 +1,6 @@
 /**
- * Lua scripts in the format of earlier versions, kept for backward compatibility. Each has a function `model`, a
- * JavaScript equivalent of the script for a simulated Redis database. lockbench itself does not call `model`.
+ * Lua scripts in the legacy format, kept for backward compatibility. In this format, each script also has a JavaScript
+ * implementation, called `model`. lockbench no longer calls `model`.
  */
 import type { ScriptDecl } from '../../contract/index.js';
 import {

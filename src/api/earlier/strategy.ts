@@ -49,7 +49,7 @@ export function fromEarlierStrategy(strategy: EarlierStrategy): CurrentStrategy 
       ...(prefix === undefined ? {} : { prefix }),
       ...(standingSuffixes === undefined ? {} : { standingSuffixes }),
     },
-    // Leaves a missing method undefined, so that the validation of the user's file can report it.
+    // If the user's lock lacks a method, the method stays undefined here. Validation reports the mistake later.
     judge: strategy.judge && ((options, topology) => fromEarlierJudgement(strategy.judge(options, topology))),
     open:
       strategy.open &&

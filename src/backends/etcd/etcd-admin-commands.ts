@@ -5,16 +5,13 @@ import { openEtcdAdmin, type EtcdAdmin } from './etcd-admin.js';
 import type { AdminCommands } from '../../servers/admin-commands.js';
 
 /**
- * Labels for the report that describe etcd's durability. By default, etcd confirms a write when a majority of the nodes
- * has synced it to disk. With the etcd option `--unsafe-no-fsync`, the nodes do not wait for their disks.
+ * Labels that describe etcd's durability in the report. By default, a write must reach the disks of a majority of the
+ * nodes. With `--unsafe-no-fsync`, etcd does not wait for the disks.
  */
 export const synced = 'quorum fsync';
 export const unsynced = 'quorum, not synced';
 
-/**
- * Lease in seconds of the test keys that lockbench writes to detect data loss or missing permissions. The lease removes
- * a key if lockbench is killed before it can clean up.
- */
+/** TTL in seconds of lockbench's test keys. The keys expire if lockbench is killed before it can delete them. */
 const witnessSeconds = 60;
 const secondMs = 1000;
 /** etcd looks for expired leases twice per second. */
@@ -45,7 +42,7 @@ export function etcdAdminCommands(durability: string): AdminCommands {
       return leader === memberId;
     },
     async leaseRules(admin) {
-      // Requests a lease of 1 s to learn the server's minimum, which depends on its election timeout.
+      // Finds etcd's minimum lease TTL: if 1 s is too short, etcd grants its minimum instead.
       const { lease, ttlSeconds } = await asEtcd(admin).grant(1);
       // Errors are ignored, because this short lease may have expired already.
       await asEtcd(admin)
@@ -54,7 +51,7 @@ export function etcdAdminCommands(durability: string): AdminCommands {
       return { minMs: ttlSeconds * secondMs, maxMs: Infinity, stepMs: secondMs, delayMs: expiryDelayMs };
     },
     async openChangeDetector(name, admin) {
-      // All nodes share their data, so each detector needs a key of its own.
+      // Makes the test key unique, because all etcd nodes share their data and each node is checked separately.
       const key = name.replace(witnessSuffix, `:${randomUUID()}${witnessSuffix}`);
       let witness = await createTestKey(key, await admin());
       return {

@@ -35,7 +35,7 @@ export interface EtcdAdmin extends Admin {
   renew(lease: bigint): Promise<void>;
   /** Ends a lease, and deletes its keys. */
   revoke(lease: bigint): Promise<void>;
-  /** Creates a key that must not exist yet, and returns its etcd create revision. */
+  /** Creates a key and returns its `create_revision`. The key must not exist yet. */
   createKey(key: string, lease: bigint): Promise<bigint>;
   /** Returns the etcd create revision of a key, or null if the key does not exist. */
   revisionOf(key: string): Promise<bigint | null>;

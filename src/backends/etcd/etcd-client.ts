@@ -92,10 +92,7 @@ export class EtcdClient implements EtcdCluster {
     for (const { channel } of this.#nodes) channel.close();
   }
 
-  /**
-   * Sends a request to one node. Tries the next node only if the request was certainly not executed, so that no request
-   * is executed twice.
-   */
+  /** Sends a request to one node. Retries on the next node only if the request was certainly not executed. */
   async #call(path: string, message: Buffer, timeoutMs: number): Promise<EtcdAnswer<Message>> {
     const dueMs = nowMs() + timeoutMs;
     this.#pending += 1;
@@ -124,8 +121,8 @@ export class EtcdClient implements EtcdCluster {
   }
 
   /**
-   * Counts a failed request. If the node is unreachable or timed out, later requests go to the next node. Several
-   * concurrent failures on one node cause only one switch.
+   * Counts a failed request. After a connection error or a timeout, switches to the next node, unless another request
+   * has already done so.
    */
   #switchNode(at: number, failure: Failure): void {
     const node = this.#nodes[at]!;

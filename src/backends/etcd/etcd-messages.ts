@@ -67,8 +67,8 @@ export function keysIn(message: Message): readonly EtcdKey[] {
 }
 
 /**
- * Returns a request that creates the key if it does not exist. The same request reads the two newest keys that begin
- * with `prefix`: usually the new key and the one before it.
+ * Encodes an etcd transaction. If `key` does not exist, the transaction creates it and then reads the two newest keys
+ * with `prefix`. These are usually the new key and its predecessor.
  */
 export function createRequest(key: string, lease: bigint, prefix: string): Buffer {
   // etcd has no "exists" condition. A key that does not exist has the create revision 0.

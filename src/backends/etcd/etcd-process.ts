@@ -23,10 +23,7 @@ const host = '127.0.0.1';
 const heartbeatMs = 50;
 const electionMs = 250;
 const adminLimitMs = 1_000;
-/**
- * Maximum time in ms to add a restarted node to the cluster again. Long enough for the other nodes to elect a new
- * leader first.
- */
+/** Timeout in ms for a restarted node to rejoin the cluster. Includes time for a leader election. */
 const rejoinLimitMs = 5_000;
 const rejoinPauseMs = 50;
 /**
@@ -100,7 +97,7 @@ class EtcdProgram {
       'initial-cluster-token': this.token,
       'heartbeat-interval': heartbeatMs,
       'election-timeout': electionMs,
-      // etcd's strict check is off, because it refuses new members until all nodes have been connected for 5 s.
+      // With this check on, etcd would refuse new members until all nodes have been connected for 5 s.
       'strict-reconfig-check': false,
       'auto-compaction-mode': 'revision',
       'auto-compaction-retention': keptRevisions,
@@ -193,8 +190,8 @@ function dataFolder(folder: string): string {
 }
 
 /**
- * Returns the names of the cluster's members, or null if nothing answers. Asks the port for other nodes, because the
- * port for clients does not answer before there is a leader.
+ * Returns the names of the cluster members, or null if etcd does not answer. Uses etcd's peer port, because the client
+ * port does not answer until a leader is elected.
  */
 function memberNamesAt(peerPort: number, limitMs: number, signal: AbortSignal): Promise<readonly string[] | null> {
   return new Promise((resolve) => {

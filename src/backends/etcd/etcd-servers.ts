@@ -21,7 +21,7 @@ export const etcdServers: BackendServers = {
   findProcesses(persistence) {
     const binary = findEtcd();
     if (binary === null) return { missing: 'there is no etcd on PATH or in the cache folder of lockbench' };
-    // etcd always writes to disk. The closest it gets to `--persistence none` is to skip fsync.
+    // etcd cannot run without writing to disk, so `--persistence none` only turns off fsync.
     const withoutFsync = persistence === 'none' && canSkipFsync(etcdVersion(binary));
     return {
       adminCommands: etcdAdminCommands(withoutFsync ? unsynced : synced),

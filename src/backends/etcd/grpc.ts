@@ -45,7 +45,7 @@ export class GrpcChannel {
     return this.#up;
   }
 
-  /** Sends a request. Calls `done` exactly once, with the answer or the failure, and never before `call` returns. */
+  /** Sends a request. Calls `done` exactly once with the answer or the failure, always asynchronously. */
   call(path: string, message: Buffer, timeoutMs: number, done: (answer: GrpcAnswer) => void): void {
     const stream = this.#open(path, { 'grpc-timeout': `${Math.ceil(timeoutMs)}m` });
     if (stream === null) return queueMicrotask(() => done({ failure: downFailure('there is no connection to etcd') }));
@@ -103,8 +103,8 @@ export class GrpcChannel {
     });
     this.#session = session;
     this.#stopTimer = after(this.connectTimeoutMs, () => session.destroy());
-    // The operating system accepts TCP connections even if the server process is frozen. Only a running server sends
-    // its HTTP/2 settings.
+    // Waits for the server's HTTP/2 settings. A TCP connection alone proves nothing, because the operating system
+    // accepts it even for a frozen server.
     session.once('remoteSettings', () => {
       this.#stopTimer();
       this.#up = true;
@@ -181,9 +181,7 @@ class Call implements Expiring {
 
 /** Each gRPC message begins with one byte for the compression flag, and four bytes for the length of the message. */
 const headerBytes = 5;
-/**
- * etcd sends only much smaller messages. If a message seems to be longer than this limit, the received data is invalid.
- */
+/** A message above this size is treated as corrupt data. Real etcd messages are much smaller. */
 const maxMessageBytes = 64 * 1024 * 1024;
 
 export function framed(message: Buffer): Buffer {
@@ -217,7 +215,7 @@ export type Status = Readonly<Record<string, unknown>>;
 
 /** gRPC status codes with which etcd rejects a request without executing it. */
 const rejectionCodes: ReadonlySet<number> = new Set([3, 5, 6, 7, 8, 9, 11, 12, 16]);
-/** Matches the etcd error messages that prove that a request was not executed. */
+/** If etcd answers with one of these errors, it has not executed the request. */
 const notForwarded = /no leader|proposal dropped|server stopped before|not capable|too many requests/;
 /** Errors of a cluster that refuses all writes, because it needs a login or its database is full. */
 const refusals = [

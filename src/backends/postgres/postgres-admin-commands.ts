@@ -12,10 +12,7 @@ const settingNames = ['fsync', 'synchronous_commit', 'full_page_writes', 'wal_wr
 const releaseWaitMs = 500;
 const pollMs = 10;
 
-/**
- * Reads the start time of the server, and the number of sessions that administrators have ended. PostgreSQL counts
- * these sessions only in version 14 and later.
- */
+/** Reads the server's start time and the number of killed sessions. Before PostgreSQL 14, this number is always 0. */
 const sessionsEnded = `SELECT pg_postmaster_start_time()::text,
   coalesce((to_jsonb(stat) ->> 'sessions_killed')::int, 0)
   FROM pg_stat_database AS stat WHERE datname = current_database()`;
@@ -58,7 +55,7 @@ export const postgresAdminCommands: AdminCommands = {
         const now = await readCounters(await admin());
         if (now.startedAt !== before.startedAt)
           return { describe: (server) => `${server} was restarted`, kind: 'changes' };
-        // Terminated sessions do not invalidate the results, because they may have belonged to other programs.
+        // Killed sessions cause only a warning, because they may have belonged to other programs.
         return now.ended > before.ended
           ? {
               describe: (server) =>

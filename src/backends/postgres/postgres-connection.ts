@@ -70,8 +70,7 @@ export function closeConnection(client: Client): void {
 }
 
 /**
- * Returns the process ID of the server process that executes the statements of this client. Behind a pooler, it differs
- * from the ID that the client received when it connected.
+ * Returns the real PID of the client's PostgreSQL backend. A pooler reports a different PID when the client connects.
  */
 export async function backendIdOf(client: Client, limitMs: number): Promise<number> {
   const { rows } = await query<readonly [number]>(client, 'SELECT pg_backend_pid()', [], limitMs);
@@ -82,8 +81,8 @@ const setAll = `SELECT wanted.name, set_config(wanted.name, wanted.setting, fals
   FROM unnest($1::text[], $2::text[]) AS wanted (name, setting) JOIN pg_settings USING (name)`;
 
 /**
- * Changes settings of the session, and returns the names of the changed ones. Skips the settings that the server does
- * not have in its version, or refuses on its operating system.
+ * Applies session settings, and returns the names of the applied ones. Skips any setting that the server does not
+ * support.
  */
 export async function applySettings(
   client: Client,
@@ -104,7 +103,7 @@ export async function applySettings(
   }
 }
 
-/** Runs a statement that is not prepared, because a pooler may execute the next one in another session. */
+/** Runs a query without a prepared statement. Behind a pooler, a prepared statement may be missing on the next call. */
 export function query<R extends readonly unknown[]>(
   client: Client,
   text: string,

@@ -1,7 +1,7 @@
 /**
- * Checks a user's PostgreSQL server before a benchmark. An advisory lock belongs to a database session, so each client
- * needs its own session. A connection pooler can break this: with transaction pooling, PgBouncer gives one session to
- * several clients in turn. Only locks that do not depend on a session can use such a pooler.
+ * Checks a user's PostgreSQL server before a benchmark. The main check looks for a connection pooler that shares
+ * sessions between clients, such as PgBouncer in transaction mode. Advisory locks do not work behind such a pooler,
+ * because they belong to a session.
  */
 import { randomBytes } from 'node:crypto';
 import type { Client } from 'pg';
@@ -15,21 +15,17 @@ import { maxSessions } from './postgres-pool.js';
 
 /** Timeout for connecting and for each query. Long, because PostgreSQL starts a process for each connection. */
 const limitMs = 5_000;
-/** Number of test connections that send extra queries, to detect a pooler that switches sessions between queries. */
+/** Number of test connections that repeat their query. A pooler may move a repeated query to another session. */
 const clientsToRepeat = 4;
 const nameBytes = 8;
 
 /**
- * Reads a session variable and overwrites it with the client's name. A client that reads another name shares its
- * session. The read comes first, because PostgreSQL evaluates columns from left to right. Only lockbench uses this
- * variable, so other programs are not affected.
+ * Reads a session variable, and then sets it to the client's name. If a client reads another client's name, the two
+ * share a session. Relies on PostgreSQL evaluating columns from left to right.
  */
 const exchange = `SELECT current_setting('lockbench.client', true), set_config('lockbench.client', $1, false)`;
 
-/**
- * Inspects a user's server. Returns its endpoint, extended by whether a pooler shares sessions and by the table for
- * `postgres-lease`.
- */
+/** Inspects a user's PostgreSQL server. Returns the endpoint, with `sharesSessions` and `leaseTable` set if needed. */
 export async function inspectPostgres(given: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint> {
   const endpoint = await withPooling(given, settings);
   if (settings.clients?.strategies.some(({ name }) => name === 'postgres-lease') !== true) return endpoint;
@@ -38,15 +34,15 @@ export async function inspectPostgres(given: NodeEndpoint, settings: ServerSetti
 }
 
 /**
- * Detects a connection pooler that shares sessions between clients, and records this in the returned endpoint. Rejects
- * if a selected lock cannot work behind such a pooler, or if the server allows too few connections.
+ * Returns the endpoint with `sharesSessions` set if a connection pooler shares sessions between clients.
+ * Rejects if a selected lock cannot work with shared sessions. Also rejects if the server allows too few connections.
  */
 async function withPooling(endpoint: NodeEndpoint, { clients }: ServerSettings): Promise<NodeEndpoint> {
   const { strategies = [], workers = 0, contenders = 0 } = clients ?? {};
   const locks = strategies.filter(({ backend }) => backend === 'postgres');
   const connections = locks.length * workers * Math.min(contenders, maxSessions) + 1;
-  // A single connection comes first. It leaves a session variable behind, which later connections see if a pooler
-  // reuses sessions without resetting them.
+  // First sets a session variable on a single connection and disconnects. If later connections see the variable, a
+  // pooler reuses sessions without resetting them.
   const hasOldSetting = await openTogether(endpoint, 1, locks);
   const sharesSessions = (await openTogether(endpoint, connections, locks)) || hasOldSetting;
   return sharesSessions ? { ...endpoint, sharesSessions } : endpoint;
@@ -106,7 +102,7 @@ class Visitor {
 function refuseLocksWithSession({ host, port }: NodeEndpoint, locks: readonly Lock[]): void {
   const labelsOf = (needsNoSession: boolean): string =>
     locks
-      // A user's own lock is allowed behind a pooler by default, because the test will show whether it works there.
+      // By default, a user's lock may run behind a pooler. The test itself will show whether that works.
       .filter(({ claims, env }) => (claims.needsNoSession ?? env !== undefined) === needsNoSession)
       .map(({ label }) => label)
       .join(',');

@@ -59,7 +59,7 @@ export async function chooseLeaseTable(admin: Admin, { keyPrefix, note }: Server
   );
 }
 
-/** Returns whether the table exists and the database user may read it. An unreadable table has none of our locks. */
+/** Returns true if the table exists and the database user may read it. */
 async function isReadable(table: string, admin: Admin): Promise<boolean> {
   const [[answer]] = (await admin.call(`SELECT ${may('SELECT')}`, table)) as unknown as [[number | null]];
   return answer === 1;
@@ -67,7 +67,7 @@ async function isReadable(table: string, admin: Admin): Promise<boolean> {
 
 const startsWithPrefix = 'left(name, length($1)) = $1';
 
-/** Returns the names of the locks that begin with `keyPrefix` and are held now. */
+/** Returns the names of all currently held locks with the prefix `keyPrefix`. */
 export async function heldLeases(table: string, keyPrefix: string, admin: Admin): Promise<readonly string[]> {
   if (!(await isReadable(table, admin))) return [];
   const isHeld = 'owner IS NOT NULL AND ends_at > clock_timestamp()';

@@ -19,8 +19,8 @@ export const serverSettings = {
 } as const;
 
 /**
- * Name of all connections to a pooler that shares sessions. With different names, PgBouncer would change the name of a
- * session each time it gives the session to another client, which costs an additional round trip.
+ * Behind a pooler that shares sessions, all connections use this application name. Otherwise, PgBouncer would need an
+ * extra round trip to rename a session for each new client.
  */
 const sharedName = 'lockbench';
 
@@ -41,8 +41,8 @@ export function connectionConfig(endpoint: NodeEndpoint, connectTimeoutMs: numbe
 }
 
 /**
- * Returns the connection settings for the report. `applied` names the server settings that the server has accepted.
- * Never add the address or a password here, because users may publish the report.
+ * Returns the connection settings for the report. Never add an address or a password, because reports may be published.
+ * @param applied Names of the settings that the server has accepted.
  */
 export function postgresOptions(
   { sharesSessions = false }: NodeEndpoint,

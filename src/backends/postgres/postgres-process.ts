@@ -104,7 +104,7 @@ function dataFolder(folder: string): string {
 
 function readyProcess({ folder }: ServerPlace): PidRequest {
   const [pid, , , , , , , status] = readPidFile(folder);
-  // The file postmaster.pid may be left over from a crashed server, so the process must also exist.
+  // Also checks that the process exists, because a crashed server leaves its postmaster.pid file behind.
   const ready = status?.trim() === 'ready' && startTimeOf(Number(pid)) !== null;
   return { answer: Promise.resolve(ready ? Number(pid) : null), cancel: () => {} };
 }

@@ -21,12 +21,12 @@ export interface SqlCounters {
 const prohibitions: Readonly<Record<string, SqlFailure['code']>> = { 42501: 'NOPERM', 25006: 'READONLY' };
 const preparedLimit = 64;
 const cancelTimeoutMs = 2_000;
-/** Number that marks a request to cancel the running statement. Source: PostgreSQL documentation, "Message Formats". */
+/** The code of PostgreSQL's CancelRequest message. Source: PostgreSQL documentation, "Message Formats". */
 const cancelCode = 80_877_102;
 
 /**
- * Properties of the client object that are missing in the type definitions of the package `pg`. The server, or a
- * pooler in front of it, sends the ID and the key when a connection is opened.
+ * Properties of the `pg` client that its type definitions omit. The server or pooler sends `processID` and `secretKey`
+ * during login.
  */
 interface ServerIdentity {
   readonly processID: number;
@@ -97,9 +97,9 @@ export class PgSession implements SqlSession {
   interrupt(): void {
     if (this.#waiting === 0 || this.lost) return;
     const { processID, secretKey, connection } = this.client as unknown as ServerIdentity;
-    // In two cases, closing the connection replaces the cancel request, and also stops the running statement. With TLS,
-    // the request would need a second TLS connection. Behind a pooler, it can crash PgBouncer 1.18:
-    // https://github.com/pgbouncer/pgbouncer/pull/846
+    // In two cases, stops the statement by closing the connection instead of sending a cancel request:
+    // - With TLS, a cancel request would need a second TLS connection.
+    // - Behind a pooler, a cancel request can crash PgBouncer 1.18: https://github.com/pgbouncer/pgbouncer/pull/846
     if (connection.stream instanceof TLSSocket || processID !== this.backendId) {
       this.#failCurrent?.({ code: 'RESET', fate: 'maybe-executed', message: 'interrupted', sqlState: null });
       this.#lose('interrupted');
@@ -171,9 +171,9 @@ export class PgSession implements SqlSession {
   }
 
   /**
-   * Returns the name under which a statement is prepared, or undefined to run it unprepared. Behind a pooler that
-   * shares sessions, nothing is prepared, because the next session would not know the name. The number of prepared
-   * statements is limited, because each one uses memory on the server.
+   * Returns the name of the prepared statement for `text`. Returns undefined if the statement must run unprepared:
+   * - A pooler shares sessions, so the next session would not know the name.
+   * - `preparedLimit` is reached. The limit saves memory on the server.
    */
   #nameOf(text: string): string | undefined {
     if (this.endpoint.sharesSessions === true) return undefined;

@@ -52,7 +52,7 @@ export async function ping(admin: Admin): Promise<void> {
 
 /**
  * Opens an administrative connection to a Redis server and logs in.
- * @param timeoutMs Separate timeout for connecting, for the login, and for each later command.
+ * @param timeoutMs Timeout for each step: connecting, logging in, and every later command.
  */
 export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Promise<RedisAdmin> {
   const admin = new AdminConnection(endpoint, timeoutMs);
@@ -161,10 +161,7 @@ export function addressText(endpoint: Endpoint): string {
 const noAnswer = 'the server does not answer';
 const closedConnection = 'the server closed the connection';
 
-/**
- * Explains connection errors to the user: a pattern for the error message, what is wrong, and what to do. The first
- * matching entry is used.
- */
+/** Maps connection errors to a reason and a hint for the user. The first matching pattern wins. */
 const reasons: readonly (readonly [pattern: RegExp, reason: string, hint: string])[] = [
   [/NOAUTH/, 'the server asks for a password', passwordHint],
   [/WRONGPASS|invalid password/, 'the server refuses this user name or password', passwordHint],

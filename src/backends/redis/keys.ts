@@ -40,7 +40,7 @@ export async function keysOfLock(name: string, server: Pick<Admin, 'call'>): Pro
 export async function storesLock(name: string, token: string | null, admin: Admin): Promise<boolean> {
   const keys = await keysOfLock(name, admin);
   if (token === null) return keys.length > 0;
-  // GET fails if the key is not a string, for example a hash. Such a key is assumed to belong to this holder.
+  // GET fails for keys of other types, such as hashes. Such a key is treated as if it contained the token.
   const values = await Promise.all(keys.map((key) => admin.call('GET', key).catch(() => token)));
   return values.some((value) => value !== null && String(value).includes(token));
 }

@@ -52,7 +52,7 @@ async function clientFactory(request: ClientRequest): Promise<Factory> {
 }
 
 function libraryClientOf(request: ClientRequest): LibraryClientName {
-  // Locks that bring their own Redis client choose no library. They use only the addresses, so any default will do.
+  // `request.client` is not set if the lock creates its own Redis client. The default does not matter in that case.
   const client = request.client ?? 'ioredis';
   if (client !== 'pipelined') return client;
   throw new LockbenchError(

@@ -77,7 +77,7 @@ export function createCountedCluster(
   cluster.on('+node', (redis: Redis) => {
     const { host, port } = redis.options;
     const node = endpoints.findIndex((endpoint) => endpoint.host === host && endpoint.port === port);
-    // The cluster may report addresses that are not in --redis. Failures there count as failures of the first server.
+    // If the user has not listed this cluster node in --redis, its failures are counted for the first server.
     count(redis, Math.max(0, node), watch);
   });
   cluster.on('ready', () => events.up());
@@ -138,8 +138,8 @@ const sentTo = Symbol('sentTo');
 type CountedCommand = Parameters<Redis['sendCommand']>[0] & { [sentTo]?: number };
 
 /**
- * Counts failed commands by replacing the `reject` function of each command. With a `catch` handler instead, Node would
- * no longer report errors that the lock library does not handle.
+ * Counts failed commands by wrapping each command's `reject` function. A `catch` handler would hide the lock library's
+ * unhandled rejections.
  */
 function countFailures(redis: Redis, node: number, pipelined: Pipelined, watch: LibraryMeter): void {
   const send = redis.sendCommand.bind(redis);
@@ -173,8 +173,8 @@ export function ioredisFailure(error: unknown): Failure | null {
   if (name === 'ReplyError') return serverFailure(message, true);
   if (message === 'Command timed out') return { ...timeoutFailure(0), message };
   if (/^(Stream|Cluster) isn't (writeable|ready)/.test(message)) return downFailure(message);
-  // After a reconnect, ioredis resends a pipeline that got no replies. If a pipeline was partly answered, ioredis
-  // rejects its remaining commands with "Command aborted".
+  // These errors mean that the connection was lost. ioredis reports "Command aborted" for the remaining commands of a
+  // partly answered pipeline.
   if (
     name === 'MaxRetriesPerRequestError' ||
     /^(Connection is closed|Command aborted due to connection close|Too many Cluster redirections)/.test(message)

@@ -8,8 +8,8 @@ export class LibraryMeter implements Meter {
   roundTrips = 0;
   readonly #failures: FailureCounts[] = [];
   /**
-   * Text of the last command sent, or null if a reply has arrived since. Used to count a command that goes to several
-   * servers in parallel as one round trip.
+   * Text of the last command sent. Each reply resets it to null. Sending the same command to several servers in
+   * parallel counts as one round trip.
    */
   #fanOut: string | null = null;
   #isPaused = false;

@@ -71,8 +71,7 @@ function countCommands(client: Client, node: number, watch: LibraryMeter): void 
   inner.sendCommand = ((args, options) => {
     const isConnected = client.isReady;
     if (isConnected) watch.sent(args.join('\n'));
-    // Returns the promise of `then` and not the original one, so that Node still reports errors that the lock library
-    // does not handle.
+    // Returns the chained promise, so that Node still reports the lock library's unhandled rejections.
     return send(args, options).then(
       (reply) => {
         watch.answered();
@@ -104,7 +103,7 @@ export function nodeRedisFailure(error: unknown): Failure | null {
   // `TimeoutError` means that the command timed out in the client's queue, before it was sent.
   if (error instanceof TimeoutError) return { code: 'TIMEOUT', fate: 'not-executed', message: text };
   if (error instanceof TimeoutReadError) return { ...timeoutFailure(0), message: text };
-  // node-redis passes errors of the socket, such as "read ECONNRESET", to all commands without an answer.
+  // node-redis rejects all pending commands with the socket's error, such as "read ECONNRESET".
   if (
     error instanceof SocketClosedUnexpectedlyError ||
     error instanceof DisconnectsClientError ||

@@ -10,9 +10,8 @@ import { parseInfo, reportedRoleOf } from './redis-facts.js';
 
 export const clusterFile = 'nodes.conf';
 /**
- * Time in ms after which the cluster considers a server to be down if it does not answer. A failover takes 1 to 2 s in
- * total, because a replica waits for another 0.5 to 1 s before it asks the primaries for their votes. With a shorter
- * time, the cluster could also replace primaries that are only busy.
+ * Time in ms without an answer until the cluster marks a server as down. A shorter timeout could also fail over servers
+ * that are only busy. The replica election adds 0.5 to 1 s, so a failover takes 1 to 2 s in total.
  */
 const nodeTimeoutMs = 500;
 
@@ -42,8 +41,7 @@ export async function formCluster(fleet: Fleet): Promise<void> {
       await fleet.call(primary, 'CLUSTER', 'ADDSLOTS', ...slots);
     }),
   );
-  // Introduces each pair of servers to each other. Introducing all servers to only one of them would also work, but is
-  // slower.
+  // Sends CLUSTER MEET for every pair of servers. This is faster than letting the servers discover each other.
   for (const [i, member] of members.entries())
     for (const { endpoint } of members.slice(i + 1))
       await fleet.call(member, 'CLUSTER', 'MEET', endpoint.host, endpoint.port);
@@ -67,8 +65,8 @@ export async function formCluster(fleet: Fleet): Promise<void> {
 }
 
 /**
- * Returns why a Redis Cluster is not usable yet, or null if every server is ready and knows all the others. Extra
- * replicas are allowed. A check is skipped if the server forbids its command.
+ * Returns the reason why the Redis Cluster is not ready, or null if it is ready. Extra replicas are allowed. Checks
+ * that need a forbidden command are skipped.
  */
 export async function findClusterProblem(fleet: Fleet): Promise<string | null> {
   const problems = await Promise.all(fleet.members.map((member) => findServerProblem(fleet, member)));

@@ -18,7 +18,7 @@ const orderHint =
   'its replicas, then the sentinels. docker-compose.yml has examples. ' +
   'For a Redis Cluster, list all primaries first, then all replicas.';
 
-/** Number of keys that are read to find out whether one server of a Redis Cluster stores all keys. */
+/** Number of test keys to read when checking whether a Redis Cluster has only one shard. */
 const sampledKeys = 256;
 const nameBytes = 4;
 /** Expiry of a test key in ms, in case this run is killed before it deletes the key. */
@@ -65,8 +65,8 @@ async function verifyRole(fleet: Fleet, member: Member, { keyPrefix }: Settings)
 }
 
 /**
- * Checks that a server of a Redis Cluster stores all keys, so that clients can use it like a single server. Reads keys
- * of many hash slots, because the user may lack the permission for the command CLUSTER.
+ * Checks that a Redis Cluster has only one shard, so that clients can use it like a single server. The command CLUSTER
+ * may be forbidden, so this check reads many keys and looks for MOVED errors.
  */
 async function verifyOnlyShard(fleet: Fleet, member: Member, keyPrefix: string): Promise<void> {
   const answers = await Promise.allSettled(
@@ -98,7 +98,10 @@ async function verifyDistinct(fleet: Fleet): Promise<void> {
     if (ids.indexOf(id) < i) throw listedTwice(fleet.members[i]!, fleet.members[ids.indexOf(id)]!);
 }
 
-/** Rejects if one Redis master is listed under two addresses. Uses a test key, for servers that hide their run ID. */
+/**
+ * Rejects if one Redis primary is listed under two addresses. Runs only if a server hides its `run_id`: writes a test
+ * key to each primary, and looks for the key on the others.
+ */
 async function verifyIndependent(fleet: Fleet, settings: Settings): Promise<void> {
   const masters = fleet.members.filter(({ kind }) => kind === 'master');
   if (masters.length < 2 || !(await fieldOfEach(fleet, 'server', 'run_id')).includes(undefined)) return;
@@ -134,9 +137,9 @@ async function verifyReplicas(fleet: Fleet, settings: Settings): Promise<void> {
 }
 
 /**
- * Writes a temporary key to one server, calls `check`, and deletes the key. If a server refuses a command, only warns.
- * @param what Completes the warning "lockbench could not check ...".
- * @param check Gets a function that tells whether the key is visible on another server.
+ * Writes a temporary key to one server, calls `check`, and deletes the key. A refused command causes only a warning.
+ * @param what The end of the warning "lockbench could not check ...".
+ * @param check Can call `isOn(other)` to look for the key on another server.
  */
 async function withTestKey(
   fleet: Fleet,

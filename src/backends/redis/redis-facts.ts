@@ -25,15 +25,12 @@ export function fieldsOf(reply: Reply | undefined): ReadonlyMap<string, string> 
   return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1] ?? ''] as const] : [])));
 }
 
-/**
- * Returns the server details from the Redis command HELLO, which needs no ACL permission, unlike INFO and ROLE. The
- * argument 2 keeps the connection on RESP2.
- */
+/** Returns the server details from `HELLO 2` (2 means RESP2). Unlike INFO and ROLE, HELLO needs no ACL permission. */
 async function helloOf(admin: Admin): Promise<ReadonlyMap<string, string>> {
   return fieldsOf(await callIfAllowed(admin, 'HELLO', 2));
 }
 
-/** Returns the section "server" of INFO. Takes the version and the mode from HELLO if they are missing there. */
+/** Returns the fields of `INFO server`. If the version or the mode is missing, falls back to the command HELLO. */
 export async function serverInfoOf(admin: Admin): Promise<ReadonlyMap<string, string>> {
   const info = new Map(await infoOf(admin, 'server'));
   if (info.has('redis_version') && modeIn(info) !== 'unknown') return info;

@@ -19,8 +19,7 @@ export const socketName = 'redis.sock';
 export function redisSettings(persistence: Persistence): readonly string[] {
   const appendOnly = persistence === 'none' ? 'no' : 'yes';
   const appendFsync = persistence === 'always' ? 'always' : 'everysec';
-  // `--save ''` turns off snapshots, because creating a snapshot slows the server down. The delay of 0 lets replicas
-  // copy the data immediately instead of after 5 s.
+  // Turns off snapshots, because they slow the server down. Also removes the 5 s delay before a replica's first sync.
   const fixed = ['--save', '', '--repl-diskless-sync-delay', '0'];
   return [...fixed, '--appendonly', appendOnly, '--appendfsync', appendFsync];
 }
@@ -88,8 +87,8 @@ function sentinelFile({ folder, primary }: ServerPlace): string {
 const answerLimitBytes = 64 * 1024;
 
 /**
- * Asks a server for its process ID, to check that lockbench has started this server. The answer is null if the server
- * is not ready. Uses a plain socket, because loading a client library takes longer than starting the server.
+ * Asks a Redis server for its process ID. The answer is null if the server is not ready. Uses a plain socket, because a
+ * client library is slow to load.
  */
 function askProcessId(host: string, port: number, password: string | null, limitMs: number): PidRequest {
   const socket = connect({ host, port, noDelay: true });

@@ -66,7 +66,7 @@ export const redisServers: BackendServers = {
       port,
       login: { password },
       container: (role, [primary]) => ({
-        // Only arguments: the entry point of the official Docker images prepends the program name.
+        // The program name is omitted, because the entry point of the official Docker images adds it.
         command: [
           ...redisSettings(persistence),
           '--requirepass',

@@ -9,7 +9,7 @@ import { infoOf } from './redis-facts.js';
 
 /** Expiry of the test key in ms, in case this run is killed before it deletes the key. */
 const expiryMs = 60_000;
-/** Maximum number of key names to try until a primary of a Redis Cluster accepts one. */
+/** Maximum number of attempts to find a key name that belongs to a given Redis Cluster node. */
 const maxNames = 1_000;
 const writeRefusal = /^(READONLY|OOM|MISCONF|NOREPLICAS|LOADING|MASTERDOWN)\b/;
 
@@ -32,7 +32,7 @@ export async function openRedisWitness(name: string, admin: () => Promise<Admin>
       break;
     } catch (error) {
       if (!(error as Error).message.startsWith('MOVED ') || attempt === maxNames) throw error;
-      // In a Redis Cluster, this primary accepts only keys of its own hash slots. Tries another hash tag (`{...}`).
+      // The key belongs to another Redis Cluster node. Retries with a different hash tag (`{...}`).
       key = name.replace(witnessSuffix, `:{${attempt}}${witnessSuffix}`);
     }
   }

@@ -11,8 +11,8 @@ import { fieldsOf, infoOf } from './redis-facts.js';
 const masterName = 'lockbench';
 const quorum = 2;
 /**
- * If a server does not answer for this time in ms, a sentinel considers it down. A shorter time would also affect
- * servers that are only busy.
+ * Time in ms without an answer until a sentinel marks a server as down. A shorter timeout could mistake a busy server
+ * for a failed one.
  */
 const downAfterMs = 500;
 const failoverTimeoutMs = 2_000;
@@ -30,8 +30,7 @@ const settings = {
   'down-after-milliseconds': downAfterMs,
   'failover-timeout': failoverTimeoutMs,
   /**
-   * Number of replicas that may copy the data of a new primary at the same time. High enough for all replicas, because
-   * a replica that waits for its turn cannot confirm writes.
+   * Lets all replicas sync with a new primary at the same time. A replica cannot confirm writes until it has synced.
    */
   'parallel-syncs': 16,
 } as const;
@@ -92,9 +91,8 @@ async function findProblem(sentinel: Caller, name: string, replicas: number, oth
 }
 
 /**
- * Returns what clients need to find the primary through Redis Sentinel: its name, and the server addresses that the
- * sentinels report. Servers are matched by run ID, because lockbench may know them under other addresses. A server that
- * hides its run ID is matched by address.
+ * Returns the primary's name in Redis Sentinel, and the address that the sentinels use for each server. lockbench may
+ * use other addresses, so servers are matched by `run_id` where possible.
  */
 export async function roleOf(sentinels: Fleet, servers: Fleet): Promise<SentinelRole> {
   const runIds = await Promise.all(

@@ -5,10 +5,7 @@ export const passwordHint =
   'Set the variable LOCKBENCH_REDIS_PASSWORD, and LOCKBENCH_REDIS_USERNAME if the server needs a user name. ' +
   'Or write them into a file, and use --redis-auth-file FILE.';
 
-/**
- * If a Redis user may not run a command, the error message suggests one of these permissions (ACL rules). For commands
- * that are not in this list, it suggests a permission for only that command.
- */
+/** The ACL rule to suggest when Redis denies a command. For other commands, the suggested rule is `+<command>`. */
 const rules: readonly (readonly [command: RegExp, rule: string])[] = [[/^(script|evalsha|eval)\b/, '+@scripting']];
 
 export function accessError(

@@ -9,8 +9,8 @@ export type ServerAddress = LibraryEndpoint & { readonly database?: string; read
 export type ParsedAddresses = { readonly endpoints: readonly NodeEndpoint[] } | { readonly problem: string };
 
 /**
- * Describes one kind of server, such as etcd. Every lockbench command loads all descriptions, so `servers`, `client`
- * and `installation` import their code lazily.
+ * Describes one kind of server, such as etcd. The methods `servers`, `client` and `installation` import their code
+ * lazily, to keep lockbench's startup fast.
  */
 export interface Backend<Name extends PortName = PortName> {
   /** Product name for messages, such as "PostgreSQL". */
@@ -24,7 +24,7 @@ export interface Backend<Name extends PortName = PortName> {
   /** Matches generic variable names such as `DATABASE_URL`. Used only if no backend's `variableNames` match. */
   readonly generalVariableNames?: RegExp;
   /**
-   * Server layouts on which a user's own lock can be tested. The first is the default. Default: the layouts of Redis
+   * Supported server topologies for a user's lock, with the default topology first. If omitted, Redis's list applies.
    */
   readonly ownLockTopologies?: readonly [TopologyKind, ...TopologyKind[]];
   /** True if the servers write every change to disk, even with `--persistence none`. */
@@ -34,10 +34,7 @@ export interface Backend<Name extends PortName = PortName> {
    * @param hostAndPort Host and port, with an IPv6 host already in brackets: `[::1]:6379`.
    */
   url(address: ServerAddress, hostAndPort: string): string;
-  /**
-   * Parses the value of an address option such as `--etcd`. Missing for Redis, whose parser also needs the credentials
-   * from another option.
-   */
+  /** Parses the value of an address option such as `--etcd`. Redis omits this method, because it has its own parser. */
   parseAddresses?(text: string): ParsedAddresses;
   servers(): Promise<BackendServers>;
   client(): Promise<ClientOpener<Name>>;

@@ -30,9 +30,7 @@ interface Opened<E extends PortName> {
   /** Name, version and options of the client library, for the report. Must not contain addresses or credentials. */
   readonly options: Readonly<Record<string, unknown>>;
   isUp(): boolean;
-  /**
-   * Resolves when all commands sent so far have been answered or have failed. Ignores connections lent to one caller.
-   */
+  /** Resolves when all commands sent so far have finished. Commands on borrowed pool connections are not awaited. */
   answered(): Promise<void>;
   /** Returns the number of failed commands for each server and each reason. */
   failures(): readonly NodeFailure[];
@@ -69,8 +67,8 @@ export class RoundMeter implements Meter {
   commands = 0;
   roundTrips = 0;
   /**
-   * The last command sent, or null if a reply has arrived since. Used to count a command that goes to several servers
-   * in parallel as one round trip.
+   * The last command sent. Each reply resets it to null. Sending the same command to several servers in parallel counts
+   * as one round trip.
    */
   #fanOut: Command | null = null;
 

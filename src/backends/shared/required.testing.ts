@@ -27,8 +27,8 @@ export interface Runs {
 }
 
 /**
- * Returns whether to run the tests of a backend. `reason` says why the backend is not available, and is null if it is
- * available.
+ * Returns whether to run the tests of a backend.
+ * @param reason Why the backend is unavailable. Null if the backend is available.
  */
 export function runsOn(backend: Backend, reason: string | null, text = process.env[variable] ?? ''): Runs {
   const runs = required(text).includes(backend) || reason === null;

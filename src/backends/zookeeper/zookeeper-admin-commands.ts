@@ -1,6 +1,6 @@
 /**
- * Inspects ZooKeeper servers. Each lock is a node in ZooKeeper's tree (a znode), which also exists while the lock is
- * free. The children of this znode belong to the holder and to the waiting clients.
+ * Inspects ZooKeeper servers. Each lock is a znode (a node in ZooKeeper's tree). The holder and each waiting client own
+ * one child of this znode. The znode itself still exists when the lock is free.
  */
 import type { Admin } from '../../servers/admin-commands.js';
 import { openZookeeperAdmin } from './zookeeper-admin.js';
@@ -75,26 +75,26 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
   };
 }
 
-/** The `tickTime` (ZooKeeper's basic time unit) in its sample configuration. */
+/** ZooKeeper's time unit, `tickTime`. This value comes from ZooKeeper's sample configuration. */
 const usualTickMs = 2_000;
-/** Extreme session timeouts in ms. The server clamps a request for them, which reveals its minimum and maximum. */
+/** A very short and a very long session timeout, in ms. Requesting them reveals the server's minimum and maximum. */
 const [shortSessionMs, longSessionMs] = [100, 86_400_000];
 /**
- * Maximum delay, in ZooKeeper ticks, with which an expired session is closed. Sessions are closed only at the next
- * tick. In a cluster, followers report session activity to the leader up to half a tick late.
+ * Maximum number of ticks until ZooKeeper closes an expired session. ZooKeeper checks sessions once per tick. A cluster
+ * can take half a tick longer, because followers report to the leader with a delay.
  */
 const ticksOfDelay = { standalone: 1, cluster: 1.5 };
 
 /**
- * Returns the server's limits for session timeouts. Reads them with the command `conf`. ZooKeeper forbids that command
- * by default, so the fallback is to open test sessions.
+ * Returns the server's minimum and maximum session timeout. Tries the command `conf` first. If `conf` is forbidden (the
+ * default), opens test sessions instead.
  */
 async function leaseRules(admin: Admin): Promise<LeaseRules> {
   const configuration = String(await admin.call('WORD', 'conf'));
   const setting = (name: string): number => Number(fieldIn(configuration, name));
   const minMs = setting('minSessionTimeout') || Number(await admin.call('TIMEOUT', shortSessionMs));
   const maxMs = setting('maxSessionTimeout') || Number(await admin.call('TIMEOUT', longSessionMs));
-  // If the tick length is hidden, estimates it: by default, ZooKeeper's minimum session timeout is two ticks.
+  // Estimates `tickTime` if the server does not report it. By default, the minimum session timeout is two ticks.
   const tickMs = setting('tickTime') || Math.max(minMs / 2, usualTickMs);
   const kind = (await admin.call('ROLE')) === 'standalone' ? 'standalone' : 'cluster';
   return { minMs, maxMs, stepMs: 1, delayMs: tickMs * ticksOfDelay[kind] };

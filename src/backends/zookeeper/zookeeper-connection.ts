@@ -40,7 +40,7 @@ export interface ConnectionEvents {
   opened(session: SessionCredentials & { readonly timeoutMs: number }, sentMs: number): void;
   /** Called for each reply from the server. `zxid` is the latest transaction ID that the server has seen. */
   heard(zxid: Buffer): void;
-  /** Called for each reply to a write. Such a reply proves that the server was in contact with a majority. */
+  /** Called for each reply to a write. The reply proves that the server could reach a quorum of the cluster. */
   confirmed(sentMs: number): void;
   changed(path: string): void;
   failed(code: 'RESET' | 'TIMEOUT'): void;
@@ -48,10 +48,7 @@ export interface ConnectionEvents {
 }
 
 const writes: ReadonlySet<Op> = new Set([ops.create, ops.delete]);
-/**
- * Path of a znode that does not exist. Heartbeats try to delete it. Its parent does not exist either, so that no ACL
- * can reject the request.
- */
+/** Heartbeats try to delete this nonexistent znode. Its parent is also missing, so no ACL can reject the request. */
 const missingNode = '/lockbench-missing-node/heartbeat';
 
 /** Receives either a failure or the server's answer. The other argument is null. */
@@ -118,12 +115,12 @@ export class ZookeeperConnection {
   }
 
   /**
-   * Sends a heartbeat: a request to delete a znode that does not exist. It changes nothing, but ZooKeeper processes it
-   * like any other write, so only a server in contact with a majority can answer.
+   * Sends a heartbeat, which is a write that changes nothing. Unlike a ping, a write gets an answer only if the server
+   * can reach a quorum of the cluster.
    */
   sendHeartbeat(): void {
     const request = this.#newRequest(ops.delete, Infinity, () => {});
-    // Marks the heartbeat as answered in advance, so that a missing reply is not counted as a failed request.
+    // Setting this flag early keeps a lost heartbeat from being counted as a failed request.
     request.answered = true;
     this.#write(request, requests.delete(missingNode));
   }

@@ -1,16 +1,14 @@
 /**
- * Keeps a ZooKeeper session alive, and calculates until when the session is certainly valid. Pings and reads cannot
- * prove this, because a server that is cut off from the cluster still answers them for some seconds. Each heartbeat is
- * therefore a write, which needs a majority of the servers. Source: ZooKeeper, LearnerHandler.java and
- * SessionTrackerImpl.java.
+ * Keeps a ZooKeeper session alive, and tracks how long the session is guaranteed to stay valid. Each heartbeat is a
+ * write, because a write needs a quorum. A ping would prove nothing: an isolated server still answers pings for some
+ * seconds. Source: ZooKeeper, LearnerHandler.java and SessionTrackerImpl.java.
  */
 import { after, nowMs } from '../../base/clock.js';
 import { atTurnEnd } from '../../base/event-loop-turn.js';
 
 /**
- * Heartbeat interval, as a fraction of the session timeout. ZooKeeper followers report session activity to the leader
- * every half tick, and a session lasts at least two ticks. With 1/4, the leader learns of each heartbeat before the
- * next one is sent.
+ * Heartbeat interval, as a fraction of the session timeout. Each heartbeat must reach the ZooKeeper leader before the
+ * next one is sent. That takes up to half a tick, and the session timeout is at least two ticks.
  */
 export const heartbeatShare = 1 / 4;
 export const silenceShare = 1 / 2;
@@ -30,9 +28,9 @@ export class SessionHeartbeat {
   #heardMs = -Infinity;
   /** Time at which the last confirmed heartbeat was sent. A lock's own writes also count as heartbeats. */
   #lastMs = -Infinity;
-  /** Earliest time for the next heartbeat. By then, the ZooKeeper leader has had time to learn of the previous one. */
+  /** Earliest time for the next heartbeat. The previous heartbeat must reach the ZooKeeper leader first. */
   #nextMs = Infinity;
-  /** Time at which the session was last asked to send a heartbeat. */
+  /** Time of the last `heartbeatDue` event. */
   #requestedMs = -Infinity;
   #stopTimer = (): void => {};
 
@@ -60,7 +58,7 @@ export class SessionHeartbeat {
     this.#timeoutMs = timeoutMs;
     this.#connected = true;
     this.#lastMs = sentMs;
-    // The first heartbeat can follow at once, because the server reports a handshake to the leader without delay.
+    // The first heartbeat needs no delay, because the ZooKeeper leader learns of a new connection immediately.
     this.#nextMs = sentMs;
     this.heard();
     this.#check();
@@ -77,7 +75,7 @@ export class SessionHeartbeat {
   }
 
   /**
-   * Extends the time until which the session is certainly valid. Call this for each reply to a write.
+   * Extends the session's guaranteed lifetime. Call this for each reply to a write.
    * @param sentMs The time at which the write was sent.
    */
   confirmed(sentMs: number): void {
@@ -86,7 +84,7 @@ export class SessionHeartbeat {
     this.#lastMs = sentMs;
     this.#nextMs = sentMs + this.#timeoutMs * heartbeatShare;
     const now = nowMs();
-    // If this confirmation comes too late, the session may have expired in between, and its locks may be lost.
+    // The reply came too late. The session may already have expired and lost its locks.
     if (now >= this.#validUntilMs) this.#reportLapse();
     this.#validUntilMs = untilMs;
     if (now < untilMs) this.#lapsed = false;
@@ -107,8 +105,8 @@ export class SessionHeartbeat {
   }
 
   /**
-   * Starts the timer for the next check of the session. If this process was busy for a long time, answers may have
-   * arrived in the meantime. So the check waits until Node has read these answers.
+   * Schedules the next session check. The check runs after Node has read the sockets, so that it sees all replies that
+   * have already arrived.
    */
   #startTimer(): void {
     this.#stopTimer();

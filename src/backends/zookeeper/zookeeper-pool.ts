@@ -8,10 +8,7 @@ import { ZkSession } from './zookeeper-session.js';
 import { modeOf } from './zookeeper-four-letter-words.js';
 
 const pollMs = 5;
-/**
- * The timeout for opening a session is three times the timeout for one connection attempt, so that the client can try
- * several servers.
- */
+/** Opening a session may take this many connection timeouts, so that the client can try several servers. */
 const openTimeoutFactor = 3;
 
 /** Name and settings of the ZooKeeper client, as shown in the report. */

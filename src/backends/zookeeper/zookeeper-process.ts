@@ -37,8 +37,8 @@ const connectDirectly: RelayPeers = (_, __, upstream) => Promise.resolve(upstrea
 
 /**
  * Assigns ports to the servers of a ZooKeeper cluster, and returns the cluster configuration of each server.
- * @param relayPeers Puts a proxy between two servers. Only the leader-follower traffic is proxied, because cutting it
- *   is enough to stop a follower.
+ * @param relayPeers Puts a proxy between two servers, for fault injection. Leader elections bypass the proxy. Cutting
+ *   the connection to the leader is enough to stop a follower.
  */
 export async function membershipsOf(
   nodes: number,

@@ -119,7 +119,7 @@ export class ZkSession implements ZookeeperSession {
 
   get(path: string, onChange: (() => void) | null, timeoutMs: number): Promise<ZookeeperAnswer<Znode>> {
     return this.#request(ops.get, requests.get(path, onChange !== null), timeoutMs, (frame) => {
-      // Registers the listener before the next message is read, because that message may already report a change.
+      // Registers the listener synchronously, because the server's next message may already be the watch event.
       if (onChange !== null) this.#watch(path, onChange);
       return readNode(path, frame);
     });

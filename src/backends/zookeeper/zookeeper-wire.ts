@@ -7,7 +7,7 @@ import type { Znode, ZookeeperFailure, ZookeeperRefusal } from '../../contract/i
 export const ops = { create: 15, delete: 2, get: 4, sync: 9, children: 12, close: -11 } as const;
 export type Op = (typeof ops)[keyof typeof ops];
 
-/** Each answer contains the number of its request (xid). Watch events have this fixed number instead. */
+/** ZooKeeper sends watch events with this special request ID (xid). */
 export const watchXid = -1;
 
 /** ZooKeeper error codes that a lock must tell apart. Source: ZooKeeper's class `KeeperException.Code`. */

@@ -1,6 +1,6 @@
 /**
- * Options of the Redis client libraries. They turn off automatic reconnects, queues for offline servers, and repeated
- * commands, so that all libraries behave the same in a comparison.
+ * Options for the Redis client libraries. Automatic reconnects, offline queues and command retries are turned off, so
+ * that all libraries behave the same in a comparison.
  */
 import { createRequire } from 'node:module';
 import { packageVersion } from '../../../base/packages.js';
@@ -47,8 +47,8 @@ export const nodeRedisSocketOptions = {
   keepAliveInitialDelay: keepAliveMs,
   reconnectStrategy: false,
   /**
-   * Size of the socket's write buffer in bytes. With the smaller default, node-redis would send many commands in
-   * several writes instead of one.
+   * Size of the socket's write buffer in bytes. With the default size, node-redis would split a large batch of commands
+   * into several writes.
    */
   writableHighWaterMark: 1_048_576,
 } as const;

@@ -28,7 +28,9 @@ export interface HandshakeSettings {
 /** One of the commands that set up a new Redis connection, such as AUTH or SCRIPT LOAD. */
 interface Step {
   readonly command: Command;
-  /** Checks the reply. Returns null on success, a message for a temporary failure, and an error for a permanent one. */
+  /**
+   * Checks the reply. Returns null on success, a string if a retry may help, or an error if the failure is permanent.
+   */
   problemIn?(reply: Reply): string | LockbenchError | null;
   /** Fallback to send if the server lacks or forbids the command. Null means that the command can be skipped. */
   readonly instead?: Step | null;
@@ -90,8 +92,8 @@ const role: Step = {
 };
 
 /**
- * Returns the command that preloads a Lua script. If SCRIPT LOAD is unavailable, only checks that EVAL works. The lock
- * then sends the script's source on first use.
+ * Returns the handshake step that preloads a Lua script. If SCRIPT LOAD is unavailable, the step only checks that EVAL
+ * works. The script is then sent on first use.
  */
 function loadStep(decl: ScriptDecl): Step {
   return {
@@ -121,7 +123,7 @@ function wrongHash(decl: ScriptDecl): LockbenchError {
   );
 }
 
-/** Tells a client where to connect: to one fixed server, or to the current primary, which Redis Sentinel reports. */
+/** The address that a client connects to. It is either fixed, or follows the current primary through Redis Sentinel. */
 export interface RoleAddress {
   readonly name: string;
   /** Returns the current address, or null if no sentinel has reported one yet. */

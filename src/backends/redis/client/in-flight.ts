@@ -1,6 +1,6 @@
 /**
- * The queue of unanswered commands on one connection. Each property of a command has its own array, because an object
- * for each command would cause too much garbage collection. One timer watches the timeouts of all commands.
+ * The queue of unanswered commands on one connection. It uses parallel arrays instead of one object per command, to
+ * reduce garbage collection. A single timer handles all timeouts.
  */
 import { after, nowMs } from '../../../base/clock.js';
 import { atTurnEnd } from '../../../base/event-loop-turn.js';
@@ -136,8 +136,8 @@ export class UnansweredCommands {
     this.#stopTimer();
     this.#timerDueMs = dueMs;
     const waitMs = Math.min(maxTimerMs, Math.max(1, Math.ceil(dueMs - nowMs())));
-    // If this process was busy for a long time, replies may have arrived in the meantime. Node runs timers before it
-    // reads these replies, so the timeouts are checked only at the end of the event loop turn.
+    // Checks the timeouts only after Node has read the sockets. Otherwise, a command could time out although its reply
+    // is already waiting in the socket.
     this.#stopTimer = after(waitMs, () => {
       const firedMs = nowMs();
       atTurnEnd(() => this.#checkDeadlines(firedMs));
@@ -148,8 +148,7 @@ export class UnansweredCommands {
     if (this.#timerDueMs === -Infinity) return;
     this.#timerDueMs = Infinity;
     let earliestMs = Infinity;
-    // The loop reads `this.#ring` for each command, because a callback may send new commands, which can reallocate the
-    // ring buffer.
+    // Reads `this.#ring` again in each iteration, because a callback may replace the ring buffer with a larger one.
     for (let count = this.#first; count < this.#unwritten; count += 1) {
       const ring = this.#ring;
       const at = this.#indexOf(count);

@@ -1,6 +1,6 @@
 /**
- * The Redis connection that a lock sends its commands to. This object survives reconnects: only the underlying socket
- * is replaced. Each command gets exactly one result, and never before `send` returns. No command is sent twice.
+ * The Redis connection that a lock uses. A reconnect replaces only the socket, not this object. Each command gets
+ * exactly one result, always asynchronously. No command is sent twice.
  */
 import { atTurnEnd } from '../../../base/event-loop-turn.js';
 import type { Command, Failure, RedisConnection, OnReply, Reply } from '../../../contract/index.js';
@@ -143,8 +143,8 @@ export class LockConnection implements RedisConnection, ReplyHandler {
   #push(connection: RawConnection, command: Command, timeoutMs: number, tag: number, done: OnReply): void {
     this.#inFlight.push(runsScript(command), timeoutMs, tag, done);
     if (connection.push(command, this)) this.#write();
-    // The flush is scheduled after `connection.push`, because some client libraries schedule their own write there, and
-    // that write must happen first.
+    // Keep this after `connection.push`. Some client libraries schedule a write in `push`, and our flush must run after
+    // that write.
     if (this.#turnOpen) return;
     this.#turnOpen = true;
     atTurnEnd(this.#endTurn);
@@ -161,10 +161,7 @@ export class LockConnection implements RedisConnection, ReplyHandler {
   }
 }
 
-/**
- * Fails a command asynchronously, at the end of the event loop turn. A synchronous failure would let a caller that
- * retries immediately block the event loop.
- */
+/** Reports a failure asynchronously. Otherwise, a caller's retry loop could block the event loop. */
 function refuse(failure: Failure, tag: number, done: OnReply): void {
   atTurnEnd(() => done(tag, failure, null));
 }

@@ -27,7 +27,7 @@ export interface NodeSet {
   close(): Promise<void>;
 }
 
-/** Loads only the client library that is used, because loading a library takes about 100 ms. */
+/** The client libraries are imported lazily, because each import takes about 100 ms. */
 const connectors: Readonly<Record<ClientName, () => Promise<Connector>>> = {
   ioredis: once(async () => (await import('./ioredis-connection.js')).connectIoredis),
   'node-redis': once(async () => (await import('./node-redis-connection.js')).connectNodeRedis),
@@ -96,8 +96,8 @@ export async function openNodes(
 const answerLimitMs = 5_000;
 
 async function answeredBy(node: ClientNode): Promise<void> {
-  // Waits for pub/sub subscriptions, whose separate connection can be slow to open. A lock with a server-side queue
-  // cannot enqueue its clients until it is subscribed.
+  // Waits until the pub/sub subscriptions are confirmed, because some locks need them to queue their clients.
+  // Subscriptions use a separate connection, which can be slow to open.
   const untilMs = nowMs() + answerLimitMs;
   while (node.shared.up && node.isSubscribing() && nowMs() < untilMs) await delay(1);
   // Redis answers in order, so the reply to this PING proves that all earlier commands were answered.

@@ -21,8 +21,8 @@ export function connectPipelined(
 }
 
 /**
- * Batch size for an idle server, if the lock uses only one. The first 32 commands are flushed early, so that the server
- * can start working. Smaller batches would cost more time than they save.
+ * With a single idle server, the client flushes after this many commands, so that the server can start working early.
+ * Smaller batches would be slower.
  */
 const earlyWriteSize = 32;
 /** Maximum number of commands in one write. Larger writes are not faster. */
@@ -55,8 +55,7 @@ class PipelinedConnection implements RawConnection {
     const onData = (piece: Buffer): void => this.#reader.read(piece);
     this.#socket = open(endpoint, onData, () => events.opened());
     this.#socket.on('error', (error: NodeJS.ErrnoException) => {
-      // If a host has several addresses and all of them fail, Node reports an error with an empty message. The error
-      // code is then the reason.
+      // Falls back to the error code. Node leaves the message empty if all IP addresses of a host have failed.
       this.#lastError = error.message || (error.code ?? error.name);
     });
     this.#socket.on('end', () => this.#close('the server closed the connection'));

@@ -6,8 +6,8 @@ import type { Command, Reply } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
 
 /**
- * Receives the result of one command: `reply`, or `refuse` if the server answers with an error. The results arrive in
- * the order of the commands. If the connection is lost, the remaining results never arrive.
+ * Callbacks for the result of one command: `reply` on success, `refuse` on a server error. Results arrive in command
+ * order. If the connection is lost, neither callback is called.
  */
 export interface ReplyHandler {
   reply(reply: Reply): void;
@@ -24,16 +24,12 @@ export interface RawConnection {
   subscribe(channel: string): Promise<void>;
   unsubscribe(channel: string): Promise<void>;
   /**
-   * Closes the connection immediately. After that, it reports no more events, but replies to earlier commands may still
-   * arrive.
+   * Closes the connection immediately. No more events are emitted, but replies to earlier commands may still arrive.
    */
   destroy(): void;
 }
 
-/**
- * Reports what happens to a connection. These functions are never called before the caller has received the connection
- * object.
- */
+/** Callbacks for the events of a connection. They are never called synchronously while the connection is created. */
 export interface RawConnectionEvents {
   opened(): void;
   closed(reason: string): void;

@@ -1,6 +1,6 @@
 /**
- * Encodes Redis commands and parses the replies, in the protocol RESP2. Copies only incomplete replies, because copying
- * takes time. Source: Redis documentation, "Redis serialization protocol specification"
+ * Encodes Redis commands and parses replies (RESP2). For speed, the parser copies received data only if a reply is
+ * incomplete. Source: Redis documentation, "Redis serialization protocol specification"
  */
 import type { Reply, Command } from '../../../contract/index.js';
 
@@ -166,7 +166,7 @@ export class ReplyReader {
     if (length === undefined) return undefined;
     if (length === -1) return null;
     if (length < 0) return this.#fail('the reply contains a negative length');
-    // Each item needs at least 3 bytes, so the length of the list already shows whether the reply is too large.
+    // Rejects an oversized list before parsing its items. Each item takes at least 3 bytes.
     if (depth === maxDepth || length * 3 > maxReplyBytes) return this.#fail(tooLarge);
     const items: Reply[] = [];
     while (items.length < length) {

@@ -56,7 +56,7 @@ export async function startServer(password?: string): Promise<TestServer> {
   };
 }
 
-/** Waits until the process is frozen. `kill` returns earlier, and the server could still execute a command. */
+/** Waits until the process has really stopped. The signal SIGSTOP takes effect some time after `kill` returns. */
 async function waitUntilStopped(pid: number): Promise<void> {
   if (process.platform !== 'linux') await delay(100);
   else await until(() => / T /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')));
