@@ -2,23 +2,23 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node';
 
 const filter = process.argv.find((argument) => argument.startsWith('--tags-filter='))?.split('=')[1] ?? '';
-/** The tag of the tests that run, or `quick` for those without a tag. Null for all tests. See CONTRIBUTING.md. */
+/** The selected group of tests: "slow", "long" or "quick" (tests without a tag). Null means all tests. */
 const group = filter === '' ? null : (/^(slow|long)/.exec(filter)?.[0] ?? 'quick');
 const isSlow = group === 'slow' || group === 'long';
 const groupOf = (tags: readonly string[]): string => ['long', 'slow'].find((tag) => tags.includes(tag)) ?? 'quick';
 
-/** Returns the start and the end of a message in one line, because it can contain a whole report. */
+/** Shortens a long message to one line. Keeps the start and the end. */
 function shortened(message = 'unknown reason'): string {
   return message.replace(/\s+/g, ' ').replace(/^(.{200}).+(.{600})$/, '$1 … $2');
 }
 
-/** After everything else: what was skipped or has failed and why, and one line that other programs can read. */
+/** Prints the skipped, repeated and failed tests with their reasons, followed by a machine-readable summary line. */
 const closingLine: Reporter = {
   onTestRunEnd(modules, errors) {
     const all = modules.flatMap((module) => [...module.children.allTests()]);
     const tests = all.filter(({ tags }) => group === null || groupOf(tags) === group);
     const count = (state: string): number => tests.filter((test) => test.result().state === state).length;
-    // What fails before a test begins leaves its tests skipped, and is a failure.
+    // If the setup of a suite fails, vitest only marks its tests as skipped. Counts such a suite as a failure.
     const suites = modules.flatMap((module) => [module, ...module.children.allSuites()]);
     const broken = suites.filter((suite) => suite.errors().length > 0).length;
     const skipped = tests.filter((test) => test.result().state === 'skipped');
@@ -33,7 +33,7 @@ const closingLine: Reporter = {
         const error = ('result' in one ? one.result().errors : one.errors())?.at(-1);
         return `  ${'fullName' in one ? one.fullName : one.relativeModuleId}: ${shortened(error?.message)}`;
       });
-    // See src/base/repeat.testing.ts.
+    // Lists the tests that repeated a run, with the reasons. See src/base/repeat.testing.ts.
     const repeated = tests.flatMap((test) => {
       const { repeatedBecause = [] } = test.meta() as { readonly repeatedBecause?: readonly string[] };
       return repeatedBecause.map((why) => `  ${test.fullName}: ${shortened(why)}`);
@@ -47,7 +47,7 @@ const closingLine: Reporter = {
   },
 };
 
-/** Files of few lines that take minutes: by size they would begin last, and one worker would be left with them. */
+/** Slow test files, which must start first. By default, vitest would start them last, because they are small. */
 const longest = [
   'faults/ways.redis',
   'strategies/conform.redis',
@@ -79,17 +79,17 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-// Tests run as compiled: worker threads and processes start from dist/, and so does everything that they share.
+// Tests run on the compiled code in dist/, because their worker threads and child processes load that code too.
 export default defineConfig({
   test: {
     exclude: ['**/node_modules/**'],
     env: {
-      // The tests start thousands of processes, and each would read these certificates. Only npm needs them.
+      // Node loads these certificates at every start, and the tests start thousands of processes. Only npm needs them.
       NODE_EXTRA_CA_CERTS: '',
       REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
-      // Tests start lockbench by its path, which differs between machines.
+      // Fixes the command name in lockbench's messages. Otherwise, they would contain a machine-specific path.
       LOCKBENCH_COMMAND: 'npx lockbench',
-      // Most tests with a lock file are not about its stories. The others remove this variable.
+      // Limits the number of simulated fault scenarios, to save time. Tests of the simulation unset this variable.
       BENCH_STORIES: '22',
     },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
@@ -98,19 +98,19 @@ export default defineConfig({
       { name: 'slow', description: 'Takes seconds, or is one of many cases of the same.' },
       { name: 'long', description: 'A further case of something that a slow test covers.' },
     ],
-    // These limits end tests that hang. A slow machine must stay far below them.
+    // These timeouts only catch hanging tests. They must be generous enough for slow machines.
     testTimeout: isSlow ? 180_000 : 90_000,
     hookTimeout: 90_000,
     // Slow tests mostly wait.
     maxWorkers: isSlow ? 4 : 2,
     sequence: { sequencer: LongestFirst },
     projects: [
-      // These test files share one process, because starting a new one for each file takes a minute in total.
+      // These test files share one process. Starting a process for each file would add a minute to the test run.
       {
         extends: true,
         test: { name: 'real time', include: ['dist/**/!(*.virtual).test.js'], isolate: false },
       },
-      // Virtual time would also stop what other tests have left running in the process.
+      // Each of these files gets its own process, because fake timers would also affect leftovers of other tests.
       { extends: true, test: { name: 'virtual time', include: ['dist/**/*.virtual.test.js'], isolate: true } },
     ],
   },

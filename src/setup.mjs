@@ -116,7 +116,7 @@ function fingerprintOf(files) {
 }
 
 /**
- * Returns the list of files and their hash that the last build has stored.
+ * Reads the record of the last build: the list of source files, and their hash.
  * @type {() => { files: string[], fingerprint: string }}
  */
 function readStamp() {
@@ -151,10 +151,7 @@ function removeCompiled(file) {
 /** Imports a compiled file of lockbench. @type {(file: string) => Promise<any>} */
 const compiled = (file) => import(pathToFileURL(join(dist, 'src', file)).href);
 
-/**
- * Downloads Redis if it is not installed. The benchmark does not need this if Docker is running, but the tests always
- * need the program `redis-server`.
- */
+/** Downloads Redis if it is not installed. Skips the download if Docker is running, unless `forTests` is true. */
 async function provideRedis(/** @type {boolean} */ forTests) {
   const { findRedis, noRedis } = await compiled('backends/redis/redis-binary.js');
   if (findRedis() !== null) return;
@@ -167,7 +164,7 @@ async function provideRedis(/** @type {boolean} */ forTests) {
 }
 
 /**
- * Returns whether the options choose running servers or containers, so that the program `redis-server` is not needed.
+ * Returns true if the options select external servers or containers. A local `redis-server` is then not needed.
  * @type {(args: readonly string[]) => boolean}
  */
 function serversAreGiven(args) {

@@ -5,10 +5,7 @@ import { conform } from '../src/judge/conform/conform.js';
 import { missingClaims, listCases, type Contestant, type ConformCase } from '../src/judge/conform/types.js';
 import type { CaseResult, ContestantResult } from '../src/judge/conform/results.js';
 
-/**
- * Number of test cases that apply to each lock design. The tests fail if fewer cases apply.
- * The key is the name of the design, with or without options.
- */
+/** Minimum number of conformance cases that must run for each lock. A key is a lock's name, optionally with options. */
 const applicableCases: Readonly<Record<string, number>> = {
   etcd: 58,
   'etcd@nodes=1': 53,

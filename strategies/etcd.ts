@@ -1,8 +1,8 @@
 /**
- * A lock on etcd. Each client creates a key with its own lease, and the client with the oldest key holds the lock.
- * Every other client waits until the next older key is deleted. The lock command of etcd is not used, because in
- * version 3.4 it can grant a lock to a client whose lease has expired (etcd#11456). Source: the official Go client,
- * client/v3/concurrency/mutex.go.
+ * A lock on etcd. Each client creates a key with its own lease, and the client with the oldest key holds the lock. Each
+ * waiting client watches the key of the client ahead of it.
+ * etcd's own lock command is not used: in version 3.4, it can grant a lock after the lease has expired (etcd#11456).
+ * Source: the official Go client, client/v3/concurrency/mutex.go.
  */
 import type {
   AcquireOutcome,
@@ -27,10 +27,7 @@ export interface EtcdOptions {
   readonly maxExtensions: number;
 }
 
-/**
- * Maximum time without a working lock after etcd has lost its leader. Includes the election of a new leader and one
- * request that times out.
- */
+/** Maximum downtime of the lock after etcd's leader fails. Covers one leader election plus one request timeout. */
 const recoversMs = 3_000;
 /** Number of attempts to release a lock. A single attempt fails if etcd is electing a new leader at that moment. */
 const releaseTries = 3;
@@ -109,7 +106,7 @@ export class EtcdSession implements LockSession {
     return outcome;
   }
 
-  /** Extends the lease, but not beyond its original duration, because etcd cannot change the duration of a lease. */
+  /** Renews the lease. `ttlMs` is capped at the original TTL, because an etcd lease has a fixed TTL. */
   async extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
     const lease = grant as HeldLease;
     if (lease.isOver(this.env.nowMs())) return { kind: 'lost' };

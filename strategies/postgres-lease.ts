@@ -27,10 +27,10 @@ interface LeaseOptions {
   readonly maxExtensions: number;
 }
 
-/** SQLSTATE codes that mean another client created the table concurrently. They are harmless: the table exists. */
+/** SQLSTATE codes for "already exists". They are harmless: another client has just created the table. */
 const alreadyThere = /^(23505|42710|42P07)$/;
-// SQL for the lease's expiry time. `now()` would be too early, because it is fixed when the transaction starts, which
-// can be before a wait for another client's row lock.
+// SQL for the lease's expiry time. Avoids `now()`, which returns the start of the transaction. That time can be
+// outdated after waiting for a row lock.
 const end = `clock_timestamp() + $3::float8 * interval '1 millisecond'`;
 
 function statementsFor(table: string) {

@@ -46,10 +46,7 @@ class FairSession extends RedlockSession {
     this.#queue.giveBack(lease, onAnswer);
   }
 
-  /**
-   * Extends the lease. Before that, tells the servers which client holds the lock, because clients in the same process
-   * can pass the lock on without a server.
-   */
+  /** Extends the lease. First tells the servers who holds the lock, in case it was passed on within this process. */
   override extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
     this.#queue.reportHolder();
     return super.extend(grant, ttlMs);

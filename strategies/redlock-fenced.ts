@@ -26,8 +26,8 @@ class FencedSession extends RedlockSession {
 }
 
 /**
- * Returns the lock's guarantees: those of Redlock, plus fencing tokens. The minimum TTL allows for two timeouts,
- * because an acquire may need two requests to each server.
+ * Returns the lock's guarantees: those of Redlock, plus fencing tokens.
+ * Doubles `nodeTimeout` in the calculation, because getting this lock can take two round trips.
  */
 function judge(options: RedlockOptions, topology: Topology): Judgement {
   const judgement = redlock.judge({ ...options, nodeTimeout: 2 * options.nodeTimeout }, topology);

@@ -1,6 +1,7 @@
 /**
- * A lock on one Redis server that clients get in order of arrival. A waiting client loses its position in the queue if
- * it sends no heartbeat for 40 % of its TTL (at least 100 ms, at most 2 s). See strategies/fair-queue/fair-queue.ts.
+ * A first-come-first-served lock on one Redis server. Waiting clients send heartbeats, and lose their place in the
+ * queue after a timeout. The timeout is 40 % of the TTL, clamped to between 100 ms and 2 s.
+ * See strategies/fair-queue/fair-queue.ts.
  */
 import type {
   AcquireOutcome,
@@ -42,10 +43,7 @@ class FairSession extends SingleSession {
     this.#queue.giveBack(lease, onAnswer);
   }
 
-  /**
-   * Extends the lease. Before that, tells the server which client holds the lock, because clients in the same process
-   * can pass the lock on without the server.
-   */
+  /** Extends the lease. First tells the server who holds the lock, in case it was passed on within this process. */
   override extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
     this.#queue.reportHolder();
     return super.extend(grant, ttlMs);

@@ -1,7 +1,7 @@
 /**
- * A lock on one Redis server with fencing tokens, which are numbers that grow with each grant. A database can then
- * reject writes of a previous holder, because its number is lower. Source: Kleppmann, "How to do distributed locking",
- * section "Making the lock safe with fencing".
+ * A lock on one Redis server with fencing tokens: each new holder gets a higher number. A database can use these
+ * numbers to reject late writes from a previous holder.
+ * Source: Kleppmann, "How to do distributed locking", section "Making the lock safe with fencing".
  */
 import type { LockStrategy } from '../src/contract/index.js';
 import { fenceSuffix, takeWithFence, takeWithFenceCommand } from './shared/fences.js';

@@ -134,8 +134,8 @@ export class SingleSession implements LockSession {
   }
 
   /**
-   * Releases a lock that the server may have granted, although the client got no answer in time. Does nothing if the
-   * release is a plain DEL, because a DEL could delete the lock of another client.
+   * Cleans up after an unanswered lock request, in case the server has granted the lock. Does nothing if the release is
+   * a plain DEL, because a DEL could delete another client's lock.
    */
   #undo(key: string, token: string, sinceMs: number, untilMs: number): void {
     const command = this.variation.releaseCommand(key, token);

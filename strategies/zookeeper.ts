@@ -129,8 +129,8 @@ class ZookeeperLocks implements LockSession {
   }
 
   /**
-   * Finds this client's node after ZooKeeper did not answer the request to create it. The node's name contains the
-   * client's token (as in Apache Curator, CURATOR-79). Returns null if the node is not found in time.
+   * Checks whether an unanswered create request has created this client's node. Searches for the client's token in the
+   * node names, as Apache Curator does (CURATOR-79). Returns null if the node is not found in time.
    */
   async #findAgain(
     { session, owed }: OpenSession,
@@ -150,8 +150,9 @@ class ZookeeperLocks implements LockSession {
   }
 
   /**
-   * Waits until this client's node is the first one, and then returns null. If the wait fails, returns the reason, and
-   * the caller must delete the node.
+   * Waits until this client's node is first in the queue. Returns null on success, otherwise the reason for the
+   * failure.
+   * After a failure, the caller must delete the node.
    */
   async #awaitTurn(
     { session }: OpenSession,
@@ -306,7 +307,7 @@ function judge(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrateg
       expires: true,
       ownerRelease: true,
       toleratesDown: minority,
-      // No server may lose its data. An empty server could form a majority with servers that lack the newest locks.
+      // Not safe if any server loses its data: that server and outdated servers could form a majority and forget locks.
       toleratesLoss: 0,
       fences: true,
       lease: 'session',

@@ -22,7 +22,7 @@ const leastColumns = 60;
 const mostTextColumns = 100;
 /** Maximum number of lines that explain a finding. */
 const evidenceLimit = 20;
-/** Maximum number of findings in the short report. It shows fewer if the report would need more than 24 lines. */
+/** Maximum number of findings in the short report. Fewer are shown if the report would exceed `briefLines`. */
 const briefFindings = 3;
 const briefLines = 24;
 /** Names that are longer than this get their own line. */
@@ -53,7 +53,7 @@ export default {
     const width = Math.min(columns, mostTextColumns);
     const paint = painter(style.colour);
     const { repeat, folder, htmlFile } = page;
-    // Only the first sentence has a colour, because the others can be good news about a failed run.
+    // Colours only the first sentence. Later sentences may contain good news, which should not be red.
     const answer = page.answer.flatMap((text, at) =>
       wrap(text, width).map((line) => (at === 0 ? paint(answerInks[page.outcome], line) : line)),
     );
@@ -111,10 +111,7 @@ function briefly(page: Page, answer: readonly string[], columns: number, width: 
   return texts.find((text) => text.split('\n').length <= briefLines) ?? texts[texts.length - 1];
 }
 
-/**
- * Returns a block for the short report, or nothing if the block contains only details. Leaves out findings that the
- * summary already mentions.
- */
+/** Shortens a section of the report. Drops details, and findings that the summary already mentions. */
 function inBrief(block: Block, count: number): readonly Block[] {
   if (block.isDetail === true) return [];
   if (block.kind !== 'findings') return [block];

@@ -10,7 +10,7 @@ export interface Admin {
   close(): void;
 }
 
-/** Returns whether a server has refused a request, because it lacks the command or the user lacks a permission. */
+/** Returns true if the error means "unknown command" or "permission denied". */
 export function isForbidden(error: unknown): error is LockbenchError {
   return error instanceof LockbenchError && error.code === 'NO_PERMISSION';
 }
@@ -33,8 +33,8 @@ export interface AdminCommands {
   /** Rejects if the server does not answer. */
   ping(admin: Admin): Promise<unknown>;
   /**
-   * Returns whether this server has a record that the named lock is held.
-   * @param token Counts only the holder with this owner token, if the server stores tokens. Null counts any holder.
+   * Returns true if the lock `name` is held on this server.
+   * @param token If set, the lock must have this owner token. Ignored if the server stores no tokens.
    */
   storesLock(name: string, token: string | null, admin: Admin): Promise<boolean>;
   /** Returns the version of the server, and the settings that affect performance or durability. */
@@ -46,13 +46,13 @@ export interface AdminCommands {
   /** Returns whether this server is the leader of its cluster. Only etcd and ZooKeeper have a leader. */
   leads?(admin: Admin): Promise<boolean>;
   /**
-   * Starts to watch a server for restarts and for data that other programs delete.
-   * @param key Name for a test key, whose disappearance reveals data loss. PostgreSQL does not use it.
+   * Starts to watch a server, in order to detect restarts and deleted data.
+   * @param key Name of a test key. If this key disappears, the server has lost data. Not used for PostgreSQL.
    */
   openChangeDetector(key: string, admin: () => Promise<Admin>): Promise<ChangeDetector>;
   /**
-   * Returns the keys on the server that start with `prefix`. PostgreSQL locks have no keys, so their descriptions are
-   * returned instead. Rejects with NO_PERMISSION if the server does not allow the search.
+   * Returns the keys that start with `prefix`. For PostgreSQL, returns descriptions of the locks instead.
+   * Rejects with NO_PERMISSION if the server forbids the search.
    */
   keysWith(prefix: string, admin: Admin): Promise<readonly string[]>;
   /** Deletes the keys that start with `prefix`. Rejects with NO_PERMISSION if the server forbids this. */
@@ -62,10 +62,7 @@ export interface AdminCommands {
 export interface Disturbances {
   /** Events during the run that make its results invalid. Example: "primary was restarted" */
   readonly changes: readonly string[];
-  /**
-   * Events that may explain why a lock failed, without being the lock's fault. Example: "primary did not answer for 2.5
-   * s"
-   */
+  /** Server problems that may have caused a lock to fail. Example: "primary did not answer for 2.5 s" */
   readonly doubts: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Returns the pattern for the installation hint that lockbench prints on this system if a server is not installed. */
+/** Returns a pattern for the expected installation hint: `brew install` on macOS, otherwise `onLinux`. */
 export function adviceHere(onLinux: RegExp): RegExp {
   return process.platform === 'darwin' ? /Install it, then try again: brew install/ : onLinux;
 }

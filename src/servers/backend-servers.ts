@@ -18,9 +18,7 @@ export interface BackendServers {
   /** The command-line option for the addresses of external servers, such as "--etcd". */
   readonly option: string;
   readonly adminCommands: AdminCommands;
-  /**
-   * Searches for the server program on this machine. If there is none, returns `missing`, a text for the error message.
-   */
+  /** Searches for the server program on this machine. If it is not found, `missing` contains the error text. */
   findProcesses(persistence: Persistence): Processes | { readonly missing: string };
   containers(settings: Pick<ServerSettings, 'image' | 'persistence'>): Containers;
   /** Waits until the servers can work together, for example until all replicas are connected to the primary. */
@@ -37,8 +35,8 @@ export interface BackendServers {
   inspect?(endpoint: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint>;
   roleOf?(sentinels: Fleet, fleet: Fleet): Promise<SentinelRole>;
   /**
-   * Returns a watcher that warns if another lockbench process uses the same servers. Returns null if `settings` has no
-   * `note` function to show the warning.
+   * Returns a watcher that warns the user about other lockbench processes on the same servers.
+   * Returns null if the callback `settings.note` is not set.
    */
   watchOtherRuns?(settings: ServerSettings): { join(fleet: Fleet): Promise<void>; close(): void } | null;
   unavailable(details: string): LockbenchError;
@@ -91,7 +89,7 @@ export interface ServerSettings {
   readonly kind: ServersKind;
   /** Docker image for servers that run in containers. */
   readonly image: string;
-  /** When the servers save their data to disk. External servers keep their own settings. */
+  /** Controls when the servers save their data to disk. Does not affect external servers. */
   readonly persistence: Persistence;
   /**
    * For each backend, the addresses of servers that the user has already started. lockbench starts the servers of the
@@ -99,15 +97,13 @@ export interface ServerSettings {
    */
   readonly external?: Addresses<NodeEndpoint>;
   readonly keyPrefix: string;
-  /**
-   * Variants of the key prefix for lock libraries that prepend their own text to each key. Example: "mutex:lockbench:"
-   */
+  /** Additional key prefixes, such as "mutex:lockbench:". Some lock libraries put their own prefix before ours. */
   readonly otherKeyPrefixes?: readonly string[];
   /** Key prefixes that all lockbench processes have in common. Used to detect another lockbench on the same servers. */
   readonly sharedKeyPrefixes?: readonly string[];
   /**
-   * The number of clients and the locks that the benchmark will use. Needed, for example, to check that PostgreSQL
-   * allows enough connections. Default: no clients
+   * Describes the benchmark's clients: how many there are, and which locks they use.
+   * Used, for example, to check PostgreSQL's connection limit. Default: no clients
    */
   readonly clients?: Pick<Plan, 'workers' | 'contenders'> & {
     readonly ttlMs?: number;
@@ -126,8 +122,8 @@ export function prefixesOf({
 }
 
 /**
- * Returns whether the benchmark includes one of lockbench's built-in locks on this backend. Built-in locks connect with
- * lockbench's own credentials, but a user's lock may bring its own.
+ * Returns true if the benchmark uses a built-in lock on this backend. Only then must lockbench's credentials allow
+ * writes, because a user's lock may have its own credentials.
  */
 export function hasBuiltInLock({ clients }: ServerSettings, name: BackendName): boolean {
   return clients?.strategies.some(({ backend, file = null }) => backend === name && file === null) ?? false;

@@ -70,8 +70,8 @@ export class ContainerHost implements ServerHost {
 }
 
 /**
- * Creates the error for Redis Sentinel or Redis Cluster in containers. Both would give clients addresses that are valid
- * only inside the container network.
+ * Creates the error that Redis Sentinel and Redis Cluster are not supported in containers. They would announce
+ * container-internal addresses, which clients cannot reach.
  */
 function notInContainers(what: string): LockbenchError {
   return new LockbenchError(

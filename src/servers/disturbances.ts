@@ -1,6 +1,6 @@
 /**
- * Detects restarts and deleted keys on servers that lockbench did not start. Both can break any lock, so the tested
- * lock is not to blame. During a benchmark, each server except replicas is checked four times per second.
+ * Detects restarts and deleted keys on external servers. Such events can break even a correct lock.
+ * The servers are checked four times per second. Replicas are not checked.
  */
 import { delay, nowMs } from '../base/clock.js';
 import { once } from '../base/once.js';
@@ -23,8 +23,8 @@ export async function watchDisturbances(fleet: Fleet, keyPrefix: string): Promis
   const observers = await Promise.all(
     masters.map(async (member) => {
       const admin = (): Promise<Admin> => fleet.admin(member);
-      // A server on which the test key cannot be written is not watched. A missing permission is reported later, when
-      // the lock writes its own keys.
+      // Skips a server if the test key cannot be written. A permission problem is reported later, when the lock itself
+      // tries to write.
       const witness = await fleet.adminCommands
         .openChangeDetector(keyPrefix.replace(/:?$/, witnessSuffix), admin)
         .catch(() => null);

@@ -2,8 +2,8 @@ import { isIP } from 'node:net';
 import type { Endpoint } from '../contract/index.js';
 
 /**
- * Address, user name and password of a server. Do not add passwords to other types, because other types may be written
- * to the report or to logs.
+ * Address, user name and password of a server. Keep passwords in this type only: objects of other types may end up in
+ * reports or logs.
  */
 export interface NodeEndpoint extends Endpoint {
   readonly username?: string;
@@ -13,8 +13,8 @@ export interface NodeEndpoint extends Endpoint {
   /** When to use TLS. Used only by PostgreSQL. Default: only if `tls` is true */
   readonly sslMode?: SslMode;
   /**
-   * True if the address belongs to a PostgreSQL connection pooler that gives one session to several clients in turn,
-   * such as PgBouncer with transaction pooling. Clients must not change the settings of such a session. Default: false
+   * True if clients share PostgreSQL sessions through a connection pooler, such as PgBouncer in transaction mode.
+   * Clients must then not change session settings. Default: false
    */
   readonly sharesSessions?: boolean;
   /** PostgreSQL table in which the lock `postgres-lease` stores its leases. Default: lockbench_lease */

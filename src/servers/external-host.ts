@@ -1,6 +1,6 @@
 /**
- * Provides servers that the user runs, instead of starting new ones. Must never change their settings, and must delete
- * only the keys that this benchmark run has written.
+ * Connects to the user's own servers instead of starting new ones. This code must never change their settings, and may
+ * delete only the keys of this benchmark run.
  */
 import { LockbenchError, type Topology } from '../contract/index.js';
 import { formatSettingMs } from '../base/units.js';
@@ -63,7 +63,7 @@ export class ExternalHost implements ServerHost {
           : null;
       const disturbances = await watchDisturbances(fleet, settings.keyPrefix);
       const stop = async (): Promise<void> => {
-        // Stops watching the servers for data loss first, because the watcher would write its test key again.
+        // Stops the data-loss watcher before deleting the keys. Otherwise, the watcher would recreate its test key.
         await disturbances();
         await this.#removeKeys(fleet);
       };

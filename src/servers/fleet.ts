@@ -118,8 +118,8 @@ export class Fleet {
   }
 
   /**
-   * Returns the names of the servers that do not answer a ping in time. Replicas are not checked. Each ping uses a new
-   * connection, because a timeout can close the connection.
+   * Returns the names of the servers that do not answer a ping in time. Replicas are not checked.
+   * Each ping uses its own connection, so that a timeout cannot close a shared one.
    */
   async silent(): Promise<readonly string[]> {
     const ask = async ({ endpoint }: Member): Promise<unknown> => {
@@ -144,7 +144,7 @@ export class Fleet {
       if (await leads(await this.admin(member))) return i;
       throw new Error(`${member.name} does not lead`);
     });
-    // Resolves with the first server that says it is the leader, because a frozen server would never answer.
+    // Takes the first positive answer. Waiting for all answers could hang on a frozen server.
     return Promise.any(answers).catch(() => null);
   }
 

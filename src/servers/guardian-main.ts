@@ -1,6 +1,6 @@
 /**
- * A separate process that kills the remaining servers and removes temporary files when lockbench ends, even if
- * lockbench was killed. It waits until its standard input closes, which happens when lockbench ends.
+ * A cleanup process that kills leftover servers and removes temporary files. The cleanup starts when standard input
+ * closes, so it also works if lockbench was killed.
  */
 import { lstatSync, rmSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -31,10 +31,7 @@ for (const [pid, { startTime, folder }] of watched) {
 }
 removeRunFolder();
 
-/**
- * Returns the message in a line of JSON, or null if the line is incomplete. This happens if lockbench is killed while
- * it writes the line.
- */
+/** Parses one line of JSON. Returns null for an incomplete line, which a killed lockbench can leave behind. */
 function parse(text: string): GuardianLine | null {
   try {
     return JSON.parse(text) as GuardianLine;

@@ -85,14 +85,13 @@ export function openGuardian(folder: string, onLost: () => void = () => {}): Gua
 
 export const runFolderPrefix = 'lockbench-';
 
-/** Folder for temporary files if the user who runs the servers cannot access the folder in TMPDIR. */
+/** Fallback for TMPDIR. Used if the servers' system user cannot access that folder. */
 const publicTempFolder = '/tmp';
 
 export function makeRunFolder(): string {
   const user = serverUser();
   const wanted = systemTempFolder();
-  // Server programs may be copied to this folder, which then appears in search paths such as LD_LIBRARY_PATH. Its name
-  // must therefore not contain the path delimiter (":").
+  // The folder may become part of LD_LIBRARY_PATH, so its path must not contain the delimiter ":".
   const isUsable = user === null || (canReach(wanted, user) && !wanted.includes(delimiter));
   const base = isUsable ? wanted : realpathSync.native(publicTempFolder);
   const folder = mkdtempSync(join(base, runFolderPrefix));

@@ -58,9 +58,9 @@ export interface RunningServers {
   /** Calls `listener` when a server stops unexpectedly. Returns a function that removes the listener. */
   onIncident(listener: (text: string) => void): () => void;
   /**
-   * Returns the keys that this benchmark run has left on the servers. Rejects with NO_PERMISSION if a server forbids
-   * the search.
-   * @param under Returns only the keys in which this text follows lockbench's key prefix.
+   * Returns the keys that this benchmark run has left on the servers.
+   * Rejects with NO_PERMISSION if a server forbids the search.
+   * @param under Limits the search to keys that start with lockbench's key prefix plus this text.
    */
   keysLeft(under?: string): Promise<readonly string[]>;
   /**

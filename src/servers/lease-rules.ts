@@ -1,6 +1,6 @@
 /**
- * Describes how a server adjusts a requested lease duration. etcd and ZooKeeper clamp or round it, and they free the
- * lock some time after the lease has expired.
+ * Describes how etcd and ZooKeeper treat a lease. They clamp or round the requested duration, and they free an expired
+ * lock only after a delay.
  */
 import type { ServerLease } from '../contract/index.js';
 
@@ -14,8 +14,8 @@ export interface LeaseRules {
 }
 
 /**
- * Returns the lease that the servers really grant for a requested TTL, and the longest time until they free the lock.
- * If the servers differ, the largest values count.
+ * Applies the servers' rules to a requested TTL. `grantedMs` is the resulting lease duration, and `longestMs` adds the
+ * delay until an expired lock is freed. If the servers have different rules, uses the maximum.
  */
 export function leaseFor(ttlMs: number, rules: readonly LeaseRules[]): ServerLease {
   if (rules.length === 0) return { grantedMs: ttlMs, longestMs: ttlMs };

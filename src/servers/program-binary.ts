@@ -1,4 +1,4 @@
-/** Searches for a server program in an environment variable, then on PATH, then in the user's cache folder. */
+/** Finds a server program. Tries the path in an environment variable, then PATH, then the user's cache folder. */
 import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheFolder } from '../base/cache-folder.js';
@@ -23,7 +23,7 @@ export interface ProgramWanted {
   readonly cacheName: string;
 }
 
-/** Paths of a downloaded server program and of the folder with its libraries, relative to its cache folder. */
+/** Locates a downloaded server program and its libraries. Both paths are relative to the server's cache folder. */
 export interface CacheManifest {
   readonly server: string;
   readonly libraries: string;
@@ -44,7 +44,7 @@ export function findProgram({ variable, names, cacheName }: ProgramWanted): Prog
   if (named !== undefined) {
     if (isProgram(named)) {
       const tree = unpackedFolderOf(named);
-      // Resolves symbolic links for a downloaded server, because its wrapper script finds its files by relative paths.
+      // A downloaded server starts through a script that uses relative paths, so symbolic links must be resolved.
       return { path: tree === null ? resolve(named) : realpathSync(named), libraryPath: null, tree, origin: variable };
     }
     throw new LockbenchError(
@@ -105,7 +105,7 @@ const installAdvice: Way = [
   commandLine('doctor --install   # installs it into your cache folder, without root'),
 ];
 
-/** The package manager of each operating system. Finding it on PATH identifies the system. */
+/** Used to detect the operating system: for example, `dnf` on PATH means Fedora. */
 const packageManagers: Readonly<Record<string, string>> = {
   macOS: 'brew',
   Fedora: 'dnf',

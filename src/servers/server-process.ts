@@ -14,8 +14,8 @@ import { processTreeOf, killProcessTree, killSession, signalTo, startTimeOf } fr
 import { giveToServerUser, type ServerUser } from './server-user.js';
 
 /**
- * A pending request for the process ID of the server on a port. The ID shows whether that server is the process that
- * lockbench has just started.
+ * A pending request that asks a server for its process ID. The answer shows whether the port belongs to the newly
+ * started server or to another program.
  */
 export interface PidRequest {
   /** Process ID of the server. Null if nothing answers, or if the server is not ready. Never rejects. */
@@ -47,16 +47,13 @@ export interface ServerProgram {
   env(place: ServerPlace): Readonly<Record<string, string>>;
   /**
    * Asks the server for its process ID, to check that no other program is using the port.
-   * @param pid The process that lockbench has started. Answer with it if the server cannot report its own ID.
+   * @param pid The expected ID. Used as the answer for servers that cannot report their ID.
    */
   requestPid(place: ServerPlace, limitMs: number, pid: number): PidRequest;
   readonly startLimitMs: number;
   /** Pattern for the message that the server logs if its port is already in use. */
   readonly portTaken: RegExp;
-  /**
-   * Returns whether the process `pid` wrote this line of the log file. Earlier attempts to start the server use the
-   * same file.
-   */
+  /** Returns true if the process `pid` wrote this log line. The log may also contain lines from earlier starts. */
   isOwnLine?(line: string, pid: number | undefined): boolean;
   /** Whether the server starts child processes. Default: false */
   readonly family?: boolean;
@@ -289,10 +286,7 @@ function launch(
   }
 }
 
-/**
- * Returns the last lines that the process `pid` wrote to the log file. Earlier attempts to start the server used the
- * same file.
- */
+/** Returns the last log lines of the process `pid`. Skips lines from earlier starts of the server. */
 function readLog({ isOwnLine }: ServerProgram, logPath: string, pid: number | undefined): string {
   const lines = readFileSync(logPath, 'utf8').trim().split('\n');
   const own = isOwnLine === undefined ? lines : lines.filter((line) => isOwnLine(line, pid));

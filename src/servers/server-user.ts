@@ -25,8 +25,8 @@ export function serverUser(): ServerUser | null {
 }
 
 /**
- * Makes a path private to the system user that runs the servers. Returns that user, or null if the path still belongs
- * to lockbench's own user.
+ * Makes the servers' system user the owner of `path`, and denies access to everyone else.
+ * Returns that user, or null if the owner was not changed.
  */
 export function giveToServerUser(path: string): ServerUser | null {
   const user = serverUser();

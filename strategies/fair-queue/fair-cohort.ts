@@ -13,15 +13,15 @@ import type { OnAnswer, Release } from '../shared/releases.js';
 /** The lock is passed directly to the next waiter only if at least 90 % of a full lease is left. */
 const minLeaseShare = 0.9;
 /**
- * If the lock is held for less than this time, handovers within one process are batched: the servers learn of several
- * handovers in one command.
+ * Handovers of the lock within one process are reported to the servers in batches if each client holds the lock for
+ * less than this time.
  */
 const shortHoldMs = 1;
 const maxReportedTogether = 16;
 const reportDelayMs = 1;
 /**
- * Maximum number of consecutive holders in one process without asking the servers. After that, the lock is released on
- * the servers, and they choose the next holder.
+ * At most this many clients of one process get the lock in a row by direct handover. Then the lock is released on the
+ * servers, and the servers choose the next holder.
  */
 const maxHoldersInRow = 16;
 
@@ -58,8 +58,8 @@ export class Cohort {
   #holderCount = 0;
   #startedMs = Infinity;
   /**
-   * Owner tokens that were sent in the previous handover command. The next command repeats them, in case the previous
-   * one was lost.
+   * Owner tokens of the previous holders, as last sent to the servers. They are sent once more with the next command,
+   * in case the first command was lost.
    */
   #previousTokens: readonly string[] = [];
   #tokens: string[] = [];
@@ -126,7 +126,7 @@ export class Cohort {
     return [...this.#previousTokens, ...this.#tokens];
   }
 
-  /** Returns the holder's entries in the servers' wait queues that may still exist and must be deleted. */
+  /** Returns the queue entries to delete on the servers when this holder releases the lock. */
   #placesOf({ waiter }: FairLease): readonly string[] {
     const isFirstHolder = this.#previousTokens.length === 0 && this.#tokens.length === 1;
     const isRemoved = isFirstHolder && waiter.placeStates.every(({ state, place }) => state === 'holds' && place === 1);

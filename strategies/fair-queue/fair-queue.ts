@@ -22,8 +22,8 @@ export interface FairQueueRules {
 }
 
 /**
- * Number of clients to remember after they have left the wait queue. A delayed command can put such a client back into
- * the queue, and it must then be removed again.
+ * Maximum number of former waiters to remember. A delayed command can put a former waiter back into the queue, and
+ * remembering the waiter allows us to remove it again.
  */
 const maxAbandoned = 1000;
 /** Passing the lock to the next client usually takes two network round trips. */
@@ -92,15 +92,14 @@ export class FairQueue {
       return this.#send({ command, sinceMs: startedMs, untilMs: Infinity }, onAnswer);
     }
     const successor = lease.successor(this.#lines.get(lease.key), this.env.nowMs());
-    // The next holder is granted the lock first, but `#grant` only resolves a promise. That holder therefore starts
-    // running after the next line has recorded the handover.
+    // The order is safe: `#grant` only resolves a promise, so the next holder does not run before `giveBack` returns.
     if (successor !== null) this.#grant(successor);
     cohort.giveBack(lease, successor, onAnswer);
   }
 
   /**
-   * Tells the servers about handovers within this process that they do not know yet. Call this before a command that
-   * checks the lock's owner, such as an extension.
+   * Tells the servers who holds the lock now, if the lock was passed on within this process.
+   * Call this before any command that checks the owner, such as a lease extension.
    */
   reportHolder(): void {
     for (const cohort of this.#unreported) cohort.tell();
@@ -242,8 +241,7 @@ export class FairQueue {
   }
 
   /**
-   * Releases a lock that a server has given to a client that no longer waits. This happens if a delayed command adds
-   * the client to the queue again.
+   * Releases a lock that was granted to a client after it stopped waiting. A delayed command can cause such a grant.
    */
   #removeLatePlace(server: number, token: string): void {
     const waiter = this.#abandoned.get(token);

@@ -1,19 +1,27 @@
 /**
- * Lua scripts for a Redis lock with a wait queue.
- *
- * Each lock has three keys: the holder's token, the queue (a sorted set), and a hash with the heartbeat deadlines of
- * the waiting processes. A queue entry has the form `token:number:session:ttl`, where `session` identifies the process.
+ * Lua scripts for a Redis lock with a wait queue. Each lock has three keys:
+ * - a string with the holder's token
+ * - a sorted set with the queue. An entry is `token:number:session:ttl`, where `session` identifies a process.
+ * - a hash with the heartbeat deadline of each waiting process
  */
 import type { Command } from '../../src/contract/index.js';
 import { granting, living } from './fair-lua.js';
 import { evalSha, script, withSource } from '../shared/scripts.js';
 
 /**
- * Takes the lock and returns 1 if it is free and nobody waits. Otherwise, adds the client to the wait queue and returns
- * its queue number (ticket), the lock's remaining TTL, and the token of the client ahead of it.
+ * Takes the lock if it is free and the queue is empty, and returns 1.
+ * Otherwise, queues the client and returns [ticket, remaining TTL of the lock, token of the client ahead].
+ * A ticket is the number by which the queue is sorted.
  *
- * ARGV: 1 token, 2 TTL, 3 queue entry, 4 ID of the client's process, 5 proposed ticket, 6 whether the ticket is new (1
- * or 0), 7 heartbeat timeout in ms (0: do not join the queue), 8 whether to record a heartbeat (1 or 0).
+ * ARGV:
+ * 1. owner token
+ * 2. TTL
+ * 3. queue entry
+ * 4. ID of the client's process
+ * 5. proposed ticket
+ * 6. whether the ticket is new (1 or 0)
+ * 7. heartbeat timeout in ms, or 0 to stay out of the queue
+ * 8. whether to record a heartbeat (1 or 0)
  */
 export const takeOrQueue = script(
   'take-or-queue',
@@ -88,10 +96,12 @@ return ours and 1 or 0`,
 );
 
 /**
- * Hands the lock to a successor that the holder has chosen. Returns 0 if the holder had already lost the lock.
+ * Passes the lock to the given client. Returns 0 if the caller no longer holds the lock.
  *
- * ARGV: the successor's token, TTL and queue entry; then the number of old tokens, the old tokens, and the queue
- * entries to remove.
+ * ARGV:
+ * 1-3. token, TTL and queue entry of the new holder
+ * 4. number of previous holders
+ * Then: the token of each previous holder, followed by the queue entries to remove
  */
 const handOverToSuccessor = script(
   'hand-on',
@@ -149,14 +159,16 @@ return answer`,
 );
 
 /**
- * Results of the Lua script that offers a lock to an earlier waiter. `gone`: the caller did not hold the lock. `kept`:
- * there was no earlier waiter. `yielded`: the caller gave the lock up and is back in the queue.
+ * Return values of the script `yieldToEarlier`:
+ * - `gone`: the caller did not hold the lock.
+ * - `kept`: the caller keeps the lock, because no other client has waited longer.
+ * - `yielded`: the caller gave up the lock and is back in the queue.
  */
 export const yieldResults = { gone: 0, kept: 1, yielded: 2 } as const;
 
 /**
- * Gives the lock on one server to a waiter that asked earlier than the caller. This resolves a split vote, in which
- * several clients hold the lock on some servers, but none has a quorum.
+ * Passes this server's lock from the caller to a client that has waited longer. This resolves a split vote: several
+ * clients each hold the lock on a few servers, but none has a quorum.
  *
  * ARGV: token, queue entry, ID of the client's process, queue number, heartbeat timeout in ms.
  */

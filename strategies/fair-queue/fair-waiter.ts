@@ -1,14 +1,15 @@
 /**
- * Tracks one attempt to get a lock that has a wait queue on each server. A waiting client does not know exactly when a
- * server granted it the lock. To be safe, it counts its lease from the last time at which it was certainly waiting.
+ * Tracks one attempt to get a lock with a wait queue. The client does not know the exact time at which a server grants
+ * the lock. To be safe, it assumes that the lease began at the earliest possible time.
  */
 import type { Failure } from '../../src/contract/index.js';
 import type { Try } from '../../src/base/retry.js';
 
 export interface PlaceState {
   /**
-   * The client's state on one server. `asked`: its lock request has no reply yet. `yielding`: it has offered the lock
-   * to an earlier waiter, and that offer has no reply yet.
+   * The client's state on one server. Two states mean that a reply is pending:
+   * - `asked`: the client has requested the lock.
+   * - `yielding`: the client has offered its lock to a client that has waited longer.
    */
   state: 'none' | 'asked' | 'waits' | 'holds' | 'yielding';
   /**
@@ -17,7 +18,7 @@ export interface PlaceState {
    */
   place: number;
   askedMs: number;
-  /** Time from which the lease is counted: the earliest time at which the server can have granted the lock. */
+  /** Assumed start of the lease: the earliest time at which the server could have granted the lock. */
   anchorMs: number;
   failed: boolean;
   /** True if this client is certainly not in the queue of the server and does not hold the lock there. */
@@ -65,7 +66,7 @@ export class Waiter {
    * there is no split vote.
    */
   minoritySinceMs: number | null = null;
-  /** Time to wait for a quorum during a split vote. After it, the client offers its partial lock to earlier waiters. */
+  /** If the client holds the lock on too few servers for this long, it offers the lock to earlier waiters. */
   eventTimeoutMs = 0;
   handOverMs = 0;
   stopListening = (): void => {};
@@ -106,7 +107,7 @@ export class Waiter {
     placeState.clean = false;
   }
 
-  /** Records that the previous holder in this process has passed on its lock on one server. Sends no command. */
+  /** Marks this client as the holder on one server, after a handover within this process. Sends no command. */
   inherits(server: number): void {
     this.placeStates[server].state = 'holds';
   }
@@ -137,12 +138,12 @@ export class Waiter {
     return this.placeStates.some(({ state }) => state === 'waits');
   }
 
-  /** True while the client waits for a server's reply to its offer to give the lock to an earlier waiter. */
+  /** True if the client has offered its lock to an earlier waiter, and a server has not replied yet. */
   get yielding(): boolean {
     return this.placeStates.some(({ state }) => state === 'yielding');
   }
 
-  /** Returns the time at which the lease ends, because the client no longer holds the lock on a quorum of servers. */
+  /** Returns the end of the lease. After that time, fewer than `quorum` servers may still have this client's lock. */
   validUntilMs(): number {
     const { quorum, ttlMs, driftMs } = this.spec;
     if (this.placeStates.length === 1) return this.placeStates[0].anchorMs + ttlMs - driftMs;

@@ -1,6 +1,6 @@
 /**
- * The clients in one process that wait for the same lock. They share one timer, which regularly tells the servers that
- * the clients are still alive, and ends each wait after its time limit.
+ * The clients in one process that wait for the same lock. One shared timer sends their heartbeats to the servers and
+ * enforces their timeouts.
  */
 import type { StrategyEnv } from '../../src/contract/index.js';
 import type { Waiter } from './fair-waiter.js';
@@ -146,10 +146,7 @@ export class LocalQueue {
   }
 }
 
-/**
- * Returns when a client without a quorum must offer its partial lock to earlier waiters. Returns Infinity if the client
- * holds no partial lock.
- */
+/** Returns the deadline for reaching a quorum after a split vote. Infinity if there is no split vote. */
 function dueMs({ minoritySinceMs, eventTimeoutMs }: Waiter): number {
   return minoritySinceMs === null ? Infinity : minoritySinceMs + eventTimeoutMs;
 }

@@ -11,10 +11,7 @@ import { evalSha } from '../shared/scripts.js';
 import { send, sendToAll, type OnAnswer } from '../shared/send.js';
 
 const maxRenewedPlaces = 500;
-/**
- * The estimate of the round-trip time is a decaying maximum: each reply reduces it by 10 %. A single slow reply
- * therefore does not count for long.
- */
+/** Each reply lowers the estimated round-trip time by up to 10 %, so that one slow reply is soon forgotten. */
 const roundTripDecay = 0.9;
 
 export interface ServerQueueEvents {
@@ -75,8 +72,8 @@ export class ServerQueues {
   }
 
   /**
-   * Requests the lock from all servers. If the lock is busy, the client joins a server's wait queue only if its pub/sub
-   * subscription there is active, because grants arrive by pub/sub.
+   * Requests the lock from all servers. Servers notify waiting clients by pub/sub, so the client joins a server's wait
+   * queue only if it is subscribed to that server.
    */
   ask(waiter: Waiter): void {
     const done: OnReply = (server, failure, reply) => {
@@ -178,8 +175,7 @@ export class ServerQueues {
   }
 
   /**
-   * Handles a reply that says the lock is busy. A pub/sub message that grants the lock can overtake this reply. In that
-   * case, the client keeps the lock.
+   * Handles the reply "lock is busy". If a pub/sub message has granted the lock in the meantime, the client keeps it.
    */
   #refused(waiter: Waiter, placeState: PlaceState, [ticket, , before]: Refusal, number: number): void {
     placeState.clean = ticket === 0 && number === 1;
@@ -232,8 +228,7 @@ export class ServerQueues {
       waiter.holds(placeState, sentMs);
       this.events.changed(waiter, false);
     } else if (found === entryStates.waits) {
-      // The reply says that the client is still waiting, but a pub/sub message that grants the lock can overtake it. In
-      // that case, the client keeps the lock.
+      // The reply "still waiting" may be outdated. If a pub/sub message has already granted the lock, keeps the lock.
       if (placeState.state === 'holds') placeState.anchorMs = Math.max(placeState.anchorMs, sentMs);
       else waiter.waits(placeState, sentMs);
     } else if (placeState.state !== 'asked') {

@@ -6,10 +6,7 @@ import type { LockStrategy } from '../../src/contract/index.js';
 import { openPythonLock } from '../shared/python-program.js';
 
 const library = 'python3-kazoo';
-/**
- * Session timeouts in ms that the ZooKeeper servers started by lockbench accept. Other ZooKeeper servers usually accept
- * 4 s to 40 s.
- */
+/** Allowed session timeouts when lockbench starts ZooKeeper itself. Other servers usually allow 4 s to 40 s. */
 const ttl = { minMs: 400, maxMs: 60_000 };
 
 export default {

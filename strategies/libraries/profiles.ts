@@ -1,7 +1,8 @@
 /**
- * Settings for lock libraries from npm. With the profile `default`, a library keeps its own settings. With `tuned`, it
- * gets the same client settings and retries as lockbench's own locks. `pipelined` is like `tuned`, but commands are
- * sent in batches and have no timeout.
+ * Profiles of settings for lock libraries from npm:
+ * - `default`: the library's own defaults.
+ * - `tuned`: the same client settings and retries as lockbench's built-in locks.
+ * - `pipelined`: like `tuned`, but commands are sent in batches and have no timeout.
  */
 import type { LibraryClientOptions, RetryPolicy, Claims, Judgement, Topology } from '../../src/contract/index.js';
 
@@ -18,8 +19,8 @@ const profile = {
 } as const;
 
 /**
- * Default timeout in ms for one server's reply, for Redlock libraries. lockbench's own Redlock can use 50 ms, because
- * it retries a release that timed out. The libraries do not retry it.
+ * Default command timeout in ms for Redlock libraries. It is longer than the 50 ms of lockbench's own Redlock, because
+ * the libraries do not retry a release after a timeout.
  */
 export const quorumTimeoutMs = 200;
 
@@ -88,10 +89,7 @@ export interface LibraryRetry {
   readonly limit: number | null;
 }
 
-/**
- * Lock libraries support only a constant retry delay. If lockbench is set to use a growing delay (backoff), the
- * libraries get the delay of this retry number.
- */
+/** Lock libraries do not support backoff. They use the delay of the third retry as a constant delay. */
 const typicalRetry = 3;
 const maxRetries = 10_000;
 

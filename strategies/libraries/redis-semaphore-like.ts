@@ -96,8 +96,8 @@ class RedisSemaphore implements LibraryAdapter<Mutex> {
   }
 
   /**
-   * Wraps a Redis client to observe the lock library. A SET is an attempt to get the lock. A successful script while
-   * the lock is held is an extension of the lease.
+   * Wraps a Redis client to observe the library's commands. Calls `onSet` for each attempt to get the lock (SET). Calls
+   * `onScript` for each successful Lua script, which is how the library extends a lease.
    */
   #listened(client: Client, onSet: () => void, onScript: (sentMs: number) => void): Client {
     const report = async (run: () => Promise<unknown>): Promise<unknown> => {
@@ -123,7 +123,7 @@ class RedisSemaphore implements LibraryAdapter<Mutex> {
     return {
       lockTimeout: ttlMs,
       onLockLost,
-      // If `waitMs` is 0, the library tries exactly once. With a timeout of 0, it would not try at all.
+      // For a single attempt, limits the number of attempts. With `acquireTimeout: 0`, the library would never try.
       ...(waitMs === 0 ? { acquireAttemptsLimit: 1, retryInterval: 0 } : { acquireTimeout: waitMs }),
       ...(waitMs > 0 && limit !== null ? { acquireAttemptsLimit: limit + 1 } : {}),
       ...(waitMs > 0 && tuned ? { retryInterval: delayMs } : {}),

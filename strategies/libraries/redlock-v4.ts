@@ -137,8 +137,7 @@ export default {
   topology: 'quorum',
   topologies: ['redis-cluster'],
   library: 'redlock-v4',
-  // Other clients do not work, because the library needs the API of the old node-redis 3. ioredis still supports this
-  // API.
+  // The library needs the API of node-redis 3. Among current clients, only ioredis is compatible with it.
   clients: ['ioredis'],
   options: peerOptions(quorumTimeoutMs),
   judge: judgeQuorum({ honoursWaitTime: false }),

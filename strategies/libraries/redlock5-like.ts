@@ -1,6 +1,6 @@
 /**
- * Adapter for the library redlock 5 and its fork `@sesamecare-oss/redlock`. Both cannot limit the time of an acquire,
- * so the adapter limits the number of retries.
+ * Adapter for the library redlock 5 and its fork `@sesamecare-oss/redlock`. Neither has a timeout for getting a lock,
+ * so the adapter limits the number of retries instead.
  */
 import type { Judgement, LibraryServers, LockSession, StrategyEnv, Topology } from '../../src/contract/index.js';
 import {
@@ -67,10 +67,7 @@ export const redlock5Options = {
   },
 } as const;
 
-/**
- * Allowed TTLs for redlock's function `using`. It requires a TTL at least 100 ms above its setting
- * `automaticExtensionThreshold`.
- */
+/** Allowed TTLs for `Redlock.using()`. The TTL must be at least `automaticExtensionThreshold` + 100 ms. */
 const usingTtl = { minMs: 600, maxMs: 86_400_000 } as const;
 
 export function judgeRedlock5(options: Redlock5Options, topology: Topology): Judgement {
@@ -196,8 +193,7 @@ function withLockListener(redlock: Redlock, onLock: (lock: Lock) => void): Redlo
     return lock;
   };
   listened.acquire = async (...args) => report(await redlock.acquire.apply(listened, args));
-  // Drops the settings argument. With it, @sesamecare-oss/redlock would retry a failed extension as often as an
-  // acquire.
+  // Omits the `settings` argument. Otherwise, @sesamecare-oss/redlock would also retry failed lease extensions.
   listened.extend = async (lock, ttlMs) => report(await redlock.extend.call(listened, lock, ttlMs));
   return listened;
 }
@@ -213,8 +209,8 @@ export async function openRedlock5(
   make: RedlockConstructor,
 ): Promise<LockSession> {
   const clients = await servers.connect(clientOptionsFor(options));
-  // The constructor's settings apply to extensions and releases. By default, the library retries a release for about 2
-  // s, even if the lock is gone. Retries are off unless the user chooses `profile=default`.
+  // Turns off retries for releases and lease extensions, except with `profile=default`.
+  // By default, the library retries a release for about 2 s, even if the lock is gone.
   const redlock = new make(clients, isTuned(options) ? { retryCount: 0 } : {});
   return options.call === 'using'
     ? new LibrarySession(servers, env, new Using(redlock, clients.length, servers, env, options))

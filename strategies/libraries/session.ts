@@ -43,16 +43,18 @@ export interface LibraryRequest extends AcquireRequest {
 }
 
 /**
- * Adapter for one third-party lock library. The methods turn the library's own errors, such as "lock is busy", into
- * return values. They throw errors that come from the Redis client.
+ * Adapter for one third-party lock library. Errors of the library, such as "lock is busy", become return values. Errors
+ * of the Redis client are thrown.
  */
 export interface LibraryAdapter<L> {
   /** If at least this number of servers fails, no client can get a lock. */
   readonly failuresThatBlock: number;
   acquire(key: string, asked: LibraryRequest): Promise<LibraryResult<L>>;
   /**
-   * Returns "failed" if the library reports an error without a reason, and "unknown" if the servers have probably not
-   * answered. Returns "not-reported" if the library does not say whether the lock was still held.
+   * Releases the lock. Results other than "released":
+   * - "failed": the library reported an error, but no reason.
+   * - "unknown": the servers have probably not answered.
+   * - "not-reported": the library does not say whether the lock was still held.
    */
   release(lock: L): Promise<'released' | 'failed' | 'unknown' | 'not-reported'>;
   /** Returns the new end of the lease, or null if the extension failed. Missing if the library cannot extend locks. */
@@ -125,8 +127,8 @@ export class LibrarySession<L> implements LockSession {
   }
 
   /**
-   * Returns on how many servers commands have failed since the snapshot `before`. This tells unreachable servers from a
-   * busy lock, which the libraries do not report.
+   * Counts the servers that have had a failed command since the snapshot `before`.
+   * Needed because the libraries do not distinguish an unreachable server from a busy lock.
    */
   #failedSince(before: readonly number[]): number {
     return this.servers.failedCommands().filter((failed, node) => failed > (before[node] ?? 0)).length;

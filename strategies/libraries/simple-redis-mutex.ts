@@ -44,7 +44,7 @@ type Client = Subscriber & Methods;
 
 interface Attempts {
   count: number;
-  /** When the SET of the successful attempt was sent. The lease starts at this time. */
+  /** Start of the lease: the time at which the client sent the successful SET. */
   takenMs: number | null;
 }
 
@@ -120,9 +120,8 @@ class SimpleRedisMutex implements LibraryAdapter<Release> {
 }
 
 /**
- * Wraps a Redis client to count the library's lock attempts, and to record when the successful one began. An attempt is
- * a SET followed by an INCR. If the INCR fails, the library abandons the key, so only an attempt whose INCR succeeded
- * starts the lease.
+ * Wraps a Redis client to count the library's attempts to get the lock, and to record the start of the lease.
+ * An attempt consists of a SET and an INCR. It succeeds only if both commands succeed.
  */
 function observedClient(
   client: Client,

@@ -19,7 +19,7 @@ const separator = '\0';
 const renewalsPerTtl = 3;
 const retryDelayMs = 20;
 const maxElections = 3;
-/** Modulus that shortens a client's random token to an etcd lease ID, which has at most 63 bits. */
+/** An etcd lease ID must fit into 63 bits, so the client's random token is reduced modulo this number. */
 const leaseIdLimit = 2n ** 61n - 1n;
 
 const noStableLeader = {
@@ -94,8 +94,8 @@ export class EtcdQueuePlace {
       if (kept.reply.ttlSeconds === 0) return { kind: 'lost' };
       const found = await this.etcd.range(this.#prefix, this.createRevision, 2, this.timeoutMs);
       if (found.failure !== null) return { kind: 'failed', failure: found.failure };
-      // Tries again if the leader of etcd has changed between the two requests. The old leader may have renewed the
-      // lease after it was cut off from the other servers, and this renewal does not count (etcd#15247).
+      // Retries if etcd's leader has changed between the two requests. A former leader can confirm a lease renewal that
+      // the rest of the cluster never sees (etcd#15247).
       if (found.reply.term !== kept.reply.term) continue;
       this.#renewedMs = sinceMs;
       return this.#positionIn(found.reply.keys, found.reply.revision, sinceMs);
@@ -112,8 +112,7 @@ export class EtcdQueuePlace {
     let mayBeRevoked = false;
     for (let tries = 0; tries < times; tries += 1) {
       const answer = await this.etcd.revoke(this.#lease, this.timeoutMs);
-      // If the lease is missing although it has not expired, an earlier attempt has already revoked the lease. This is
-      // a success too.
+      // If the lease is gone before its expiry time, an earlier attempt has revoked it. That also counts as success.
       if (answer.failure === null)
         return answer.reply.existed || (mayBeRevoked && this.env.nowMs() < this.#renewedMs + this.ttlMs);
       failure = answer.failure;

@@ -13,9 +13,7 @@ interface Answer extends LockFacts {
   readonly busy?: boolean;
   readonly lost?: boolean;
   readonly error?: string;
-  /**
-   * Set in unsolicited messages that report a new end of the lease. A time in the past means that the lock was lost.
-   */
+  /** New end of the lease. The lock program sends it without a request. A time in the past means "lock lost". */
   readonly renewedUntil?: number;
 }
 
@@ -48,7 +46,7 @@ class LockProcess {
       shell: typeof command === 'string',
       stdio: 'pipe',
       env: { ...process.env, ...env, LOCKBENCH_URLS: urls.join(' ') },
-      // Starts a process group, so that a signal reaches all processes of the command, and Ctrl-C reaches none of them.
+      // Uses a separate process group. lockbench can then signal the whole group, and Ctrl-C does not reach it.
       detached: true,
     });
     const { stdin, stdout, stderr } = this.#child;
@@ -167,7 +165,7 @@ export function execModule(
           const { lost = false } = await process.ask({ do: 'release', key, lock });
           return { lost };
         } finally {
-          // Only the first release returns the process to the pool. After that, it may already serve another client.
+          // A repeated release must not add the process to the pool again, because another client may be using it.
           if (!isReleased) idle.push(process);
         }
       },
@@ -186,10 +184,7 @@ function hasLock({ lock }: Answer): boolean {
   return lock !== undefined && lock !== null && lock !== false;
 }
 
-/**
- * Takes and releases a lock once, to wait until the program has started. Error replies are ignored, because they also
- * prove that the program is running.
- */
+/** Waits until the program is running, by taking and releasing a test lock. An error reply also counts as ready. */
 async function useOnce(process: LockProcess, key: string): Promise<void> {
   const answer: Answer = await process.ask({ do: 'acquire', key, ttlMs: 1000, waitMs: 0 }).catch(() => ({}));
   if (hasLock(answer)) await process.ask({ do: 'release', key, lock: answer.lock }).catch(() => {});

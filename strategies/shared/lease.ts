@@ -20,8 +20,8 @@ export class Lease implements Grant {
   }
 
   /**
-   * Call this if a request to extend the lease got no answer. The server may have applied it, and the new expiry can be
-   * earlier than the old one. The client must then assume the earlier time.
+   * Moves the end of the lease to `validUntilMs` if that is earlier. Call this if a request to extend the lease got no
+   * answer: the server may have applied a new TTL that ends sooner than the old one.
    */
   shorten(validUntilMs: number): void {
     this.validUntilMs = Math.min(this.validUntilMs, validUntilMs);

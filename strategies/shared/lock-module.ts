@@ -40,8 +40,8 @@ export interface ProgramLock extends HandleLock {
   readonly processRoundTripUs: number | null;
   /**
    * Starts `count` processes of the lock program, and waits until they are ready.
-   * @param name Prefix for a test lock that each process takes and releases. Without it, each process gets a `start`
-   *   request instead, which the programs in `strategies/python` understand.
+   * @param name If set, each process proves that it is ready by taking a test lock with this prefix.
+   *   Otherwise, each process must answer a `start` request.
    */
   start(count: number, name?: string): Promise<void>;
   release(lock: unknown): Promise<{ readonly lost: boolean }>;
@@ -176,8 +176,7 @@ export class ModuleSession implements LockSession {
       if (isRenewed(lock))
         lock.onRenewed((untilMs) => {
           const endMs = monotonicMs(untilMs);
-          // An end in the past means that the lock was lost. Such a report can arrive late, and must not extend the
-          // lease.
+          // A time in the past means "lock lost". Such a message may shorten the lease, but must never extend it.
           grant.validUntilMs = endMs > this.env.nowMs() ? endMs : Math.min(endMs, grant.validUntilMs);
           // Calls the holder's `onLost` listeners if the new end of the lease is in the past.
           grant.isOver(this.env.nowMs());
@@ -190,7 +189,7 @@ export class ModuleSession implements LockSession {
 
   async release(grant: Grant): Promise<ReleaseOutcome> {
     const lease = grant as ModuleLease;
-    // A user's JavaScript lock does not report on release whether it was lost, so the end of its lease decides.
+    // JavaScript locks do not report whether they were lost. They count as lost if the lease has already ended.
     const isOver = lease.hasEnded(this.env.nowMs());
     letGo(grant);
     this.#held.delete(lease);
@@ -258,8 +257,8 @@ function isRenewed(lock: unknown): lock is RenewedLock {
 }
 
 /**
- * Estimates the end of the lease, because the lock of the user does not report it. If the client has probably waited
- * for the lock, only half of the TTL is assumed to be left.
+ * Estimates the end of the lease for a user's lock that does not report it. Normally, this is `startMs + ttlMs`. If
+ * getting the lock took more than half of the TTL, assumes that half of the TTL is left.
  */
 function leaseEndMs(startMs: number, endMs: number, ttlMs: number): number {
   return endMs - startMs <= waitedShare * ttlMs ? startMs + ttlMs : endMs + (1 - waitedShare) * ttlMs;

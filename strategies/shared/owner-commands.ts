@@ -50,9 +50,9 @@ function nativeCommands(name: (typeof names)[number]): OwnerCommands {
 }
 
 /**
- * Chooses between the native commands of newer Redis servers (DELEX, DELIFEQ) and Lua scripts. Asks the servers which
- * commands they have, and ignores servers that do not answer. If `keyPrefix` is set, also tries the command on an
- * unused key, because an ACL may forbid it.
+ * Chooses how to release and extend locks: with the commands of newer servers (DELEX, DELIFEQ), or with Lua scripts.
+ * Asks the servers which commands they support, and ignores servers that do not answer.
+ * If `keyPrefix` is set, also tests the command on an unused key, because an ACL may forbid the command.
  */
 export async function ownerCommands(
   nodes: readonly RedisNode[],
@@ -72,8 +72,8 @@ export async function ownerCommands(
     const tried = keyPrefix === undefined ? [] : await askAll(native.release(`${keyPrefix}unused`, 'nobody'));
     const refusal = tried.map(({ failure }) => failure?.message ?? '').find((text) => /^(NOPERM|ERR) /.test(text));
     if (refusal?.startsWith('NOPERM') === true) forbidden ??= { name, message: refusal };
-    // With `release=auto`, being listed by COMMAND INFO is not enough if a trial was sent: the trial must succeed.
-    // Otherwise, the lock uses the Lua script, which works on every server.
+    // With `release=auto` and a key prefix, COMMAND INFO is not trusted: the command must also succeed on a test key.
+    // The fallback is a Lua script, which works on every server.
     const trustsList = known.length > 0 && (keyPrefix === undefined || choice === 'native');
     if (refusal === undefined && (trustsList || tried.some(({ failure }) => failure === null))) return native;
   }

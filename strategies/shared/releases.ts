@@ -90,8 +90,8 @@ export class Releases {
         if (!connection.up) return 'unreachable';
         if (connection.connectionNumber === incarnation) {
           if (failure.code !== 'TIMEOUT') return 'unreachable';
-          // The reply came after the timeout and was discarded. It may have been the error NOSCRIPT, in which case the
-          // lock still exists. The release is therefore sent once more.
+          // Resends the release once after a timeout. The late reply was discarded, and it may have been a NOSCRIPT
+          // error.
           if (isRepeated) return 'settled';
           isRepeated = true;
         }

@@ -33,7 +33,7 @@ export class RenewedLeases {
 
   async #leftMs(key: string, ttlMs: number): Promise<number> {
     const { leaseKey } = this.env;
-    // If the lock's Redis key is unknown, assumes that the lease is renewed for as long as this client runs.
+    // Without the lock's Redis key, the TTL cannot be read. Assumes that the lease has just been renewed.
     if (leaseKey == null) return ttlMs;
     const times = await this.expiresInMs(leaseKey.join(key)).catch(() => []);
     const majority = Math.floor(times.length / 2);

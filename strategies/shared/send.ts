@@ -7,8 +7,8 @@ export type Answer =
 const always = (): boolean => true;
 
 /**
- * Sends a command to all Redis servers. If a server does not know a Lua script's hash, sends it the whole script.
- * @param wanted Called before such a retry. If it returns false, the script is only loaded, but not run.
+ * Sends a command to all Redis servers. After a NOSCRIPT error, retries with the full source of the Lua script.
+ * @param wanted Called before that retry. If it returns false, the script is loaded but not run.
  */
 export function sendToAll(
   nodes: readonly { readonly shared: RedisConnection }[],
@@ -59,10 +59,7 @@ export interface Tally {
   no: number;
   /** Number of nodes that were unreachable, too slow, or answered with an error. */
   failed: number;
-  /**
-   * One of the failures, or null if there was none. Prefers failures after which the command may still have been
-   * executed.
-   */
+  /** One of the failures, or null if there was none. A failure of the kind "maybe-executed" takes priority. */
   failure: Failure | null;
 }
 
@@ -90,7 +87,7 @@ export function ballot(
   });
 }
 
-/** Collects votes like `ballot`, but asks one server after another. Exists to show how much parallel requests save. */
+/** Like `ballot`, but asks the servers one after another. Used to compare sequential and parallel requests. */
 export async function ballotSequentially(
   nodes: readonly RedisNode[],
   command: Command,

@@ -10,8 +10,10 @@ const firstPollMs = 50;
 const longestPollMs = 800;
 
 /**
- * Result of an attempt to release a lock. `settled`: the release is confirmed or no longer needed. `dropped`: the
- * release is given up. After the other results, the release must be sent again.
+ * Result of an attempt to release a lock:
+ * - `settled`: the release is confirmed or no longer needed.
+ * - `dropped`: the release has failed and will not be retried.
+ * - `unanswered`, `unreachable`: the release must be retried.
  */
 export type Outcome = 'settled' | 'dropped' | 'unanswered' | 'unreachable';
 
@@ -30,8 +32,8 @@ export class UnconfirmedReleases {
   #waiting: (() => void)[] = [];
 
   /**
-   * @param timers Enables polling: one unconfirmed release is resent from time to time, to test whether the server is
-   *   back. Needed if the caller cannot detect reconnects and call `retry`.
+   * @param timers If set, retries one stored release periodically to find out whether the server is back.
+   *   Without timers, the caller must call `retry` after each reconnect.
    */
   constructor(private readonly timers: Pick<StrategyEnv, 'after'> | null = null) {}
 
@@ -42,8 +44,8 @@ export class UnconfirmedReleases {
   }
 
   /**
-   * Counts `count` releases as in flight, for callers that send them without the method `send`. Afterwards, call `end`
-   * for each successful release and `finish` for each failed one.
+   * Registers `count` releases that the caller sends by itself, instead of through `send`.
+   * Afterwards, call `end` for each successful release and `finish` for each failed one.
    */
   begin(count: number): void {
     this.#inFlight += count;

@@ -1,6 +1,6 @@
 /**
- * A deliberately broken Redlock for tests. It counts the lease from the arrival of the answers, instead of from the
- * sending of the requests. So the client still uses the lock when the lease has already ended on the servers.
+ * A deliberately broken Redlock for tests. It starts its lease timer when the replies arrive, but it should start the
+ * timer before sending the requests. The client therefore keeps using the lock after it has expired on the servers.
  */
 import type { LockStrategy } from '../../src/contract/index.js';
 import { Lease } from '../../strategies/shared/lease.js';

@@ -7,15 +7,15 @@ import { isValid, resultsOf } from './measured.js';
 /** A waiting time counts as sharply higher if it exceeds this multiple of the waiting time at the lowest load. */
 export const bendFactor = 3;
 
-/** Returns the highest percentile that all runs of the study have. A p99 needs at least 1,000 requests. */
+/** Returns "p99" if every run has enough requests for this percentile (1,000). Otherwise returns "p90". */
 export function highPercentile(study: Study): 'p99' | 'p90' {
   const runs = resultsOf(study).flatMap(({ result }) => result.runs);
   return runs.every(({ waitUs }) => waitUs.p99 !== null) ? 'p99' : 'p90';
 }
 
 /**
- * Returns the valid runs that have a measured load and enough samples for the percentile. Also keeps runs that missed
- * their `--rate`, because they show the limit of the lock.
+ * Returns the runs that can be plotted as waiting time against load. Drops invalid runs, with one exception: a run that
+ * did not reach its `--rate` is kept, because it shows the lock's limit.
  */
 export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult | null)[]): readonly RunResult[] {
   return found
@@ -23,15 +23,14 @@ export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult |
     .filter((run) => loadHz(run) !== null && run.waitUs[percentile] !== null && (isValid(run) || !rateReached(run)));
 }
 
-/** Returns the requests per second that clients really made. Without `--rate`, returns the locks per second. */
+/** Returns the measured request rate. For a run without `--rate`, returns the throughput instead. */
 export function loadHz({ load, throughputHz }: RunResult): number | null {
   return load.achievedHz ?? throughputHz;
 }
 
 /**
- * Returns the first run of the final stretch of slow runs, or null if the last run is not slow. A run is slow if it
- * missed its rate, or if clients wait more than `bendFactor` times as long as in the first run. A slow run between fast
- * ones is ignored as noise.
+ * Returns the first slow run that is followed only by slow runs. Null if the last run is not slow.
+ * A run is slow if it missed its target rate, or if its waiting time exceeds `bendFactor` times that of `runs[0]`.
  * @param runs Sorted by rising load
  */
 export function bendOf(runs: readonly RunResult[], percentile: 'p99' | 'p90'): RunResult | null {

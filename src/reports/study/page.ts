@@ -84,7 +84,7 @@ export function studyPage(study: Study): Page {
   };
 }
 
-/** Returns the command that repeats the best run of a search for the highest rate. */
+/** After `--rate max`, returns a hint that tells the user how to repeat the run with the best rate. */
 function repeatRemark({ runs, thresholds }: Study): readonly string[] {
   if (thresholds === undefined) return [];
   const best = [...measuredLocks({ runs }).keys()].flatMap((strategy) => rateRangeOf(runs, strategy).met ?? []);
@@ -143,15 +143,13 @@ function tablesOf(study: Study): readonly Table[] {
   });
 }
 
-/** Returns a table footnote that explains that `--contenders` counts the clients per worker, not in total. */
+/** Returns a table footnote: `--contenders` is the number of clients per worker, not the total. */
 function contendersRemark(study: Study): string {
   const workers = new Set(resultsOf(study).flatMap(({ result }) => result.runs.map((run) => run.workers)));
   return `contenders: number of clients in each worker. There ${workers.size === 1 && workers.has(1) ? 'is' : 'are'} ${[...workers].join(' or ')} ${workers.size === 1 && workers.has(1) ? 'worker' : 'workers'}.`;
 }
 
-/**
- * Returns the table cell that says whether the runs of a row are valid. If only some are invalid, names their locks.
- */
+/** Returns "yes" if all runs are valid and "NO" if none is. Otherwise, also lists the locks of the invalid runs. */
 function validCell(runs: readonly RunResult[]): Cell {
   if (runs.length === 0) return { text: noFigure };
   const invalid = runs.filter((run) => !isValid(run)).map(({ strategy }) => strategy);

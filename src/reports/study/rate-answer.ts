@@ -1,4 +1,4 @@
-/** Says how many requests per second a lock can take: for several values of `--rate`, and for `--rate max`. */
+/** Writes the sentences of a report that say how many requests per second a lock can handle. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount, formatUs } from '../../base/units.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
@@ -19,7 +19,7 @@ export function loadAnswer(study: Study): readonly string[] {
     return { lock: text === '' ? strategy : `${strategy} with ${text}`, runs, bend: bendOf(runs, percentile) };
   });
   const textOf = (run: RunResult): string => `${percentile} ${formatUs(run.waitUs[percentile])}`;
-  // With several options, the lock that reaches its limit first is a sufficient example. The table shows the others.
+  // If the benchmark varies several options, shows only the lock that is overloaded first. The table shows the rest.
   const shown =
     study.options.length === 1
       ? curves
@@ -40,7 +40,7 @@ function rateText({ load }: RunResult): string {
   return (load.targetHz ?? 0).toLocaleString('en-US');
 }
 
-/** Says for each lock which rate is the highest one that meets its thresholds. */
+/** Returns one sentence per lock with the highest request rate that still meets the user's thresholds. */
 export function searchAnswer(study: Study): readonly string[] {
   return [...measuredLocks(study).keys()].map((strategy) => {
     const { met, missed, undecided } = rateRangeOf(study.runs, strategy);

@@ -1,6 +1,6 @@
 /**
- * Downloads the newest servers that Debian has packaged, also on an older Debian. Each server gets a folder of its own,
- * with all libraries that it needs.
+ * Downloads the newest server versions from Debian unstable and experimental. Each server is bundled with its
+ * libraries, so it also runs on older Debian releases.
  */
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -30,8 +30,8 @@ const sharedLibraries = /^(lib(?!perl|c-|systemd-shared)|zlib1g$)/;
 const preRelease = /~(alpha|beta|rc)/;
 
 /**
- * Unpacks the newest version of each server that starts on this machine. Calls `report` with a line for each server
- * that is new or that cannot be unpacked.
+ * Downloads and unpacks the servers. For each server, picks the newest version that can run on this machine.
+ * @param report Called with a message for each new download and each failure.
  */
 export async function unpackNewest(
   requests: readonly NewestRequest[],
@@ -55,7 +55,7 @@ export async function unpackNewest(
   }
 }
 
-/** Downloads and unpacks the newest version of a server that starts here. Returns null if it is already cached. */
+/** Tries the versions of a server, newest first, until one runs. Returns null if that version is already cached. */
 async function unpackServer(
   request: NewestRequest,
   packages: DebianPackages,

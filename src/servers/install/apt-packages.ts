@@ -29,8 +29,8 @@ export interface PackageRequest {
   readonly cacheName: string;
   readonly packages: readonly string[];
   /**
-   * Some packages, such as "postgresql", have no files of their own and only depend on a package such as
-   * "postgresql-17". This pattern then selects the dependencies to download.
+   * Selects which dependencies of a metapackage to download. For example, the metapackage "postgresql" is empty, and
+   * the server is in its dependency "postgresql-17".
    */
   readonly dependencyPattern?: RegExp;
   /**
@@ -86,7 +86,7 @@ export async function inStagingFolder(target: string, use: (staging: string) => 
   }
 }
 
-/** Replaces the folder `target` by the folder `ready`. If a concurrent process wins the race, keeps its result. */
+/** Replaces the folder `target` with `ready`. If another process creates `target` at the same time, keeps that one. */
 export async function replaceFolder(ready: string, target: string): Promise<void> {
   await rm(target, { recursive: true, force: true });
   await rename(ready, target).catch(() => {});
@@ -209,8 +209,7 @@ export async function repairLinks(root: string): Promise<void> {
     await rm(link);
     await symlink(relative(dirname(link), join(root, target)), link);
   }
-  // Deletes links to missing files. This needs a second loop, because a link may point to another link, which must be
-  // corrected first.
+  // Deletes broken links. All links must be repaired before this loop, because one link may point to another.
   for (const link of links) {
     if (!existsSync(link)) await rm(link);
   }

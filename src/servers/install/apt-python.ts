@@ -10,10 +10,7 @@ import { copyFolderTree, fetchPackages } from './apt-packages.js';
 /** Debian packages that contain the Python locks `redis-py` and `kazoo`. */
 export const pythonPackages = ['python3-redis', 'python3-kazoo'] as const;
 
-/**
- * Matches the paths of downloaded Python packages that lockbench does not need. redis-py and kazoo use them only for
- * optional features.
- */
+/** Matches the paths of Python packages to skip. They are optional dependencies of redis-py and kazoo. */
 const useless = /^\/(?!(redis|kazoo|packaging|pure_?sasl|six|async_timeout)\b)/;
 
 /** Returns the packages in `pythonPackages`, or null if one of them is not installed. */

@@ -1,6 +1,6 @@
 /**
- * Makes programs from a newer Debian release run on an older one. They need a newer C library, so a wrapper script
- * starts each program with the dynamic loader (ld-linux) of that library.
+ * Runs programs from a newer Debian release on an older release. Each program is bundled with the newer C library, and
+ * a wrapper script starts it through the matching dynamic loader (ld-linux).
  */
 import { chmod, cp, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';

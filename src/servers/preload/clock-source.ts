@@ -1,7 +1,7 @@
 /**
- * C source code of a library that changes the time that a server sees. The function `true_time` must not call `dlsym`,
- * because this can cause an endless recursion: `dlsym` allocates memory, and the memory allocator jemalloc reads the
- * time.
+ * C source code of a library that fakes a server's clock.
+ * The C function `true_time` must not call `dlsym`. `dlsym` allocates memory and the allocator (jemalloc) reads the
+ * clock, so the call would recurse forever.
  */
 export const clockFileVariable = 'LOCKBENCH_CLOCK_FILE';
 

@@ -53,8 +53,8 @@ export function shimClock(library: string, file: string): ServerClock {
 }
 
 /**
- * The control file through which lockbench sets a server's clock. `how` says which preloaded library reads the file:
- * lockbench's own compiled one, or libfaketime.
+ * lockbench sets a server's clock by writing to this file. A library inside the server reads the file.
+ * `how` names that library: "compiler" for lockbench's own, or "libfaketime".
  */
 export interface ClockFile {
   readonly path: string;
@@ -99,8 +99,8 @@ export interface ServerClock {
   starting(): void;
   set(setting: ClockSetting): void;
   /**
-   * Returns whether the server has loaded the library. Without this check, a library that cannot be loaded would cause
-   * only a warning in the log.
+   * Returns true if the server has loaded the clock library. A server also starts without the library, and only logs a
+   * warning.
    */
   isLoadedIn(pid: number): boolean;
 }
@@ -128,8 +128,8 @@ function faketimeText(offsetMs: number, rate: number): string {
 }
 
 /**
- * Changes a server's clock with libfaketime. libfaketime applies a new speed retroactively, from the start of the
- * server, which would make the time jump. The written offset compensates for this jump.
+ * Changes a server's clock with libfaketime. When the clock speed changes, libfaketime applies the new speed to the
+ * server's whole uptime, so the time would jump. This function adds an offset that cancels the jump.
  */
 export function faketimeClock(library: string, file: string): ServerClock {
   let startedMs = nowMs();

@@ -1,7 +1,9 @@
 /**
- * C source code of a library that intercepts fsync in a server. It records how many bytes of each file are safely on
- * disk, and can delay each sync. The file size is read before the sync, because data written during the sync may not
- * reach the disk. There is no mutex, because a killed server would never unlock it.
+ * C source code of a library that intercepts a server's fsync calls. It can delay each call, and it records how many
+ * bytes of each file are safely on disk.
+ *
+ * The library reads the file size before the sync, because later writes may not reach the disk.
+ * It uses no mutex, because a killed server would leave the mutex locked.
  */
 export const fsyncFileVariable = 'LOCKBENCH_FSYNC_FILE';
 

@@ -82,8 +82,7 @@ export class SyncTable {
     for (const path of paths) {
       const { dev, ino, size, birthtimeNs } = statSync(path, { bigint: true });
       const entry = synced.get(ino);
-      // If the file was created after the recorded sync, the record belongs to a deleted file with the same inode
-      // number.
+      // Inode numbers are reused. Ignores a record that is older than the file, because it describes a deleted file.
       const known = entry?.device === dev && birthtimeNs <= entry.syncedAtNs ? entry.sizeBytes : null;
       const keptBytes = known ?? (isAppendLog(path) ? 0n : size);
       if (keptBytes >= size) continue;
@@ -104,10 +103,7 @@ export class SyncTable {
   }
 }
 
-/**
- * Returns whether this is the log to which Redis appends every write. Only this file can contain data that was never
- * synced, because Redis syncs its other files before it uses them.
- */
+/** Returns true for Redis's append-only file (AOF). Redis syncs all its other files before it uses them. */
 function isAppendLog(path: string): boolean {
   return path.endsWith('.aof') && !path.endsWith('.base.aof');
 }

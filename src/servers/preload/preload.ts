@@ -72,10 +72,7 @@ export class Preloads {
   }
 }
 
-/**
- * Rethrows a server's startup error, and adds a hint if libfaketime was loaded. Redis 8 and Valkey 9 crash with
- * libfaketime because of their memory allocator, but work with lockbench's own clock library.
- */
+/** Rethrows a server's startup error. Adds a hint if libfaketime is in use, because it crashes Redis 8 and Valkey 9. */
 export function explainFailure({ clock }: Shims, error: Error): never {
   if (clock?.file.how !== 'libfaketime') throw error;
   throw new LockbenchError(
