@@ -50,12 +50,18 @@ function measuresRedlock(folder: string): void {
 
 /** Checks that the package has no tests or test data, and that it has every file to which its documents link. */
 function hasOnlyTheProduct(installed: string): void {
-  const files = readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((file) => !file.startsWith('node_modules'));
-  expect(files.filter((file) => /test-data|^dist.*(\.test|testing)\.|^dist\/bench\/(?!scenarios)/.test(file))).toEqual([]);
+  const files = readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter(
+    (file) => !file.startsWith('node_modules'),
+  );
+  expect(files.filter((file) => /test-data|^dist.*(\.test|testing)\.|^dist\/bench\/(?!scenarios)/.test(file))).toEqual(
+    [],
+  );
   const targets = files
     .filter((file) => file.endsWith('.md'))
     .flatMap((file) =>
-      [...readFileSync(join(installed, file), 'utf8').matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, path]) => join(dirname(file), path)),
+      [...readFileSync(join(installed, file), 'utf8').matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, path]) =>
+        join(dirname(file), path),
+      ),
     );
   expect(targets).toContain('results/published/speed.md');
   expect(targets.filter((path) => !existsSync(join(installed, path)))).toEqual([]);

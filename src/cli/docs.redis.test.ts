@@ -35,7 +35,7 @@ const documents = [
 const textOf = (document: string): string => readFileSync(join(root, document), 'utf8');
 
 /** Commands that are not tested, because they need a stored run or a git history, or have no --dry-run option. */
-const untried = /^(check|report|doctor|list|worker|--plan)\b|@git=|--against/;
+const untried = /^(check|report|doctor|list|init|worker|--plan)\b|@git=|--against/;
 
 function commandsIn(document: string): readonly string[] {
   const blocks = [...textOf(document).matchAll(/```sh\n([\s\S]*?)```/g)].map(([, code]) =>

@@ -100,7 +100,8 @@ export class FaultSchedule {
     const eventTimeoutMs = Math.min(patienceLimitMs, (closeMs - nowMs()) * patienceShare);
     const preparationStartMs = nowMs() - openMs;
     const opened = await createRun(eventTimeoutMs, closeMs - nowMs()).catch(reason);
-    if (typeof opened === 'string') return { record: { ...empty, whyNoEffect: failedBecause(opened) }, preparationStartMs };
+    if (typeof opened === 'string')
+      return { record: { ...empty, whyNoEffect: failedBecause(opened) }, preparationStartMs };
     const { lab, undo } = opened;
     onOpen(opened);
     const base = { ...empty, servers: namesOf(lab.targets) };

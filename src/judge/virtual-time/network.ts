@@ -77,7 +77,12 @@ export class Network implements SocketNetwork {
   /** Time of the last start of the server. */
   startedMs = -dayMs;
   /** Log of all executed commands. A part of it is replayed to simulate a lagging replica or a power failure. */
-  readonly #changes: { readonly atMs: number; readonly clockMs: number; readonly socket: SimSocket; readonly commands: Commands }[] = [];
+  readonly #changes: {
+    readonly atMs: number;
+    readonly clockMs: number;
+    readonly socket: SimSocket;
+    readonly commands: Commands;
+  }[] = [];
   /** Maps each connection that waits in a blocking command to the callback for its reply. */
   readonly #blocked = new Map<SimSocket, (answer: string) => void>();
   #nextExpiry: TimedEvent | null = null;
@@ -292,7 +297,12 @@ export class Network implements SocketNetwork {
     const goOn = (): void => {
       if (timeout !== null) timeout.isCancelled = true;
       // Logs the blocking command inside a transaction, so that it does not block when it is replayed on a replica.
-      this.#changes.push({ atMs: time.nowMs, clockMs: this.#clockMs(), socket, commands: [['MULTI'], words, ['EXEC']] });
+      this.#changes.push({
+        atMs: time.nowMs,
+        clockMs: this.#clockMs(),
+        socket,
+        commands: [['MULTI'], words, ['EXEC']],
+      });
       time.schedule(0, null, () => {
         socket.held = null;
         for (const next of held) next();

@@ -55,7 +55,10 @@ export class Recovery {
   /** Throughput, measured from the end of a forced wait. In a forced wait, lockbench makes one client keep the lock. */
   readonly #afterHolder: Throughput;
 
-  constructor({ record, preparationStartMs, sleep, kept }: CompletedFault, windowNs: readonly [openNs: number, closeNs: number]) {
+  constructor(
+    { record, preparationStartMs, sleep, kept }: CompletedFault,
+    windowNs: readonly [openNs: number, closeNs: number],
+  ) {
     const startedMs = record.startedMs ?? Infinity;
     this.#record = record;
     this.#sleep = sleep === undefined ? null : new TakeoverSearch(sleep, windowNs[0]);
