@@ -29,7 +29,7 @@ describe('the command', () => {
   test('sets up a clone that is not compiled yet', { tags: ['slow'], timeout: 180_000 }, () => {
     const clone = mkdtempSync(join(tmpdir(), 'clone-'));
     // Without package-lock.json, no packages are installed into the linked folder.
-    for (const name of ['src', 'strategies', 'bench', 'package.json', 'tsconfig.json'])
+    for (const name of ['src', 'strategies', 'bench', 'test-data/mutants', 'package.json', 'tsconfig.json'])
       cpSync(inRoot(name), join(clone, name), { recursive: true });
     symlinkSync(inRoot('node_modules'), join(clone, 'node_modules'));
     const { status, said } = node(join(clone, 'src', 'bin.mjs'), 'list', 'faults');

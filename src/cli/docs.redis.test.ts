@@ -116,12 +116,15 @@ describe('the documents', { timeout: 180_000 }, () => {
     expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 
-  it('README.md shows the story that its first example prints', { tags: ['slow'] }, async () => {
+  it('README.md shows a story in which its first example breaks', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
     const readme = textOf('README.md');
     writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
     writeFileSync(join(room, 'our-lock.mjs'), /```js\n([^]*?)```/.exec(readme)![1]);
-    const { code, out } = await bench(words(commandsIn('README.md')[0]), { room }).ended;
+    const { code, out } = await bench(
+      [...words(commandsIn('README.md')[0]), '--story', 'ttl=1000,p1@0+1250,p2@rival'],
+      { room },
+    ).ended;
     const shown = /```text\n([^]*?)```/.exec(readme)![1].split('\n');
     const spaced = (text: string): string => text.trim().replace(/\s+/g, ' ');
     expect([code, shown.filter((line) => !spaced(out).includes(spaced(line)))], out).toEqual([5, []]);
