@@ -325,7 +325,7 @@ export default async () => {
   });
 
   it('blames a missing timeout on the client, and not on the lock', { tags: ['long'] }, async () => {
-    const { found, isBroken, message } = await play({ options: '{}' }, { stories: 100 });
+    const { found, isBroken, message } = await play({ options: '{}' }, { stories: 600 });
     expect(found?.mistake, message).toBe('stuck');
     expect(isBroken).toBe(false);
   });

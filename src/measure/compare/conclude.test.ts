@@ -37,6 +37,20 @@ describe('conclude', () => {
     expect(conclude(evidence(first)).verdict).toBe('inconclusive');
   });
 
+  it('with strict floors, finds a regression only if the whole interval exceeds the floor', () => {
+    const first = generationsOf(slower, 1);
+    const verdictFor = (floor: number, more = {}): string =>
+      conclude(evidence(first, { confirming: first, floors: { throughput: floor, p50: floor, ...more } })).verdict;
+    const { low, estimate } = metric(conclude(evidence(first)), 'acquireP50').change!;
+    const inside = (low + 3 * estimate) / 4;
+    const strict = { isStrict: true };
+    expect([verdictFor(inside), verdictFor(inside, strict), verdictFor(0.1, strict)]).toEqual([
+      'regression',
+      'inconclusive',
+      'regression',
+    ]);
+  });
+
   it('finds an improvement if the candidate is faster, and equivalence if there is no difference', () => {
     expect(conclude(evidence(generationsOf({ ...still, effect: Math.log(0.8) }, 1))).verdict).toBe('improvement');
     expect(conclude(evidence(generationsOf(still, 1))).verdict).toBe('equivalent');

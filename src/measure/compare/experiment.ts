@@ -51,6 +51,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
       : {
           throughput: leastChange,
           p50: leastChange,
+          isStrict: true as const,
           source: `${formatPercent(leastChange)}, as always with --against`,
         };
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);

@@ -63,6 +63,8 @@ const perWindow: Readonly<
 export interface SmallestRelevantChanges {
   readonly throughput: number;
   readonly p50: number;
+  /** If true, the whole confidence interval must exceed these values. Default: only the estimate must exceed them */
+  readonly isStrict?: true;
 }
 
 export interface Floor extends SmallestRelevantChanges {
@@ -74,11 +76,20 @@ export function judge(
   floors: SmallestRelevantChanges,
   seed: number,
 ): Metric[] {
-  return metricNames.map((name) => {
+  const metrics = metricNames.map((name) => {
     if (name === 'acquireP99' || name === 'cycleP99') return judgeP99(generations, name, seed);
     const floor = name === 'throughput' ? floors.throughput : floors.p50;
     return judgeWindows(generations, name, floor, seededRandom(seed, `bootstrap of ${name}`));
   });
+  return floors.isStrict === true ? metrics.map(strictly) : metrics;
+}
+
+/** Makes a change inconclusive if its confidence interval includes changes that are too small to matter. */
+function strictly(found: Metric): Metric {
+  const { change, floor, verdict } = found;
+  if (change === null || verdict === 'equivalent') return found;
+  const isProven = logOf(change.low) > logOf(floor) || logOf(change.high) < -logOf(floor);
+  return isProven ? found : { ...found, verdict: 'inconclusive' };
 }
 
 function judgeWindows(
