@@ -1,5 +1,5 @@
 /** Asks the same questions about timers, clocks and sockets in plain Node and in virtual time. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { seededRandom } from '../../base/random.js';
 import { ServerLink } from './server-link.js';
 import { startVirtualServers } from './virtual-servers.js';
@@ -19,6 +19,12 @@ async function answersOf(probes: Probes): Promise<Record<string, unknown>> {
 }
 
 it('virtual time behaves like Node', async () => {
+  // Some probes set timers that are too long on purpose. Node's warning about them would look like a bug in lockbench.
+  const warn = process.emitWarning.bind(process) as (...given: unknown[]) => void;
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((...given: unknown[]) => {
+    if (given[1] !== 'TimeoutOverflowWarning') warn(...given);
+  });
+  onTestFinished(() => spy.mockRestore());
   const { probes } = (await import(file.href)) as { probes(url: string): Probes };
   const running = await startVirtualServers(1);
   const [server] = running.servers;
