@@ -91,8 +91,7 @@ async function waitRow(name: string): Promise<string> {
   const slowed = await virtualWaitUs(file, { clients, holdMs: jobMs, keys: 1, rateHz: 0, latencyMs: [tripMs] });
   const figures = [virtual, real].map(formatUs);
   const adjusted = [formatMs(tripMs), formatMs(jobMs), formatUs(slowed), formatPercent(real / slowed - 1, 2)];
-  const link = `\`${name}\``;
-  return `| ${[link, ...figures, formatPercent(real / virtual - 1, 2), ...adjusted].join(' | ')} |`;
+  return `| ${[`\`${name}\``, ...figures, formatPercent(real / virtual - 1, 2), ...adjusted].join(' | ')} |`;
 }
 
 /** Returns the average real duration of a timer that is set to `ms`. */
