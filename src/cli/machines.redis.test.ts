@@ -1,4 +1,5 @@
 /** Tests runs with several machines. Here, each machine is a process, and all of them use one coordinating server. */
+import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
@@ -90,6 +91,25 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
       expect(runs[0].grants).toBeGreaterThan(0);
     },
   );
+
+  it('does not blame the lock if a machine stands still for longer than a lease', { tags: ['long'] }, async () => {
+    const machine = startWorker();
+    const running = run(
+      '--strategy single --machines 1 --ttl 100ms --hold 0 --think 0 --contenders 1 --duration 6s --warmup 0',
+    );
+    await waitForLock();
+    const children = execFileSync('pgrep', ['-P', String(machine.pid)], { encoding: 'utf8' });
+    const pids = children.trim().split('\n').map(Number);
+    for (let pause = 0; pause < 20; pause += 1) {
+      for (const pid of pids) process.kill(pid, 'SIGSTOP');
+      await delay(150);
+      for (const pid of pids) process.kill(pid, 'SIGCONT');
+      await delay(30);
+    }
+    const [{ verdicts }] = resultOf(await running.ended).runs;
+    expect(verdicts.filter(({ verdict, claimed }) => verdict === 'fail' && claimed)).toEqual([]);
+    expect(verdicts.find(({ check }) => check === 'validity-honoured')?.verdict).toBe('pass');
+  });
 
   it('ends within seconds if the coordinating server is gone, and keeps results', { tags: ['long'] }, async () => {
     const server = await startRedis({ dir, name: 'fragile' });

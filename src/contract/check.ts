@@ -30,6 +30,11 @@ export const rowFlags = {
    * cannot prove that two clients held the lock at once. Only set in runs on several machines.
    */
   leftLate: 512,
+  /**
+   * The lease had ended on the holder's own clock when the release was answered. In runs on several machines, the times
+   * of the record cannot show this, because they lack the travel time of the messages to the storage server.
+   */
+  releasedLate: 1024,
 } as const;
 
 export interface GrantRows {

@@ -267,6 +267,7 @@ describe('validity honoured', () => {
     const slow = historyOf([{ ...gone, releaseMs: 950 }]);
     expect(kindOf(slow)).toBe('undecided');
     expect(kindOf(historyOf([held, { ...gone, flags: rowFlags.releaseLost | rowFlags.releaseUnknown }]))).toBe('pass');
+    expect(kindOf(historyOf([held, { ...gone, flags: rowFlags.releaseLost | rowFlags.releasedLate }]))).toBe('pass');
   });
 
   it('is undecided if records are missing, or if the design tolerates that a server loses its data', () => {

@@ -5,6 +5,8 @@ import { because, judged, leaseEvidence, recordsMissing, sinceOpeningMs, undecid
 /** Tolerance for rounding, because recorded times are in µs and servers measure leases in ms. */
 const marginNs = 1e6;
 const maxEvidence = 5;
+/** Records with one of these flags do not show whether the servers kept the lock during its lease. */
+const withoutProof = rowFlags.unknown | rowFlags.releaseUnknown | rowFlags.open | rowFlags.releasedLate;
 
 export default {
   name: 'validity-honoured',
@@ -18,7 +20,7 @@ export default {
       rows: (block) => {
         for (let row = 0; row < block.count; row += 1) {
           const flags = block.flags[row];
-          if ((flags & (rowFlags.unknown | rowFlags.releaseUnknown | rowFlags.open)) !== 0) continue;
+          if ((flags & withoutProof) !== 0) continue;
           const leftNs = leftAfterReleaseNs(block, row);
           if (leftNs <= marginNs) continue;
           released += 1;

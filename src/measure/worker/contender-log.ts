@@ -50,6 +50,8 @@ export class ContenderLog {
   #intendedNs = 0;
   #startNs = 0;
   #leftNs = 0;
+  /** End of the lease on this machine's clock, in ns. */
+  #leaseEndNs = 0;
   /**
    * Offset in ns that converts local time to the central clock, in runs on several machines. -Infinity if the lease
    * expired before the central timestamp arrived.
@@ -129,7 +131,7 @@ export class ContenderLog {
   leaves(grant: Grant, untilMs: number): number {
     const { row } = this;
     const leaveNs = nowNs();
-    row.validUntilNs = grant.validUntilMs * 1e6;
+    row.validUntilNs = this.#leaseEndNs = grant.validUntilMs * 1e6;
     this.targets.cells.leave(row.key, this.id);
     row.leaveNs = this.guarded ? Math.max(row.enterNs, Math.min(leaveNs, untilMs * 1e6)) : leaveNs;
     this.#leftNs = leaveNs;
@@ -164,6 +166,7 @@ export class ContenderLog {
     if (kind !== 'released') row.flags |= kind === 'lost' ? rowFlags.releaseLost : rowFlags.releaseUnknown;
     this.freeNs = nowNs();
     row.releaseNs = this.freeNs - this.#leftNs;
+    if (this.freeNs >= this.#leaseEndNs) row.flags |= rowFlags.releasedLate;
     if (this.measured) {
       recordNs(columns.histograms.release, row.releaseNs);
       recordNs(columns.cycles, row.acquireNs + row.releaseNs);
