@@ -134,7 +134,8 @@ export class ProcessControl implements ServerControl {
   }
 
   async clockAheadMs(): Promise<number> {
-    await delay(Math.max(0, this.#clockSetMs + clockRefreshMs - nowMs()));
+    // One timer is not enough: a timer of Node can fire more than 1 ms too early.
+    while (nowMs() < this.#clockSetMs + clockRefreshMs) await delay(1);
     return clockAheadMs(() => this.call('TIME'));
   }
 
