@@ -186,7 +186,7 @@ function refuseUnusable({ calls, jobs, deaths, facts }: History): void {
   if (facts.runsJobs)
     refuse(
       'withLock returned without calling its third argument, although the lock was free',
-      `withLock must run the job that it gets. ${servers}`,
+      `lockbench calls withLock(name, ttlMs, job), which must run the job. If yours has other parameters, wrap it in such a function. ${servers}`,
     );
   refuse(
     'acquire returned nothing, although the lock was free',

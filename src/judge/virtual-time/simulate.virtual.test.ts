@@ -471,6 +471,9 @@ export default async () => {
 
   it('does not pass a lock that nobody gets', { tags: ['slow'] }, async () => {
     await expect(play(before('redis.sett()'))).rejects.toThrow(/:5: the lock threw an error: .* not a function/);
+    await expect(play({ withLock: 'await ttlMs();' })).rejects.toMatchObject({
+      hint: expect.stringContaining('calls withLock(name, ttlMs, job)') as string,
+    });
   });
 
   it('tells all different mistakes, except for the accepted ones', { tags: ['long'] }, async () => {
