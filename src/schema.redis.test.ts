@@ -13,6 +13,7 @@ import { lostFields, releasedDocument } from './api/earlier/fields.testing.js';
 import { eachCase } from './base/slow.testing.js';
 import { minSamplesAbove } from './measure/record/histogram.js';
 import { whyDisturbed } from './measure/compare/noise.testing.js';
+import { allClients } from './plan/resolve-client.js';
 
 const folder = fileURLToPath(new URL('../../results/schema/', import.meta.url));
 const short = ['--duration', '500ms', '--warmup', '50ms'];
@@ -62,6 +63,19 @@ describe('the schemas', () => {
       expect(one.additionalProperties).toBe(false);
       expect(Object.keys(one.properties!)).toEqual(expect.arrayContaining([...one.required!]));
     }
+  });
+
+  it('know every Redis client wherever they name one', () => {
+    const listsIn = (value: unknown): readonly unknown[][] =>
+      typeof value !== 'object' || value === null
+        ? []
+        : [
+            ...(Array.isArray(value) && value.includes('ioredis') ? [value] : []),
+            ...Object.values(value).flatMap(listsIn),
+          ];
+    const lists = readdirSync(folder).flatMap((file) => listsIn(read(file.replace('.schema.json', ''))));
+    expect(lists.length).toBeGreaterThan(0);
+    for (const list of lists) expect(list).toEqual(expect.arrayContaining([...allClients]));
   });
 
   it('accept a result with faults, and refuse unknown, missing and wrong fields', () => {
