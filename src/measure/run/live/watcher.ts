@@ -29,6 +29,8 @@ const leastIntervalMs = 250;
 /** The progress display calculates latencies and errors from about this many recent seconds. */
 const recentSeconds = 5;
 const curveSeconds = 16;
+/** Longest time until the first counters of remote workers arrive. Before that, a rate of 0 would be wrong. */
+const firstCountersMs = 2000;
 
 /** State that is created when the warm-up ends and the measurement begins. */
 interface Open {
@@ -160,6 +162,7 @@ export class Watcher {
     const violations = this.doubleGrants + words[controlIndex.overstays];
     const wanted = wantedHz(plan, now.atMs, now.atMs);
     open.shownMs = now.atMs;
+    if (machines !== null && now.grants === 0 && now.atMs < firstCountersMs) return;
     observer.tick({
       label: strategy.label,
       elapsedMs: now.atMs,
