@@ -4,9 +4,14 @@
  * time is not used, because it would cause false alarms on a busy machine.
  */
 import { LockbenchError } from '../../contract/errors.js';
-import { isOwnCode, placeIn } from './user-code.js';
+import { isOwnCode, placeIn, type Place } from './user-code.js';
 
 const limitSeconds = 8;
+/**
+ * Number of stack traces from which the line of the loop is chosen. One is not enough: if an async function is just
+ * resuming, the trace shows the first line of the function. So the highest line number counts.
+ */
+const neededTraces = 3;
 const hookName = 'lockbench.endlessLoop';
 const hint =
   'A loop must wait for something, such as an answer of Redis or a timer. Otherwise, nothing else in the process runs.';
@@ -36,11 +41,12 @@ function watchLoops(progress) {
  * @param fail Called if an endless loop is detected. Must end the process.
  */
 export function watchEndlessLoops(file: string, fail: (error: LockbenchError) => void): void {
+  const places: (Place | null)[] = [];
   Reflect.set(process, Symbol.for(hookName), () => {
     const here = new Error();
-    if (isOwnCode(here)) return;
-    const place = placeIn(here);
-    const where = place === null ? file : `${place.file}:${place.line}`;
+    if (isOwnCode(here) || places.push(placeIn(here)) < neededTraces) return;
+    const [place] = places.filter((one) => one !== null).sort((one, other) => other.line - one.line);
+    const where = place === undefined ? file : `${place.file}:${place.line}`;
     fail(
       new LockbenchError(
         'BAD_PLUGIN',
