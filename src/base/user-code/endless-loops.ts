@@ -44,7 +44,9 @@ export function watchEndlessLoops(file: string, fail: (error: LockbenchError) =>
   const places: (Place | null)[] = [];
   Reflect.set(process, Symbol.for(hookName), () => {
     const here = new Error();
-    if (isOwnCode(here) || places.push(placeIn(here)) < neededTraces) return;
+    if (isOwnCode(here)) return;
+    places.push(placeIn(here));
+    if (places.length < neededTraces) return;
     const [place] = places.filter((one) => one !== null).sort((one, other) => other.line - one.line);
     const where = place === undefined ? file : `${place.file}:${place.line}`;
     fail(
