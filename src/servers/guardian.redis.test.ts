@@ -1,10 +1,11 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { delay, nowMs } from '../base/clock.js';
 import { newTempFolder } from '../base/temp-folder.js';
+import { makeRunFolder } from './guardian.js';
 import { startTimeOf } from './process-identity.js';
 import { openServers } from '../backends/open-servers.js';
 
@@ -28,11 +29,14 @@ const program = `
   console.log(JSON.stringify({ pids, guardian, folder: dirname(workingFolders().get(pids[0])) }));
 `;
 
-interface Lockbench {
-  readonly child: ChildProcess;
+interface Leftovers {
   readonly pids: readonly number[];
-  readonly guardian: number;
+  readonly guardian?: number;
   readonly folder: string;
+}
+
+interface Lockbench extends Leftovers {
+  readonly child: ChildProcess;
 }
 
 async function startLockbench(env: NodeJS.ProcessEnv = {}): Promise<Lockbench> {
@@ -45,10 +49,13 @@ async function startLockbench(env: NodeJS.ProcessEnv = {}): Promise<Lockbench> {
   return { child, ...(JSON.parse(String(value)) as Omit<Lockbench, 'child'>) };
 }
 
-async function findLeftovers({ pids, guardian, folder }: Lockbench): Promise<readonly string[]> {
+async function findLeftovers({ pids, guardian, folder }: Leftovers): Promise<readonly string[]> {
   const limit = nowMs() + goneLimitMs;
   for (;;) {
-    const alive = [...pids, guardian].filter((pid) => startTimeOf(pid) !== null).map((pid) => `process ${pid}`);
+    const alive = pids
+      .concat(guardian ?? [])
+      .filter((pid) => startTimeOf(pid) !== null)
+      .map((pid) => `process ${pid}`);
     const all = [...alive, ...(existsSync(folder) ? [folder] : [])];
     if (all.length === 0 || nowMs() > limit) return all;
     await delay(10);
@@ -73,6 +80,22 @@ describe.skipIf(process.platform !== 'linux')('no server and no temporary folder
     process.kill(lockbench.pids[1]!, 'SIGSTOP');
     lockbench.child.kill('SIGKILL');
     expect(await findLeftovers(lockbench)).toEqual([]);
+  });
+
+  test('if lockbench is killed before the guardian knows the process ID of a new server', async () => {
+    const folder = makeRunFolder();
+    const killedAtStart = `
+      import { writeSync } from 'node:fs';
+      import { openGuardian } from ${JSON.stringify(new URL('./guardian.js', import.meta.url).href)};
+      import { startServer } from ${JSON.stringify(new URL('./server-process.js', import.meta.url).href)};
+      const dir = ${JSON.stringify(folder)};
+      const watch = (pid) => { writeSync(1, String(pid)); process.kill(process.pid, 'SIGKILL'); };
+      const server = { path: 'sleep', args: () => ['60'], env: () => ({}) };
+      await startServer(server, { dir, name: 'server', guardian: { ...openGuardian(dir), watch } });
+    `;
+    const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', killedAtStart], { encoding: 'utf8' });
+    expect(stdout).toMatch(/^\d+$/);
+    expect(await findLeftovers({ pids: [Number(stdout)], folder })).toEqual([]);
   });
 
   test('if lockbench crashes', async () => {

@@ -15,6 +15,11 @@ import { canReach, giveToServerUser, serverUser } from './server-user.js';
 
 export interface Guardian {
   /**
+   * Tells the cleanup process that a server is about to start in `folder`. If lockbench is killed before it can call
+   * `watch`, the cleanup process finds the server by this folder.
+   */
+  announce(folder: string): void;
+  /**
    * Tells the cleanup process to kill a server when lockbench ends.
    * @param folder Working directory of the server, used to verify its identity before it is killed.
    */
@@ -30,7 +35,9 @@ export interface Guardian {
 
 /** A message to the cleanup process, sent as one line of JSON. `watch` and `forget` are process IDs of servers. */
 export type GuardianLine =
-  { readonly watch: number; readonly startTime: string; readonly folder: string } | { readonly forget: number };
+  | { readonly startingIn: string }
+  | { readonly watch: number; readonly startTime: string | null; readonly folder: string }
+  | { readonly forget: number };
 
 const closeLimitMs = 2_000;
 
@@ -65,9 +72,11 @@ export function openGuardian(folder: string, onLost: () => void = () => {}): Gua
   // right afterwards.
   const send = (line: GuardianLine): void => void pipe.write(`${JSON.stringify(line)}\n`);
   return {
+    announce(processFolder) {
+      send({ startingIn: processFolder });
+    },
     watch(pid, processFolder) {
-      const startTime = startTimeOf(pid);
-      if (startTime !== null) send({ watch: pid, startTime, folder: processFolder });
+      send({ watch: pid, startTime: startTimeOf(pid), folder: processFolder });
     },
     forget(pid) {
       send({ forget: pid });

@@ -3,7 +3,7 @@
  * system may give the ID of an ended process to a new one.
  */
 import { execFileSync } from 'node:child_process';
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 const toolLimitMs = 2_000;
 
@@ -42,9 +42,24 @@ function workingFolderOf(pid: number): string | null {
  * checks that the process works in `folder` or in a folder inside it.
  */
 export function isSameProcess(pid: number, startTime: string, folder: string): boolean {
-  if (startTimeOf(pid) !== startTime) return false;
+  return startTimeOf(pid) === startTime && worksIn(pid, folder);
+}
+
+function worksIn(pid: number, folder: string): boolean {
   const workingFolder = workingFolderOf(pid)?.replace(/ \(deleted\)$/, '');
   return workingFolder === folder || workingFolder?.startsWith(`${folder}/`) === true;
+}
+
+/** Returns the IDs of all processes that work in `folder` or in a folder inside it. */
+export function processesWorkingIn(folder: string): readonly number[] {
+  // Without /proc, one call of `lsof` lists the working folders of all processes. A call per process would be too slow.
+  const candidates =
+    process.platform === 'linux'
+      ? readdirSync('/proc').filter((name) => /^\d+$/.test(name))
+      : (runTool('lsof', ['-d', 'cwd', '-Fpn']) ?? '')
+          .split(/^p/m)
+          .flatMap((entry) => (entry.includes(`\nn${folder}`) ? entry.split('\n', 1) : []));
+  return candidates.map(Number).filter((pid) => worksIn(pid, folder));
 }
 
 export function processTreeOf(pid: number): readonly number[] {

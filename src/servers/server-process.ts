@@ -168,6 +168,7 @@ async function startOnPort(
   const { folder, port } = place;
   const logPath = join(folder, logName);
   await program.prepare?.(place);
+  options.guardian?.announce(folder);
   const child = observe(launch(program, place, logPath, options.env ?? {}), program, folder);
   const { pid, exited, family, kill, crash, stop } = child;
   if (pid !== undefined) {
