@@ -61,7 +61,8 @@ describe.skipIf(!runsZookeeper)(`a stock ZooKeeper${skipped}`, { timeout: 120_00
       { grantedMs: 5_000, longestMs: 7_000 },
       { grantedMs: 40_000, longestMs: 42_000 },
     ]);
-    const { code, out, err } = await run('--ttl 400ms --fault crash-holder@100ms --duration 3s');
+    // The crash blocks the lock for the rest of the run. So it waits until each client of its worker has held the lock.
+    const { code, out, err } = await run('--ttl 400ms --fault crash-holder@granted#8 --duration 3s');
     expect(code, err).toBe(0);
     const { runs, warnings } = JSON.parse(out) as Result;
     expect(warnings).toContainEqual(expect.stringContaining('grant a lease of 4s instead of --ttl 400ms'));

@@ -79,7 +79,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...refusedWrites(run),
     ...faults.filter(({ effective }) => !effective).map(withoutEffect),
   ];
-  return wasTooShort(run)
+  return wasTooShort(run) || endedWhileBlocked(run)
     ? reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because('too-short') : one))
     : reasons;
 }
@@ -87,6 +87,15 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
 /** If a measurement is shorter than this time in ms, it is normal that no client gets a contended lock. */
 const minMeasuredMs = 1000;
 const minHoldsPerMeasurement = 3;
+
+/**
+ * Returns true if a fault blocked the lock before any wait was measured, and the run ended before the lock had to be
+ * free again.
+ */
+function endedWhileBlocked({ grants, grantsInWindow, faults, verdicts }: RunResult): boolean {
+  const isOpen = verdicts.some(({ evidence }) => evidence.some((one) => 'what' in one && one.what === 'run-ms'));
+  return grants === 0 && grantsInWindow > 0 && faults.length > 0 && isOpen;
+}
 
 function wasTooShort({ durationMs, holdMs, unknown, errors, refused, lockTest }: RunResult): boolean {
   const keptMs = lockTest?.handOverMs ?? lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;

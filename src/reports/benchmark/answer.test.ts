@@ -5,7 +5,7 @@ import table from '../table.js';
 import { printed } from '../shared/testing.js';
 import { answerOf } from './answer.js';
 import { runPage } from './page.js';
-import { failed, fault, latency, nothingMeasured, result, round, run } from './testing.js';
+import { failed, fault, latency, nothingMeasured, result, round, run, undecided } from './testing.js';
 
 const answer = (...given: Parameters<typeof run>): string => answerOf(result([run(...given)])).join('\n');
 
@@ -38,6 +38,14 @@ describe('the first lines of a report', () => {
     const row = text.split('\n').find((line) => line.startsWith('single  '))!;
     expect(row.split(/\s+/)).not.toContain('0');
     expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).toContain('900 locks per second');
+  });
+
+  it('say that a run was too short, if a fault blocked the lock from its first holder to the end', () => {
+    const blocked = { grants: 0, grantsInWindow: 1, faults: [fault()] };
+    const evidence = [{ kind: 'count', what: 'run-ms', seen: 3000, expected: 7500, key: null }] as const;
+    const isOpen = { ...undecided('deadlock-freedom', ''), evidence };
+    expect(answer('single', { ...blocked, verdicts: [isOpen] })).toContain('the measurement was too short');
+    expect(answer('single', { ...blocked, verdicts: [failed('deadlock-freedom', 1)] })).not.toContain('too short');
   });
 
   it('say that lockbench was stopped while it measured free locks', () => {

@@ -229,7 +229,7 @@ const reasons: Readonly<Record<ReasonName, (names: readonly string[], text: stri
       ? 'no client got the lock'
       : `no client got the lock in ${plural(rounds.length, 'round')} ${inWords(rounds)}`,
   'too-short': () =>
-    'the measurement was too short for this load, so no client got the lock during it. Use a longer --duration',
+    'the measurement was too short for this load, so no client both asked for the lock and got it in that time. Use a longer --duration',
   'nothing-written': () => 'no client wrote to the protected data, so there was nothing to check',
   'nothing-released': () => 'no client released its lock before the lease ended, so there was nothing to check',
   'no-tokens': () => 'no client used the protected data, so there were no fencing tokens to check',
