@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { CompareDocument } from '../measure/compare/document.js';
 import type { ConformDocument } from '../judge/conform/results.js';
 import { parseXml } from '../reports/shared/testing.js';
@@ -9,7 +9,7 @@ import { eachCase } from '../base/slow.testing.js';
 import { result, run } from '../reports/benchmark/testing.js';
 import { runPage } from '../reports/benchmark/page.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
-import { saveAndPublish } from './write-reports.js';
+import { publish, saveAndPublish } from './write-reports.js';
 import { whyDisturbed } from '../measure/compare/noise.testing.js';
 
 afterAll(removeTempFolders);
@@ -121,3 +121,17 @@ it('leaves no half report on a full disk, and says that the report is missing', 
     expect(notes).toEqual([expect.stringContaining('the report could not be saved')]);
     expect(readdirSync(folder)).not.toContain('report.html');
   }));
+
+it('gives the reason for a failure on standard error, unless the printed report is for people', async () => {
+  for (const name of ['GITHUB_ACTIONS', 'GITHUB_STEP_SUMMARY']) vi.stubEnv(name, '');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const page = runPage(result([run('single', { grants: 0 })], { exitCode: 6 }));
+  const notesOf = async (name: string, exitCode: number): Promise<string[]> => {
+    const notes: string[] = [];
+    const printed = { name, help: '', render: () => '' };
+    await publish({ printed, files: [], brief: true }, page, exitCode, (text) => notes.push(text));
+    return notes;
+  };
+  expect(await notesOf('json', 6)).toEqual([expect.stringContaining('not valid, because no client got the lock')]);
+  expect([await notesOf('table', 6), await notesOf('json', 0)]).toEqual([[], []]);
+});

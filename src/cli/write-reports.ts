@@ -26,6 +26,7 @@ interface ReportFile {
 }
 
 const fileStyle = { columns: 100, colour: false } as const;
+const formatsForPeople: ReadonlySet<string> = new Set(['table', 'markdown', 'github']);
 const hint = 'Example: --report junit=out.xml --report json=out/result.json';
 
 /** Loads the report formats that the user chose. Throws if a format needs latency histograms and there are none. */
@@ -86,6 +87,9 @@ export async function publish(
   const text = printed.render(page, { ...terminalStyle(process.stdout, process.env), brief });
   // The format `github` consists of commands for GitHub Actions, which must not be escaped.
   await (printed.name === 'github' ? write(text) : print(text));
+  const [conclusion] = page.answer;
+  // Standard output often goes to a file or a program. The log of a failed job must still show the reason.
+  if (exitCode !== exitCodes.ok && conclusion !== undefined && !formatsForPeople.has(printed.name)) onNote(conclusion);
   return areWritten || exitCode !== exitCodes.ok ? exitCode : exitCodes.environment;
 }
 
