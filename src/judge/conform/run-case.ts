@@ -1,6 +1,5 @@
 import { hideSecrets } from '../../base/passwords.js';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { delay, nowMs } from '../../base/clock.js';
+import { delay, every, nowMs } from '../../base/clock.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
 import type { Claims } from '../../contract/index.js';
 import { missingClaims, firstCase, type ConformCase, type Needs } from './types.js';
@@ -10,10 +9,11 @@ import { NotApplicable, Undecided, Violation } from './verify.js';
 import type { CaseWorld } from './world.js';
 
 /**
- * A failed test case runs again if the event loop was blocked for at least this many ms, because the failure may be
- * caused by a slow machine.
+ * A test case that failed or has no result runs again if the event loop was blocked for at least this many ms, because
+ * a slow machine may be the cause.
  */
 const stallMs = 30;
+const stallPollMs = 5;
 const repeats = 2;
 
 /** Time in ms to wait after each test case. During this time, the lock may still throw errors in its timers. */
@@ -48,10 +48,13 @@ export async function runCase(one: ConformCase, environment: Surroundings): Prom
   const unmetNeed = whyNotApplicable(one.needs ?? {}, environment);
   let found: AttemptResult = { verdict: 'not-applicable', fails: false, evidence: unmetNeed ?? '' };
   for (let run = 0; unmetNeed === null && run <= repeats; run += 1) {
+    const attemptMs = nowMs();
     const attempt = await attemptCase(one, environment);
+    const isTimedOut = nowMs() - attemptMs >= limits.caseMs;
     found = attempt.found;
     await environment.reset();
-    if (!found.fails || attempt.stalledMs < stallMs) break;
+    const hasNoResult = found.verdict === 'undecided' || (found.verdict === 'error' && !isTimedOut);
+    if (!(found.fails || hasNoResult) || attempt.stalledMs < stallMs) break;
   }
   const unclaimed = missing.length > 0 && (found.verdict === 'pass' || found.verdict === 'fail');
   return {
@@ -85,10 +88,10 @@ async function attemptCase(
   one: ConformCase,
   environment: Surroundings,
 ): Promise<{ found: AttemptResult; stalledMs: number }> {
-  const stalls = monitorEventLoopDelay({ resolution: 5 });
   const world = environment.world();
   environment.strayErrors();
-  stalls.enable();
+  const longestStallMs = watchEventLoop();
+  let stalledMs: number;
   let found: AttemptResult = { verdict: 'pass', fails: false, evidence: '' };
   try {
     const late = (): Error => new Error(`the test did not finish within ${limits.caseMs / 1000} s`);
@@ -96,7 +99,7 @@ async function attemptCase(
   } catch (error) {
     found = resultOf(error);
   } finally {
-    stalls.disable();
+    stalledMs = longestStallMs();
     await world.close();
   }
   await delay(strayMs);
@@ -108,7 +111,26 @@ async function attemptCase(
       evidence: `${backgroundError}${hideSecrets(strayErrors[0]!)}`,
     };
   }
-  return { found, stalledMs: stalls.max / 1e6 };
+  return { found, stalledMs };
+}
+
+/**
+ * Returns a function that stops watching, and returns the longest time in ms for which the event loop was blocked.
+ * Node's `monitorEventLoopDelay` would miss a stall at the very start or end.
+ */
+function watchEventLoop(): () => number {
+  let lastMs = nowMs();
+  let longestMs = 0;
+  const look = (): void => {
+    longestMs = Math.max(longestMs, nowMs() - lastMs);
+    lastMs = nowMs();
+  };
+  const stop = every(stallPollMs, look);
+  return () => {
+    stop();
+    look();
+    return longestMs;
+  };
 }
 
 /** Returns the result for a skipped test case. If the first test case fails, all others are skipped. */

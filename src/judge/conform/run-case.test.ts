@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { nowMs } from '../../base/clock.js';
+import { runCase, type Surroundings } from './run-case.js';
+import { Undecided, Violation } from './verify.js';
+import type { CaseWorld } from './world.js';
+
+const surroundings: Surroundings = {
+  claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
+  masters: 0,
+  replicas: 0,
+  control: false,
+  prepare: () => Promise.resolve(),
+  reset: () => Promise.resolve(),
+  world: () => ({ close: () => Promise.resolve() }) as CaseWorld,
+  strayErrors: () => [],
+};
+
+/** Runs a case that blocks the event loop and then throws, in each of its first `stalls` runs. */
+async function verdictAfter(stalls: number, error: Error): Promise<string> {
+  let runs = 0;
+  const run = (): Promise<void> => {
+    if ((runs += 1) > stalls) return Promise.resolve();
+    const untilMs = nowMs() + 40;
+    while (nowMs() < untilMs);
+    return Promise.reject(error);
+  };
+  return (await runCase({ name: 'a', behaviour: '', source: '', claims: [], run }, surroundings)).verdict;
+}
+
+it.each([
+  ['fail', new Violation('wrong')],
+  ['error', new Error('too slow')],
+  ['undecided', new Undecided('too slow')],
+])('a case that ends with "%s" after a stall runs again, but only twice', async (verdict, error) => {
+  expect([await verdictAfter(2, error), await verdictAfter(3, error)]).toEqual(['pass', verdict]);
+});
