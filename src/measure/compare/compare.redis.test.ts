@@ -13,6 +13,7 @@ import {
 } from '../../cli/testing.js';
 import type { CompareDocument } from './document.js';
 import { repeatIfMissed } from '../../base/repeat.testing.js';
+import { minClusters } from '../../base/statistics.js';
 import { whyDisturbed } from './noise.testing.js';
 import type { Side } from './plan.js';
 
@@ -49,8 +50,8 @@ async function validComparison(room: string, faster: Side, skip: TestContext['sk
   };
   const document = await repeatIfMissed(run, whyDisturbed, 2);
   const why = whyDisturbed(document);
-  // Only the limits for noise can hide so large a difference. Any other reason is a wrong verdict.
-  skip(document.noise.tooNoisy.length > 0, why ?? undefined);
+  // Only the limits for noise and stalls can hide so large a difference. Any other reason is a wrong verdict.
+  skip(document.noise.tooNoisy.length > 0 || document.generations.length < minClusters, why ?? undefined);
   return document;
 }
 

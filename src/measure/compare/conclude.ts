@@ -108,17 +108,19 @@ function withoutViolations({ baseline, candidate, comparable }: OperationCounts)
   return { baseline: unchecked(baseline), candidate: unchecked(candidate), comparable };
 }
 
-function reasons({ generations, failure }: Evidence, exact: OperationCounts): string[] {
+function reasons({ generations, failure, interrupted }: Evidence, exact: OperationCounts): string[] {
   const few = generations.length < minClusters;
+  // A comparison that ran to its end lacks only those parts in which the machine stalled.
+  const whyFew =
+    interrupted || failure !== null
+      ? `the comparison ended too early: it measured only ${generations.length} parts, but needs at least ${minClusters}`
+      : `the machine stalled so often that only ${generations.length} parts of the comparison count, but it needs at ` +
+        `least ${minClusters}. Use a larger --budget, or stop other programs on this machine`;
   const ungranted = sides.filter((side) => generations.length > 0 && exact[side].grants === 0);
   return [
     ...(failure === null ? [] : [failure]),
     ...ungranted.map((side) => `no client got a lock from the ${side}`),
-    ...(few
-      ? [
-          `the comparison ended too early: it measured only ${generations.length} parts, but needs at least ${minClusters}`,
-        ]
-      : []),
+    ...(few ? [whyFew] : []),
   ];
 }
 

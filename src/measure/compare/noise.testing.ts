@@ -8,7 +8,7 @@ import type { CompareDocument } from './document.js';
 export function whyDisturbed({ verdict, invalid, noise, exitCode }: CompareDocument): string | null {
   if (verdict !== 'invalid') return null;
   const isNoise = (why: string): boolean =>
-    noise.tooNoisy.includes(why) || why.startsWith('the measurements vary so much');
+    noise.tooNoisy.includes(why) || /^the (measurements vary so much|machine stalled so often)/.test(why);
   expect([exitCode, invalid.filter((why) => !isNoise(why))]).toEqual([6, []]);
   expect(invalid).not.toEqual([]);
   return invalid.join('; ');

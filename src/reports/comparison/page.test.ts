@@ -170,7 +170,7 @@ describe('the text of a comparison', () => {
     [
       'why there is no verdict',
       invalid,
-      'invalid: this comparison has no result. Reason: the comparison ended too early: it measured only 3 parts, but needs at least 6',
+      'invalid: this comparison has no result. Reason: the machine stalled so often that only 3 parts of the comparison count, but it needs at least 6. Use a larger --budget',
     ],
     ['that it was interrupted', partial, 'inconclusive: the comparison was interrupted'],
     [
