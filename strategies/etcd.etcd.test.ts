@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../src/base/cancel.js';
-import { delay, nowMs } from '../src/base/clock.js';
+import { nowMs } from '../src/base/clock.js';
 import { openBackend, type BackendClient } from '../src/backends/open-client.js';
 import { envOf } from '../src/judge/conform/client.js';
 import type { AcquireOutcome, EtcdCluster, LockSession } from '../src/contract/index.js';
@@ -16,9 +16,10 @@ if (runsEtcd) {
   await testClaims(strategies.slice(1), ['long']);
 }
 
-const options = { timeout: 300, maxExtensions: 10 };
-const ttlMs = 1_000;
+const ttlMs = 60_000;
 const longMs = 10_000;
+/** Each write of etcd waits for the disk, so the timeout is long. Only a test of timeouts needs a short one. */
+const options = { timeout: longMs, maxExtensions: 10 };
 
 describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, () => {
   let own: Awaited<ReturnType<typeof etcd>>;
@@ -50,6 +51,9 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
   const placesFor = async (key: string): Promise<string[]> =>
     (await own.servers.keysLeft()).filter((place) => place.startsWith(`${key}/`));
 
+  const untilPlaces = (key: string, count: number): Promise<void> =>
+    expect.poll(() => placesFor(key), { interval: 5, timeout: longMs }).toHaveLength(count);
+
   beforeAll(async () => void (own = await etcd(3)));
   afterAll(async () => {
     for (const one of opened) await one.close();
@@ -63,16 +67,19 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
     expect(first.queued).toBe(false);
     const order: number[] = [];
     const fences: bigint[] = [first.grant.fence!];
-    const waiters = [0, 1, 2, 3, 4].map(async (i) => {
-      await delay(i * 60);
+    const waitInLine = async (i: number): Promise<void> => {
       const from = i % 2 === 0 ? one : other;
       const { grant, queued } = await granted(from, key, longMs);
       order.push(i);
       fences.push(grant.fence!);
       expect(queued).toBe(true);
       await from.release(grant);
-    });
-    await delay(600);
+    };
+    const waiters: Promise<void>[] = [];
+    for (const i of [0, 1, 2, 3, 4]) {
+      waiters.push(waitInLine(i));
+      await untilPlaces(key, i + 2);
+    }
     await one.release(first.grant);
     await Promise.all(waiters);
     expect(order).toEqual([0, 1, 2, 3, 4]);
@@ -97,9 +104,7 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
     };
     const first = await granted(holder, key);
     const waiting = ask(await sessionOn(recording), key, longMs);
-    for (let i = 0; i < 100 && leases.length === 0; i += 1) await delay(5);
-    // The delay is short, because the test must revoke the lease before the client renews it.
-    await delay(100);
+    await untilPlaces(key, 2);
     await plain.revoke(leases[0], longMs);
     await holder.release(first.grant);
     const outcome = await waiting;
@@ -114,14 +119,13 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
       const [one, other] = [await session(), await session()];
       const key = freshKey();
       const { grant } = await granted(one, key);
-      const extending = keepExtending(one, grant);
       const startMs = nowMs();
-      expect(await ask(other, key, 2_500)).toMatchObject({ kind: 'refused', why: 'busy', tries: 1 });
-      expect(nowMs() - startMs).toBeGreaterThanOrEqual(2_500);
-      extending.cancel();
+      const outcome = await other.acquire(key, { ttlMs: 2_000, waitMs: 4_000, cancel: noCancel });
+      expect(outcome).toMatchObject({ kind: 'refused', why: 'busy', tries: 1 });
+      expect(nowMs() - startMs).toBeGreaterThanOrEqual(4_000);
       await one.release(grant);
       await Promise.all([one.quiesce(), other.quiesce()]);
-      expect(await own.servers.keysLeft()).toEqual([]);
+      expect(await placesFor(key)).toEqual([]);
     },
   );
 
@@ -134,7 +138,7 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
     expect(await placesFor(key)).toHaveLength(1);
     const cancel = new CancelSource();
     const waiting = ask(other, key, longMs, cancel);
-    await delay(50);
+    await untilPlaces(key, 2);
     cancel.cancel();
     expect(await waiting).toMatchObject({ kind: 'cancelled' });
     await other.quiesce();
@@ -160,28 +164,15 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
   });
 
   it('releases the lock even if the leader has just crashed', async () => {
-    const one = await session();
-    const outcome = await one.acquire(freshKey(), { ttlMs: 6 * longMs, waitMs: 0, cancel: noCancel });
-    if (outcome.kind !== 'granted') throw new Error(`not granted: ${JSON.stringify(outcome)}`);
+    const one = await design.open(await backend(), envOf('test'), { ...options, timeout: 300 });
+    const key = freshKey();
+    const outcome = await granted(one, key, longMs);
     const leader = (await own.servers.leader())!;
     await own.servers.controls[leader].kill();
     const released = await one.release(outcome.grant);
     // Both results are correct, because the release can time out while etcd elects a new leader.
     expect(['released', 'unknown']).toContain(released.kind);
-    const untilMs = nowMs() + longMs;
-    while ((await own.servers.keysLeft()).length > 0 && nowMs() < untilMs) await delay(50);
-    expect(await own.servers.keysLeft()).toEqual([]);
+    await untilPlaces(key, 0);
     await own.servers.controls[leader].start('kept');
   });
 });
-
-function keepExtending(from: LockSession, grant: Extract<AcquireOutcome, { kind: 'granted' }>['grant']): CancelSource {
-  const stop = new CancelSource();
-  void (async () => {
-    while (!stop.cancelled) {
-      await from.extend!(grant, ttlMs);
-      await delay(300);
-    }
-  })();
-  return stop;
-}

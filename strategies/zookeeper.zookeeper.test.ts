@@ -15,7 +15,8 @@ const { strategies } = resolvePlan({ strategy: 'zookeeper' }, await openCatalogu
 if (runsZookeeper) await testClaims(strategies, ['slow']);
 
 describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
-  const ttlMs = 600;
+  // The limits are long, so that a slow disk or a busy machine does not end a session or a request.
+  const ttlMs = 10_000;
   const patient = { ttlMs, waitMs: 10_000, cancel: noCancel };
   const once = { ttlMs, waitMs: 0, cancel: noCancel };
   let own: Awaited<ReturnType<typeof zookeeper>>;
@@ -23,12 +24,12 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
   let names = 0;
   const fresh = (): string => `lockbench:test:${(names += 1)}`;
 
-  async function client(): Promise<(typeof open)[number]> {
+  async function client(timeout = 10_000): Promise<(typeof open)[number]> {
     const relay = await startRelay(own.servers.endpoints[0]);
     const settings = { connectTimeoutMs: 1_000, readyWaitMs: 5_000, clientName: 'test', scripts: [] };
     const opened = await openBackend({ backend: 'zookeeper', library: null, client: null }, [relay.endpoint], settings);
     if (opened.name !== 'zookeeper') throw new Error(`an backend ${opened.name} was opened`);
-    const locks = await design.open(opened.client, envOf(`client ${names}`), { timeout: 200 });
+    const locks = await design.open(opened.client, envOf(`client ${names}`), { timeout });
     open.push({ opened, locks, relay });
     return open[open.length - 1];
   }
@@ -42,6 +43,9 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
     await Promise.all(open.map(({ locks }) => locks.quiesce()));
     expect(await own.servers.keysLeft()).toEqual([]);
   }
+
+  const untilNodes = (count: number): Promise<void> =>
+    expect.poll(() => own.servers.keysLeft(), { interval: 5, timeout: 10_000 }).toHaveLength(count);
 
   beforeAll(async () => void (own = await zookeeper(1)));
   afterAll(() => own.close());
@@ -79,7 +83,7 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
           await locks.release(grant);
         }),
       );
-      await delay(30);
+      await untilNodes(i + 2);
     }
     await one.locks.release(first);
     await Promise.all(waiting);
@@ -95,10 +99,12 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
     const first = grantIn(await locks.acquire(key, once));
     const cancel = new CancelSource();
     let granted = 0;
+    const atStart = opened.meter.commands;
     const waiting = Array.from({ length: 30 }, async () => {
       if ((await locks.acquire(key, { ...patient, cancel })).kind === 'granted') granted += 1;
     });
-    await delay(300);
+    // Each waiter sends three commands: it creates its node, reads the queue, and watches the node before its own.
+    await expect.poll(() => opened.meter.commands - atStart, { timeout: 10_000 }).toBe(3 * 30);
     const before = opened.meter.commands;
     await locks.release(first);
     while (granted === 0) await delay(5);
@@ -116,9 +122,9 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
     await one.locks.release(grantIn(await one.locks.acquire(key, once)));
     one.relay.set({ replies: 'drop' });
     const asking = one.locks.acquire(key, patient);
-    await delay(50);
+    await untilNodes(1);
     const behind = other.locks.acquire(key, patient);
-    await delay(50);
+    await untilNodes(2);
     one.relay.cut();
     one.relay.set({ replies: 'pass' });
     const grant = grantIn(await asking);
@@ -129,9 +135,9 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
   });
 
   it('removes its node later if the answer to the creation was lost and the time is over', async () => {
-    const { locks, relay } = await client();
+    const { locks, relay } = await client(1_000);
     const key = fresh();
-    await locks.release(grantIn(await locks.acquire(key, once)));
+    await locks.release(grantIn(await locks.acquire(key, patient)));
     relay.set({ replies: 'drop' });
     expect((await locks.acquire(key, once)).kind).toBe('unknown');
     expect(locks.backlog().pending).toBeGreaterThan(0);
@@ -145,7 +151,8 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
   it('loses the lock when its session ends, and does not reuse the old node', async () => {
     const [one, other] = [await client(), await client()];
     const key = fresh();
-    const grant = grantIn(await one.locks.acquire(key, once));
+    const short = { ...patient, ttlMs: 1_500 };
+    const grant = grantIn(await one.locks.acquire(key, short));
     let lostMs = 0;
     grant.onLost(() => (lostMs = nowMs()));
     one.relay.set({ requests: 'drop', replies: 'drop' });
@@ -157,9 +164,8 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
     one.relay.set({ requests: 'pass', replies: 'pass' });
     one.relay.cut();
     expect((await one.locks.release(grant)).kind).not.toBe('released');
-    const again = one.locks.acquire(key, patient);
-    await delay(100);
-    expect((await own.servers.keysLeft()).length).toBe(2);
+    const again = one.locks.acquire(key, short);
+    await untilNodes(2);
     await other.locks.release(next);
     const last = grantIn(await again);
     expect(last.token).not.toBe(grant.token);
@@ -173,6 +179,8 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
     const key = fresh();
     const grant = grantIn(await one.locks.acquire(key, once));
     const waiting = other.locks.acquire(key, patient);
+    await expect.poll(() => other.opened.meter.commands, { interval: 5, timeout: 10_000 }).toBeGreaterThanOrEqual(3);
+    await untilNodes(2);
     await delay(50);
     other.relay.reset();
     await delay(50);

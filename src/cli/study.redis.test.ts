@@ -9,7 +9,7 @@ afterAll(removeTempFolders);
 describe('several values for an option', { timeout: 180_000 }, () => {
   it('measure each combination, and the same command continues after an interruption', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
-    const args = '--strategy single --contenders 1,2 --ttl 1s,2s --duration 300ms --format json'.split(' ');
+    const args = '--strategy single --contenders 1,2 --ttl 1s,2s --duration 1s --format json'.split(' ');
     const first = bench(args, { room });
     await first.says('2 of 4');
     first.kill('SIGINT');

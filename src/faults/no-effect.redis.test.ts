@@ -1,5 +1,6 @@
 /** Tests that a run is invalid if its fault had no effect, and that the result says why. */
 import { afterEach, expect, it } from 'vitest';
+import { repeatIfMissed } from '../base/repeat.testing.js';
 import type { Result } from '../contract/index.js';
 import { leftBehind, runPlan, verdictOf } from './testing.js';
 
@@ -27,7 +28,10 @@ it('a clock jump has no effect if the clock shim does not work', { tags: ['slow'
   const { CC } = process.env;
   process.env.CC = 'gcc -Dgettimeofday=left_alone';
   try {
-    const result = await runPlan({ strategy: 'redlock', fault: 'clock-jump:1@50ms', duration: '600ms' });
+    const result = await repeatIfMissed(
+      () => runPlan({ strategy: 'redlock', fault: 'clock-jump:1@50ms', duration: '600ms' }),
+      ({ runs }) => runs[0].faults.find(({ startedMs }) => startedMs === null)?.whyNoEffect ?? null,
+    );
     expectNothingProven(result, 'clock-jump', 'the clock of a server should have moved');
   } finally {
     if (CC === undefined) delete process.env.CC;

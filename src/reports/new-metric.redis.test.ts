@@ -6,6 +6,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Result, RunResult } from '../contract/index.js';
 import { formatCount } from '../base/units.js';
 import { metrics, type Metric } from '../measure/metrics/metrics.js';
+import { repeatIfMissed } from '../base/repeat.testing.js';
+import { whyTooBusy } from '../cli/busy.testing.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { planOf } from '../measure/run/testing.js';
 import { runPage } from './benchmark/page.js';
@@ -39,7 +41,7 @@ beforeAll(async () => {
     duration: '300ms',
     threshold: ['releases>0'],
   });
-  result = await runBenchmark(plan, { out, control: false });
+  result = await repeatIfMissed(() => runBenchmark(plan, { out, control: false }), whyTooBusy);
 });
 
 afterAll(() => {

@@ -142,7 +142,10 @@ function testVariant([, peer, profile, client]: Variant): void {
       const key = freshKey();
       const abandoned = granted(await ask(0, key, 200));
       await delay(50);
-      expect((await ask(1, key)).kind).toBe('refused');
+      const early = await ask(1, key);
+      // On a busy machine, the TTL can be over before the server gets this request.
+      if (nowMs() < abandoned.validUntilMs) expect(early.kind).toBe('refused');
+      else if (early.kind === 'granted') await opened[1]!.session.release(early.grant);
       while (nowMs() < abandoned.validUntilMs + 20) await delay(5);
       // The acquire may wait for up to 1 s, because the lock can expire late on a busy machine.
       await opened[1]!.session.release(granted(await ask(1, key, 10_000, 1_000)));

@@ -75,7 +75,9 @@ describe.skipIf(!runsPostgres)(`sessions of PostgreSQL${skipped}`, () => {
     const [one, other] = [await opened.client.borrow(noCancel), await opened.client.borrow(noCancel)];
     await one.session.query('SELECT pg_advisory_lock(1)', [], longMs);
     const waiting = other.session.query('SELECT pg_advisory_lock(1)', [], longMs);
-    await delay(30);
+    const waiters = async (): Promise<unknown> =>
+      (await one.session.query('SELECT 1 FROM pg_locks WHERE NOT granted', [], longMs)).rows;
+    await expect.poll(waiters, { interval: 5, timeout: longMs }).toHaveLength(1);
     other.session.interrupt();
     expect((await waiting).failure).toMatchObject({ sqlState: '57014', fate: 'not-executed' });
   });

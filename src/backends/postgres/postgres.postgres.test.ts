@@ -86,8 +86,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
     const [family, folder] = [other.servers.families[0], workingFolders().get(other.servers.pids[0]!)!];
     expect(other.servers.servers[0].settings).toMatchObject({ fsync: 'on', durability: 'fsync' });
     await other.close();
-    await delay(100);
-    expect(family.map(startTimeOf)).toEqual(family.map(() => null));
+    await expect.poll(() => family.map(startTimeOf), { timeout: 10_000 }).toEqual(family.map(() => null));
     expect(existsSync(folder)).toBe(false);
   });
 

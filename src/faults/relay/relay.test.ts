@@ -10,6 +10,12 @@ import { call, listens, startPeer, type TestSocket, type Peer } from './testing.
 /** After this time without data, a test assumes that the relay holds the data. */
 const quietMs = 40;
 
+/** Waits in two steps. If the process stalls during the first one, it still reads its sockets before the second ends. */
+async function quiet(): Promise<void> {
+  await delay(quietMs / 2);
+  await delay(quietMs / 2);
+}
+
 let peer: Peer;
 let relays: Relay[] = [];
 
@@ -45,7 +51,7 @@ describe('a direction that is held', () => {
       server.say(text.toUpperCase());
       await delay(5);
     }
-    await delay(quietMs);
+    await quiet();
     expect([server.heard, client.heard]).toEqual(['', '']);
     relay.set({ requests: 'pass', replies: 'pass' });
     client.say('d');
@@ -72,9 +78,9 @@ describe('a direction that is held', () => {
     gone.client.say('late');
     gone.client.hangUp();
     aborted.client.say('later');
-    await delay(quietMs);
+    await quiet();
     aborted.client.reset();
-    await delay(quietMs);
+    await quiet();
     for (const { server } of [gone, aborted]) expect([server.heard, server.ended]).toEqual(['', null]);
     relay.set({ requests: 'pass' });
     await until(() => gone.server.ended === 'end' && aborted.server.ended === 'end');
@@ -88,7 +94,7 @@ describe('a direction that is held', () => {
     crashed.server.reset();
     left.server.say('bye');
     left.server.hangUp();
-    await delay(quietMs);
+    await quiet();
     expect([crashed.client.ended, left.client.ended]).toEqual([null, null]);
     relay.set({ replies: 'pass' });
     await until(() => crashed.client.ended === 'reset' && left.client.ended === 'end');
@@ -114,7 +120,7 @@ describe('a direction that is dropped', () => {
     const [lossy, idle] = [await connected(relay), await connected(relay)];
     relay.set({ requests: 'drop' });
     lossy.client.say('lost');
-    await delay(quietMs);
+    await quiet();
     expect(lossy.client.ended).toBe(null);
     relay.set({ requests: 'pass' });
     await until(() => lossy.client.ended === 'reset' && lossy.server.ended === 'reset');
@@ -134,7 +140,7 @@ describe('a direction that is dropped', () => {
     await delay(30);
     relay.set({ requests: 'pass', replies: 'pass' });
     await until(() => client.ended === 'reset');
-    await delay(quietMs);
+    await quiet();
     expect([server.heard, client.heard]).toEqual(['', '']);
   });
 
@@ -144,7 +150,7 @@ describe('a direction that is dropped', () => {
     relay.set({ requests: 'hold', replies: 'drop' });
     client.say('late');
     server.say('lost');
-    await delay(quietMs);
+    await quiet();
     relay.set({ requests: 'pass', replies: 'pass' });
     await until(() => client.ended === 'reset' && server.ended === 'end');
     expect(server.heard).toBe('late');
@@ -285,13 +291,13 @@ describe('touched', () => {
     const { client, server } = await connected(relay);
     expect(relay.touched()).toBe(0);
     client.say('x');
-    await delay(quietMs);
+    await quiet();
     relay.set({ requests: 'pass' });
     await until(() => server.heard === 'x');
     expect(relay.touched()).toBe(1);
     relay.set({ replies: 'drop' });
     server.say('y');
-    await delay(quietMs);
+    await quiet();
     expect(relay.touched()).toBe(1);
     expect(relay.touched()).toBe(0);
   });

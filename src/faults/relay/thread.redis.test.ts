@@ -70,7 +70,7 @@ describe.each(clients)('through a relay thread, %s', (client) => {
   test('resets a connection that has lost data, and the client connects again', async () => {
     await link.set({ requests: 'drop' });
     const lost = ask(node.shared, 'SET', 'k', 'v');
-    await delay(30);
+    await until(async () => (await link.touched()) > 0);
     await link.set(open);
     expect((await lost).failure).toMatchObject({ code: 'RESET', fate: 'maybe-executed' });
     await incarnationOf(node, 2);

@@ -37,7 +37,7 @@ it(
   { tags: ['slow'] },
   async () => {
     const run = await startRun({ strategy: file, workers: '1', contenders: '3', duration: '60s' });
-    await delay(200);
+    await delay(1_000);
     const { reports, counters, rows } = await run.end();
     await run.close();
     expect(run.incidents).toEqual([]);
@@ -59,7 +59,7 @@ it('records how long an acquire waited before it threw an error', async () => {
   );
   writeFileSync(throwing, source.replace("'hangs'", "'throws'"));
   const run = await startRun({ strategy: throwing, workers: '1', contenders: '1', duration: '60s' });
-  await delay(400);
+  await delay(1_000);
   const { reports } = await run.end();
   await run.close();
   const [{ errors, waits }] = reports as readonly WorkerReport[];

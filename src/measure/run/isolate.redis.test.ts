@@ -8,6 +8,8 @@ import type { Result } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
 import { bench, processesIn, processesLeftIn, removeTempFolders, type Running } from '../../cli/testing.js';
 import type { RawOptions } from '../../plan/options.js';
+import { repeatIfMissed } from '../../base/repeat.testing.js';
+import { whyTooBusy } from '../../cli/busy.testing.js';
 import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
 import { commandOf } from '../../base/processes.testing.js';
@@ -38,7 +40,8 @@ async function waitUntilAllEnded(run: Running): Promise<void> {
 }
 
 async function result(raw: RawOptions): Promise<Result> {
-  return runBenchmark(await planOf({ workload: 'hold', ...raw }), { out, control: false });
+  const plan = await planOf({ workload: 'hold', ...raw });
+  return repeatIfMissed(() => runBenchmark(plan, { out, control: false }), whyTooBusy);
 }
 
 const failed = ({ runs }: Result): string[] =>

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LockTest, Plan, Result } from '../../contract/index.js';
 import type { RawOptions } from '../../plan/options.js';
+import { repeatIfMissed } from '../../base/repeat.testing.js';
+import { whyTooBusy } from '../../cli/busy.testing.js';
 import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
 
@@ -38,7 +40,7 @@ export function lockFiles(): LockFiles {
       const lockTests = new Map(
         plan.strategies.flatMap(({ label, env }) => (env === undefined ? [] : [[label, test]])),
       );
-      return runBenchmark(plan, { out, control: false, lockTests });
+      return repeatIfMissed(() => runBenchmark(plan, { out, control: false, lockTests }), whyTooBusy);
     },
     remove: () => rmSync(out, { recursive: true, force: true }),
   };

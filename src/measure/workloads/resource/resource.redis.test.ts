@@ -2,7 +2,6 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result, RunResult, Verdict } from '../../../contract/index.js';
-import { delay } from '../../../base/clock.js';
 import {
   bench,
   makeTempFolder,
@@ -203,9 +202,8 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
       const isResource = (pid: number): boolean => commandOf(pid).includes('resource/server-main');
       const killed = bench([...args, '--duration', '30s']);
       await killed.says('measuring');
-      await delay(500);
+      await expect.poll(() => processesIn(killed.room).some(isResource), { timeout: 30_000 }).toBe(true);
       const [pid] = processesIn(killed.room).filter(isResource);
-      expect(pid).toBeGreaterThan(0);
       killed.kill('SIGKILL');
       await killed.ended;
       expect(await processesLeftIn(killed.room)).toEqual([]);
