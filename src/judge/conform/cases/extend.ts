@@ -2,7 +2,7 @@ import { delay, nowMs } from '../../../base/clock.js';
 import { delayUntil, ensureBusy, ensureNothingLeft, release } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup } from '../types.js';
-import { ensure, shown, Undecided } from '../verify.js';
+import { ensure, shown } from '../verify.js';
 
 const waitMs = 1_500;
 
@@ -57,9 +57,7 @@ export default {
         for (let i = 0; i < 4; i += 1) {
           await delay(ttlMs / 3);
           if (nowMs() >= grant.validUntilMs)
-            throw new Undecided(
-              'the machine is too slow for this test: the lease ended before the client could extend it',
-            );
+            throw new Error('the machine is too slow for this test: the lease ended before the client could extend it');
           const result = await one.extend(grant, ttlMs);
           ensure(result.kind === 'extended', `extend() returned ${shown(result)} instead of "extended"`);
           ensure(
