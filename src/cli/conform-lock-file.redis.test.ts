@@ -95,7 +95,7 @@ describe('bench conform with a lock file', () => {
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\nmine: tried /);
     expect(out).toContain('mine: a job that takes longer than the TTL');
-    expect(out).toContain('1 not applicable (1 of them');
+    expect(out).toContain('1 not possible (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);
   });
 

@@ -85,7 +85,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     const cases = 'release-after-expiry-returns-lost,release-without-answer-returns-unknown';
     const { code, out } = await bench(['conform', '--strategy', './our-lock.mjs', '--case', cases], { room }).ended;
     expect(code, out).toBe(0);
-    expect(out).toContain('2 not applicable');
+    expect(out).toContain('2 not possible');
   });
 
   it('is refused with the line of its error', { tags: ['long'] }, async () => {

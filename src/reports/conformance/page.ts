@@ -33,9 +33,9 @@ const marks: Readonly<Record<CaseVerdict, Mark>> = {
   pass: { text: 'pass', outcome: 'passed' },
   fail: { text: 'FAIL', level: 'violation', outcome: 'failure' },
   undecided: { text: 'not decided', level: 'warning', outcome: 'skipped' },
-  error: { text: 'error', level: 'warning', outcome: 'error' },
-  'not-claimed': { text: 'not claimed', level: 'note', outcome: 'skipped' },
-  'not-applicable': { text: 'n/a', outcome: 'skipped' },
+  error: { text: 'not tested', level: 'warning', outcome: 'error' },
+  'not-claimed': { text: 'not promised', level: 'note', outcome: 'skipped' },
+  'not-applicable': { text: 'not possible', outcome: 'skipped' },
 };
 
 /** With more locks than this, a table with one column for each lock would be too wide to read. */
@@ -227,7 +227,7 @@ function count({ cases }: ContestantResult, verdict: CaseVerdict): number {
 
 /**
  * Returns the number of tests for each result, such as "12 pass, 1 fail, ...".
- * @param remark Text to append to the number of tests that are not applicable
+ * @param remark Text to append to the number of tests that are not possible
  */
 function countsText(result: ContestantResult, remark = ''): string {
   const errors = count(result, 'error');
@@ -235,8 +235,8 @@ function countsText(result: ContestantResult, remark = ''): string {
   return [
     `${count(result, 'pass')} pass`,
     `${count(result, 'fail')} fail`,
-    `${count(result, 'not-claimed')} not claimed`,
-    `${count(result, 'not-applicable')} not applicable${remark}`,
+    `${count(result, 'not-claimed')} not promised`,
+    `${count(result, 'not-applicable')} not possible${remark}`,
     ...(undecided > 0 ? [`${undecided} not decided`] : []),
     ...(errors > 0 ? [`${errors} not tested because of an error`] : []),
   ].join(', ');
