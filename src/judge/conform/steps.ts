@@ -2,7 +2,7 @@ import { after, delay, nowMs } from '../../base/clock.js';
 import type { AcquireOutcome, Grant } from '../../contract/index.js';
 import { limits } from './limits.js';
 import type { Client, Contention, Interval, CaseContext } from './types.js';
-import { ensure, shown } from './verify.js';
+import { ensure, shown, forHowLong } from './verify.js';
 
 const pollMs = 2;
 
@@ -21,7 +21,7 @@ export function delayUntil(atMs: number): Promise<void> {
   const leftMs = atMs - nowMs();
   ensure(
     leftMs <= limits.eventuallyMs,
-    `the client asked for a short lease, but the lease is still valid for ${leftMs.toFixed(0)} ms`,
+    `the client asked for a short lease, but the lease is still valid ${forHowLong(leftMs)}`,
   );
   return new Promise((resolve) => void after(Math.max(0, leftMs), resolve));
 }

@@ -53,3 +53,8 @@ function plain(key: string, value: unknown): unknown {
   if (typeof value === 'string' && value.length > 60 && key !== 'message') return `${value.slice(0, 57)}...`;
   return value;
 }
+
+/** Returns a duration for a message, such as "for 250 ms" or "without end". */
+export function forHowLong(ms: number, decimals = 0): string {
+  return ms === Infinity ? 'without end' : `for ${ms.toFixed(decimals)} ms`;
+}

@@ -2,7 +2,7 @@ import { nowMs } from '../../../base/clock.js';
 import { delayUntil, ensureBusy } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup } from '../types.js';
-import { ensure } from '../verify.js';
+import { ensure, forHowLong } from '../verify.js';
 
 const waitMs = 2_000;
 /** Maximum time in ms from the end of a lease until another client gets the lock. */
@@ -85,7 +85,7 @@ export default {
         const overMs = validUntilMs - ends[world.quorum - 1];
         ensure(
           overMs <= 2,
-          `the holder may use its lock for ${overMs.toFixed(1)} ms after the key has expired on the servers`,
+          `the holder may use its lock ${forHowLong(overMs, 1)} after the key has expired on the servers`,
         );
       },
     },
@@ -155,7 +155,7 @@ export default {
         const untilMs = grant.validUntilMs;
         ensure(
           untilMs <= nowMs() + ttlMs,
-          `the client asked for a TTL of ${ttlMs} ms, but the lease lasts ${(untilMs - startMs).toFixed(0)} ms`,
+          `the client asked for a TTL of ${ttlMs} ms, but the lease lasts ${forHowLong(untilMs - startMs)}`,
         );
         for (const server of world.masters) await server.freeze();
         await delayUntil(untilMs);
