@@ -21,8 +21,11 @@ export interface BackendServers {
   /** Searches for the server program on this machine. If it is not found, `missing` contains the error text. */
   findProcesses(persistence: Persistence): Processes | { readonly missing: string };
   containers(settings: Pick<ServerSettings, 'image' | 'persistence'>): Containers;
-  /** Waits until the servers can work together, for example until all replicas are connected to the primary. */
-  settle?(fleet: Fleet): Promise<void>;
+  /**
+   * Waits until the servers can work together, for example until all replicas are connected to the primary.
+   * @param areNew True if lockbench has just started the servers, false if they are the user's.
+   */
+  settle?(fleet: Fleet, areNew: boolean): Promise<void>;
   /**
    * Checks that user-provided servers have the expected roles, such as primary and replica. An implementation may write
    * only test keys, and only under lockbench's key prefix.

@@ -42,7 +42,7 @@ export class ContainerHost implements ServerHost {
         return { ...roles[i]!, endpoint: { host, port, tls: false, ...login }, pid: null };
       });
       const fleet = new Fleet(members, prefixesOf(this.settings), adminCommands);
-      await this.backend.settle?.(fleet);
+      await this.backend.settle?.(fleet, true);
       return await runningServersOf(fleet, () => this.#pool.stop(started));
     } catch (error) {
       await this.#pool.stop(started);

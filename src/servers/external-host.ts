@@ -52,7 +52,7 @@ export class ExternalHost implements ServerHost {
       await backend.verify?.(fleet, sentinels, settings);
       if (this.#otherRuns !== null) await this.#otherRuns.join(fleet);
       else if (this.#provisioned.size === 0) await this.#noteOtherRun(fleet);
-      await backend.settle?.(fleet);
+      await backend.settle?.(fleet, false);
       const watch =
         topology.kind === 'sentinel'
           ? {

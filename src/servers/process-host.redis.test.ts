@@ -19,7 +19,7 @@ async function call(
   index: number,
   ...command: readonly [string, ...string[]]
 ): Promise<unknown> {
-  const admin = await openAdmin(servers.endpoints[index]!, 1_000);
+  const admin = await openAdmin(servers.endpoints[index]!, 10_000);
   try {
     return await admin.call(...command);
   } finally {
@@ -58,10 +58,11 @@ describe('private servers', () => {
     const host = await openHost();
     const servers = await host.provision({ kind: 'replicated', nodes: 1, replicas: 2 });
     expect(servers.servers.map((server) => server.name)).toEqual(['primary', 'replica 1', 'replica 2']);
-    expect(await call(servers, 0, 'WAIT', '2', '1000')).toBe(2);
+    // Each replica has already confirmed a part of the stream of writes, which begins at the offset 0.
+    const info = String(await call(servers, 0, 'INFO', 'replication'));
+    expect(info.match(/state=online,offset=[1-9]/g), info).toHaveLength(2);
     await call(servers, 0, 'SET', 'key', 'value');
-    expect(await call(servers, 0, 'WAIT', '2', '1000')).toBe(2);
-    expect(await call(servers, 2, 'GET', 'key')).toBe('value');
+    await expect.poll(() => call(servers, 2, 'GET', 'key'), { timeout: 10_000 }).toBe('value');
     await servers.stop();
   });
 

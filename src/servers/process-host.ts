@@ -48,7 +48,7 @@ export class ProcessHost implements ServerHost {
         primary ??= all[0]?.[1].server.endpoint ?? null;
       }
       const fleet = this.#fleetOf(data, started, controls);
-      await this.backend.settle?.(fleet);
+      await this.backend.settle?.(fleet, true);
       const stop = (): Promise<void> => stopAll(controls);
       if (topology.kind !== 'sentinel') return await runningServersOf(fleet, stop, controls);
       const sentinels = this.#fleetOf(roles.slice(data.length), started, controls);

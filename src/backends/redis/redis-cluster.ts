@@ -7,6 +7,7 @@ import { LockbenchError } from '../../contract/index.js';
 import type { Fleet, Member } from '../../servers/fleet.js';
 import { callIfAllowed } from './admin.js';
 import { parseInfo, reportedRoleOf } from './redis-facts.js';
+import { followingReplicas } from './replicas.js';
 
 export const clusterFile = 'nodes.conf';
 /**
@@ -26,10 +27,9 @@ export function isCluster({ members }: Fleet): boolean {
   return members.some(({ inRedisCluster }) => inRedisCluster === true);
 }
 
-/** Creates the cluster, and waits until it is ready. Returns immediately if the cluster is already ready. */
+/** Creates the cluster from new, empty servers, and waits until it is ready. Never call it with the user's servers. */
 export async function formCluster(fleet: Fleet): Promise<void> {
   const { members } = fleet;
-  if ((await findClusterProblem(fleet)) === null) return;
   const primaries = members.filter(({ kind }) => kind === 'master');
   const replicas = members.filter(({ kind }) => kind === 'replica');
   const limitMs = nowMs() + readyLimitMs;
@@ -58,10 +58,18 @@ export async function formCluster(fleet: Fleet): Promise<void> {
   );
   for (;;) {
     const problem = await findClusterProblem(fleet);
-    if (problem === null) return;
+    if (problem === null) break;
     if (nowMs() > limitMs) throw notReady(problem);
     await delay(pollMs);
   }
+  await Promise.all(
+    primaries.map(async (primary, i) => {
+      const count = replicas.filter((_, at) => at % primaries.length === i).length;
+      // A cluster does not replicate the messages of PUBLISH. FLUSHDB deletes nothing, because the servers are new.
+      if (count > 0 && (await followingReplicas(await fleet.admin(primary), count, limitMs, ['FLUSHDB'])) < count)
+        throw notReady(`${primary.name} does not send its writes to all of its replicas`);
+    }),
+  );
 }
 
 /**

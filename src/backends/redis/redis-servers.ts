@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { delay, nowMs } from '../../base/clock.js';
+import { nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import { hostNameOf, type BackendServers } from '../../servers/backend-servers.js';
 import type { AdminCommands } from '../../servers/admin-commands.js';
@@ -13,6 +13,7 @@ import { formCluster, isCluster } from './redis-cluster.js';
 import { verifyExternal } from './redis-external.js';
 import { clusterProgram, redisProgram, redisSettings, sentinelProgram } from './redis-process.js';
 import { cpuMsIn, infoOf, modeIn, serverInfoOf, settingIn, settingNames, versionIn } from './redis-facts.js';
+import { connectedReplicas, followingReplicas } from './replicas.js';
 import { openRedisWitness } from './redis-witness.js';
 import { roleOf } from './sentinels.js';
 
@@ -79,7 +80,10 @@ export const redisServers: BackendServers = {
       }),
     };
   },
-  settle: (fleet) => (isCluster(fleet) ? formCluster(fleet) : awaitReplicas(fleet)),
+  async settle(fleet, areNew) {
+    if (!isCluster(fleet)) await awaitReplicas(fleet, areNew);
+    else if (areNew) await formCluster(fleet);
+  },
   verify: verifyExternal,
   roleOf,
   watchOtherRuns: ({ note, keyPrefix, sharedKeyPrefixes = [] }) =>
@@ -88,23 +92,16 @@ export const redisServers: BackendServers = {
 };
 
 const readyLimitMs = 10_000;
-const waitMs = 100;
-const pollMs = 5;
 
-/** Waits until all replicas have confirmed a write. This is more reliable than the status that a replica reports. */
-async function awaitReplicas(fleet: Fleet): Promise<void> {
+/** Waits until all replicas are ready. Writes nothing to the user's servers, whose user may not even call WAIT. */
+async function awaitReplicas(fleet: Fleet, areNew: boolean): Promise<void> {
   const [primary] = fleet.members;
   const replicas = fleet.members.filter((member) => member.kind === 'replica').length;
   if (primary === undefined || replicas === 0) return;
-  const limit = nowMs() + readyLimitMs;
-  let confirmed = 0;
-  while (nowMs() < limit) {
-    const reply = await callIfAllowed(await fleet.admin(primary), 'WAIT', replicas, waitMs);
-    if (reply === undefined) return;
-    confirmed = Number(reply);
-    if (confirmed >= replicas) return;
-    await delay(pollMs);
-  }
+  const admin = await fleet.admin(primary);
+  if (!areNew && (await callIfAllowed(admin, 'WAIT', 0, 1)) === undefined) return;
+  const confirmed = await (areNew ? followingReplicas : connectedReplicas)(admin, replicas, nowMs() + readyLimitMs);
+  if (confirmed >= replicas) return;
   throw new LockbenchError(
     'SERVER_FAILED',
     `after ${readyLimitMs / 1000} s, only ${confirmed} of ${replicas} replicas had copied the data of the primary`,

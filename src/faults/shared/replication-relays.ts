@@ -3,11 +3,12 @@
  * Sentinel, all replicas share one proxy, because Sentinel accepts only one address for the primary. Source:
  * sentinelRefreshInstanceInfo in sentinel.c.
  */
-import { delay, nowMs } from '../../base/clock.js';
+import { nowMs } from '../../base/clock.js';
 import type { NodeEndpoint, SentinelRole } from '../../servers/endpoint.js';
 import { followPostgres, waitForReplicas } from '../../backends/postgres/postgres-replicas.js';
 import type { BackendName, Endpoint } from '../../contract/index.js';
 import type { RelayLink, RelayThread } from '../relay/thread.js';
+import { followingReplicas } from '../../backends/redis/replicas.js';
 import { monitorPrimaryAt } from '../../backends/redis/sentinels.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 
@@ -22,8 +23,6 @@ export interface ReplicationRelays {
 }
 
 const linkUpLimitMs = 5000;
-const waitMs = 100;
-const pollMs = 5;
 
 /**
  * Connects the replicas to the primary through relays. Resolves when the replicas have received all data, and all
@@ -74,12 +73,8 @@ async function openRelayForEach(
 async function follow({ controls }: RunningServers, leaders: readonly Endpoint[]): Promise<void> {
   const [primary, ...replicas] = controls;
   await Promise.all(replicas.map((replica, i) => replica.call('REPLICAOF', leaders[i].host, leaders[i].port)));
-  const untilMs = nowMs() + linkUpLimitMs;
-  while (Number(await primary.call('WAIT', replicas.length, waitMs)) < replicas.length) {
-    if (nowMs() > untilMs)
-      throw new Error(`the replicas did not connect to the primary within ${linkUpLimitMs / 1000} s`);
-    await delay(pollMs);
-  }
+  if ((await followingReplicas(primary, replicas.length, nowMs() + linkUpLimitMs)) < replicas.length)
+    throw new Error(`the replicas did not connect to the primary within ${linkUpLimitMs / 1000} s`);
 }
 
 async function followOnPostgres({ controls }: RunningServers, leaders: readonly Endpoint[]): Promise<void> {

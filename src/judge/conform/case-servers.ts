@@ -6,6 +6,7 @@ import { nowMs } from '../../base/clock.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Reply, RestartData, StrategyPlan } from '../../contract/index.js';
 import { ServerHosts, type ServerSettings, type ServerControl } from '../../backends/open-servers.js';
+import { followingReplicas } from '../../backends/redis/replicas.js';
 import { rolesOf, type Role } from '../../servers/roles.js';
 import type { ControlledServer } from './types.js';
 
@@ -74,13 +75,10 @@ export async function startCaseServers(
 
 /** Maximum time in ms to wait until all replicas are connected to the primary again. */
 const replicaTimeoutMs = 5000;
-const waitStepMs = 100;
 
 async function waitForReplicas(servers: readonly Server[]): Promise<void> {
   const replicas = servers.filter(({ kind }) => kind === 'replica').length;
-  const untilMs = nowMs() + replicaTimeoutMs;
-  while (replicas > 0 && nowMs() < untilMs)
-    if (Number(await servers[0].call('WAIT', replicas, waitStepMs)) >= replicas) return;
+  if (replicas > 0) await followingReplicas(servers[0], replicas, nowMs() + replicaTimeoutMs);
 }
 
 /** A value for Sentinel's `down-after-milliseconds` that is too long to trigger a failover during the tests. */

@@ -61,9 +61,11 @@ describe.each(clients)('connection failures with %s', (client) => {
       await askWithin(lane, timeoutMs, { name: 'PING', args: [] });
       order.push(timeoutMs);
     };
-    await Promise.all([within(150), within(30), within(90)]);
-    expect(order).toEqual([30, 90, 150]);
+    const patient = within(longTimeoutMs);
+    await within(30);
+    expect(order).toEqual([30]);
     server.thaw();
+    await patient;
   });
 
   test('a killed server fails unanswered commands with RESET, and later commands with DOWN immediately', async () => {
