@@ -223,8 +223,9 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
   });
 
   it('keeps the measurements after Ctrl-C, has no verdict, and matches its schema', { tags: ['slow'] }, async () => {
-    const running = bench('compare --baseline single --candidate setnx --format json'.split(' '));
-    await running.says('part 1 of');
+    const running = bench('compare --baseline single --candidate setnx --budget 30s --format json'.split(' '));
+    // A part is left out if the machine stalled during all of it, so the test waits for several parts.
+    await running.says(/part ([3-9]|\d\d+) of/);
     running.kill('SIGINT');
     const { code, out } = await running.ended;
     expect(code).toBe(130);

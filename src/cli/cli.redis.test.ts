@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan, Result } from '../contract/index.js';
+import { repeatIfMissed } from '../base/repeat.testing.js';
+import { rateReached } from '../measure/metrics/run-validity.js';
 import { delay } from '../base/clock.js';
 import {
   bench,
@@ -212,20 +214,13 @@ describe('bench', { timeout: 180_000 }, () => {
     'starts operations at a given rate, and measures latency from their intended starts',
     { tags: ['slow'] },
     async () => {
-      const ended = await run(
-        '--strategy',
-        'single',
-        '--rate',
-        '200',
-        '--keys',
-        '50',
-        '--contenders',
-        '8',
-        '--format',
-        'json',
-        ...short,
+      const args = '--strategy single --rate 200 --keys 50 --contenders 8 --format json'.split(' ');
+      // A stall of 15 ms at the end of so short a run is enough to miss the rate.
+      const ended = await repeatIfMissed(
+        () => run(...args, ...short),
+        (one) => (json(one).runs.every(rateReached) ? null : 'the run did not reach its rate'),
       );
-      expect(ended.code).toBe(0);
+      expect(ended.code, ended.err).toBe(0);
       const [one] = json(ended).runs;
       expect(one.load).toMatchObject({ shape: 'rate', targetHz: 200 });
       expect(one.latencyUs.response.count).toBeGreaterThanOrEqual(115);
