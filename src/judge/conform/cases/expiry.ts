@@ -4,9 +4,10 @@ import { limits } from '../limits.js';
 import type { CaseGroup } from '../types.js';
 import { ensure, forHowLong } from '../verify.js';
 
-const waitMs = 2_000;
 /** Maximum time in ms from the end of a lease until another client gets the lock. */
 const slackMs = 1_500;
+/** Time in ms that a client waits after the end of a lease. It is longer, so that a report can tell the delay. */
+const waitMs = 2_000;
 
 export default {
   name: 'expiry',
@@ -23,7 +24,7 @@ export default {
         const key = world.freshKey();
         const ttlMs = world.ttl(150);
         const abandoned = await one.hold(key, { ttlMs });
-        await other.hold(key, { waitMs });
+        await other.hold(key, { waitMs: ttlMs + waitMs });
         const lateMs = nowMs() - abandoned.validUntilMs;
         ensure(
           lateMs >= 0,
@@ -102,7 +103,7 @@ export default {
         await one.hold(key, { ttlMs });
         const startMs = nowMs();
         await one.close();
-        await other.hold(key, { waitMs });
+        await other.hold(key, { waitMs: ttlMs + waitMs });
         const tookMs = nowMs() - startMs;
         ensure(
           tookMs <= ttlMs + slackMs,
@@ -123,7 +124,7 @@ export default {
         const ttlMs = world.ttl(500);
         const validUntilMs = await holder.hold(key, ttlMs);
         await holder.kill();
-        const next = await other.hold(key, { waitMs });
+        const next = await other.hold(key, { waitMs: ttlMs + waitMs });
         const lateMs = nowMs() - validUntilMs;
         ensure(
           lateMs >= 0,

@@ -4,6 +4,7 @@ import { limits } from '../limits.js';
 import type { CaseGroup } from '../types.js';
 import { ensure, shown } from '../verify.js';
 
+/** Time in ms that a client waits after the end of a lease. Some servers free an expired lock with a delay. */
 const waitMs = 1_500;
 
 export default {
@@ -67,7 +68,7 @@ export default {
         }
         ensure(grant.validUntilMs > firstMs, 'the lease was extended four times, but did not become longer');
         await ensureBusy(other, key, 'The holder had extended its lease');
-        await other.hold(key, { waitMs });
+        await other.hold(key, { waitMs: ttlMs + waitMs });
         ensure(
           nowMs() >= grant.validUntilMs,
           'another client got the lock before the extended lease of the holder ended',
