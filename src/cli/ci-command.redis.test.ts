@@ -2,7 +2,10 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { bench, makeTempFolder, removeTempFolders, type Running } from './testing.js';
+import { repeatIfMissed } from '../base/repeat.testing.js';
+import type { Result } from '../contract/index.js';
+import { whyTooBusy } from './busy.testing.js';
+import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended, type Running } from './testing.js';
 
 afterAll(removeTempFolders);
 
@@ -16,17 +19,34 @@ function ci(config: unknown, args: readonly string[] = []): Running {
   return bench(['ci', ...args], { room });
 }
 
+/** Runs all steps again if the machine was too busy for one of their measurements. */
+function ciUntilMeasured(config: unknown): Promise<Ended & { readonly room: string }> {
+  const run = async (): Promise<Ended & { readonly room: string }> => {
+    const { ended, room } = ci(config);
+    return { ...(await ended), room };
+  };
+  const whyOf = (summary: string): string | null =>
+    existsSync(summary) ? whyTooBusy(JSON.parse(readFileSync(summary, 'utf8')) as Result) : null;
+  return repeatIfMissed(
+    run,
+    ({ room }) =>
+      runFolders(room)
+        .flatMap((folder) => whyOf(join(folder, 'summary.json')) ?? [])
+        .at(0) ?? null,
+  );
+}
+
 describe('bench ci', { timeout: 180_000 }, () => {
   it('runs every step, and the worst result decides the exit code', { tags: ['slow'] }, async () => {
-    const { ended, room } = ci({
+    const config = {
       run: [
         { ...good, name: 'met', report: ['junit=out/met.xml', 'json=out/met.json'] },
         { ...good, name: 'not met', threshold: 'acquire.mean<1us', report: 'junit=out/not-met.xml' },
         { ...short, strategy: 'none', workload: 'counter', keys: 1 },
       ],
       conform: { name: 'passes', strategy: 'single', client: 'ioredis', case: 'refuses-a-held-lock' },
-    });
-    const { code, out, err } = await ended;
+    };
+    const { code, out, err, room } = await ciUntilMeasured(config);
     expect(code, err).toBe(5);
     expect(out).toMatch(/^run: met$[^]*^run: not met$[^]*^run 3 of 3$[^]*^conform: passes$/m);
     expect(out).toMatch(
