@@ -71,6 +71,22 @@ describe('a run whose main process was paused', { timeout: 180_000 }, () => {
     expect((JSON.parse(out) as Result).runs[0].freeKey?.standstillMs).toBeGreaterThan(2000);
   });
 
+  it(
+    'is not valid if the pause begins while it prints its progress, and lasts to the end',
+    { tags: ['slow'] },
+    async () => {
+      const pausesOnce = `const write = process.stderr.write.bind(process.stderr);
+      let leftMs = 4000;
+      process.stderr.write = (text, ...rest) => {
+        if (/ left, /.test(text)) { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, leftMs); leftMs = 0; }
+        return write(text, ...rest);
+      };`;
+      const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(pausesOnce)}` };
+      const { code, err } = await bench([...common, '--fault', 'cut:2@300ms', '--duration', '4s'], { env }).ended;
+      expect([code, err]).toEqual([6, expect.stringContaining('lockbench itself was stopped for')]);
+    },
+  );
+
   it('continues to its end, but is not valid', { tags: ['slow'] }, async () => {
     const running = await startAndWaitForFault('cut:2@300ms', '--duration', '2s');
     running.kill('SIGSTOP');

@@ -1,9 +1,10 @@
-import { delay, nowNs, wallClock } from '../../base/clock.js';
+import { delay, nowNs } from '../../base/clock.js';
 import type { Plan } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
-import { ClockWatch } from './clock-watch.js';
+import { standstillEvidence } from '../../judge/checks/assumptions.js';
+import { ClockWatch, StandstillWatch } from './clock-watch.js';
 import type { WorkerPool } from '../worker/worker-pool.js';
 import type { FaultSchedule } from '../../faults/shared/fault-schedule.js';
 import type { RoundSpec } from './round-spec.js';
@@ -63,22 +64,16 @@ export async function measure(
   window[windowIndex.openNs] =
     nowNs() + (plan.warmupMs + (plan.machines === undefined ? openingMs : remoteOpeningMs)) * 1e6;
   window[windowIndex.closeNs] = window[windowIndex.openNs] + plan.durationMs * 1e6;
+  const standstill = new StandstillWatch(pollMs);
   workerPool.go([window[windowIndex.openNs], window[windowIndex.closeNs]]);
   schedule.start(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6);
   let begin: UsageSample | null = null;
-  let polledNs = nowNs();
-  let polledWallMs = wallClock().getTime();
-  let standstillMs = 0;
   const clock = new ClockWatch();
   let ended = false;
   let reachedLimit = false;
   while (nowNs() < window[windowIndex.closeNs] && !workerPool.allWorkersEnded) {
     await delay(Math.min(pollMs, Math.max(0, (window[windowIndex.closeNs] - nowNs()) / 1e6)));
-    // `nowNs` stops while the computer is suspended, but `wallClock` continues. So use the larger difference.
-    const passedMs = Math.max((nowNs() - polledNs) / 1e6, wallClock().getTime() - polledWallMs);
-    standstillMs = Math.max(standstillMs, passedMs - pollMs);
-    polledNs = nowNs();
-    polledWallMs = wallClock().getTime();
+    standstill.look();
     clock.look();
     if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
     watcher.look();
@@ -88,14 +83,18 @@ export async function measure(
     ended = true;
     closeWindow(plan, window, workerPool);
   }
+  const inWindowMs = standstill.look();
   window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], nowNs());
   window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
   const end = sampleUsage(servers.families);
-  await workerPool.waitForCounters(window[windowIndex.closeNs]);
-  const overTime = watcher.end();
-  const faults = await schedule.end();
-  if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
-  const answers = await workerPool.stop();
+  const { overTime, faults, answers } = await standstill.during(async () => {
+    await workerPool.waitForCounters(window[windowIndex.closeNs]);
+    const results = { overTime: watcher.end(), faults: await schedule.end() };
+    if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
+    return { ...results, answers: await workerPool.stop() };
+  });
+  // A later pause does not change the speed that was measured. A long one still hits the last holders.
+  const standstillMs = standstillEvidence(standstill.look())?.seen ?? inWindowMs;
   const cpuAfterMs = await readServerCpuMs();
   const reports = answers.filter((answer) => typeof answer !== 'string');
   // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
