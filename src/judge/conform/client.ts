@@ -40,6 +40,7 @@ export interface ClientSpec {
 
 const connectTimeoutMs = 1_000;
 const holdTries = 4;
+const holdPauseMs = 200;
 const pollMs = 2;
 
 export async function openClient(spec: ClientSpec): Promise<Client> {
@@ -99,6 +100,8 @@ class CheckedClient implements Client {
       const isBusy = outcome.kind === 'refused' && outcome.why === 'busy';
       ensure(!isBusy && tries < holdTries, () => notAcquiredMessage(key, ask.waitMs ?? 0, nowMs() - startMs, outcome));
       await this.quiesce();
+      // Servers that elect a leader refuse at once, so an immediate new try would get the same answer.
+      await delay(tries * holdPauseMs);
     }
   }
 
