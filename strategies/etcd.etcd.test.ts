@@ -18,7 +18,7 @@ if (runsEtcd) {
 
 const ttlMs = 60_000;
 const longMs = 10_000;
-/** Each write of etcd waits for the disk, so the timeout is long. Only a test of timeouts needs a short one. */
+/** The timeout is long, because etcd is slow on a busy machine. Only a test of timeouts needs a short one. */
 const options = { timeout: longMs, maxExtensions: 10 };
 
 describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, () => {

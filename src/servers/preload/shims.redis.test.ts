@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
+import { repeatIfMissed } from '../../base/repeat.testing.js';
 import { delay, nowMs } from '../../base/clock.js';
 import type { Persistence } from '../../contract/index.js';
 import { openServers, type RunningServers, type ServerControl, type ServerHost } from '../../backends/open-servers.js';
@@ -118,14 +119,20 @@ describe.skipIf(noFaketime)('libfaketime in its place (skipped where it is not i
 
 describe.skipIf(noCompiler !== '')(`a power failure (skipped without a compiler: ${noCompiler})`, () => {
   test('loses the writes of the last second with one sync per second', { tags: ['slow'] }, async () => {
-    const server = await serverWith('everysec', { fsyncShim: true });
-    await server.call('SET', 'early', '1');
-    await delay(2_100);
-    // Redis syncs the first write immediately, but syncs the following writes only after a second. These writes are
-    // therefore lost.
-    for (let i = 0; i < 200; i += 1) await server.call('SET', `late-${i}`, '1');
-    await server.kill();
-    const { lostBytes } = await server.start('synced');
+    const failPower = async (): Promise<{ server: ServerControl; lostBytes: number }> => {
+      const server = await serverWith('everysec', { fsyncShim: true });
+      await server.call('SET', 'early', '1');
+      await delay(2_100);
+      // Redis syncs the first write immediately, but syncs the following writes only after a second. These writes are
+      // therefore lost.
+      for (let i = 0; i < 200; i += 1) await server.call('SET', `late-${i}`, '1');
+      await server.kill();
+      const { lostBytes } = await server.start('synced');
+      return { server, lostBytes };
+    };
+    const { server, lostBytes } = await repeatIfMissed(failPower, (one) =>
+      one.lostBytes === 0 ? 'the power failed just after a sync' : null,
+    );
     const left = Number(await server.call('DBSIZE'));
     expect(await server.call('GET', 'early')).toBe('1');
     expect(lostBytes).toBeGreaterThan(0);
