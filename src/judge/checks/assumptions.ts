@@ -4,14 +4,9 @@
  * - The records are sorted by time.
  * - Nobody else disturbed the run, for example by restarting a server.
  */
+import { standstillLimitMs } from '../../base/clock.js';
 import type { Check, CountEvidence, CountName, Evidence } from '../../contract/index.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
-
-/**
- * Maximum time for which the lockbench process may be stalled, for example by a suspended machine. After a longer
- * stall, the results of the run cannot be trusted.
- */
-const standstillLimitMs = 2000;
 
 /** Returns evidence for the report if the lockbench process was stalled for too long. Otherwise returns null. */
 export function standstillEvidence(standstillMs: number): CountEvidence | null {

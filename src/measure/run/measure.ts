@@ -1,9 +1,8 @@
-import { delay, nowNs } from '../../base/clock.js';
+import { delay, nowNs, standstillLimitMs } from '../../base/clock.js';
 import type { Plan } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
-import { standstillEvidence } from '../../judge/checks/assumptions.js';
 import { ClockWatch, StandstillWatch } from './clock-watch.js';
 import type { WorkerPool } from '../worker/worker-pool.js';
 import type { FaultSchedule } from '../../faults/shared/fault-schedule.js';
@@ -94,7 +93,8 @@ export async function measure(
     return { ...results, answers: await workerPool.stop() };
   });
   // A later pause does not change the speed that was measured. A long one still hits the last holders.
-  const standstillMs = standstillEvidence(standstill.look())?.seen ?? inWindowMs;
+  const longestMs = standstill.look();
+  const standstillMs = longestMs > standstillLimitMs ? longestMs : inWindowMs;
   const cpuAfterMs = await readServerCpuMs();
   const reports = answers.filter((answer) => typeof answer !== 'string');
   // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
