@@ -62,12 +62,6 @@ export function every(ms: number, fn: () => void): () => void {
 }
 
 /**
- * Maximum time for which the lockbench process may be stalled, for example by a suspended machine. After a longer
- * stall, the results of the run cannot be trusted.
- */
-export const standstillLimitMs = 2000;
-
-/**
  * Calls `onStall` whenever the event loop was blocked for about 100 ms or more. Returns a function that stops watching.
  * @param onStall Receives the approximate start time of the stall in ms.
  */

@@ -93,7 +93,10 @@ export const redisServers: BackendServers = {
 
 const readyLimitMs = 10_000;
 
-/** Waits until all replicas are ready. Writes nothing to the user's servers, whose user may not even call WAIT. */
+/**
+ * Waits until all replicas are ready. On the user's servers, it writes nothing, and returns at once if WAIT is
+ * forbidden.
+ */
 async function awaitReplicas(fleet: Fleet, areNew: boolean): Promise<void> {
   const [primary] = fleet.members;
   const replicas = fleet.members.filter((member) => member.kind === 'replica').length;

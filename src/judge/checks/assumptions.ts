@@ -4,7 +4,7 @@
  * - The records are sorted by time.
  * - Nobody else disturbed the run, for example by restarting a server.
  */
-import { standstillLimitMs } from '../../base/clock.js';
+import { standstillLimitMs } from '../../base/standstill.js';
 import type { Check, CountEvidence, CountName, Evidence } from '../../contract/index.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
 

@@ -1,5 +1,6 @@
 import { hideSecrets } from '../../base/passwords.js';
-import { delay, every, nowMs } from '../../base/clock.js';
+import { delay, nowMs } from '../../base/clock.js';
+import { StandstillWatch } from '../../base/standstill.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
 import type { Claims } from '../../contract/index.js';
 import { missingClaims, firstCase, type ConformCase, type Needs } from './types.js';
@@ -90,16 +91,16 @@ async function attemptCase(
 ): Promise<{ found: AttemptResult; stalledMs: number }> {
   const world = environment.world();
   environment.strayErrors();
-  const longestStallMs = watchEventLoop();
+  const standstill = new StandstillWatch(stallPollMs);
   let stalledMs: number;
   let found: AttemptResult = { verdict: 'pass', fails: false, evidence: '' };
   try {
     const late = (): Error => new Error(`the test did not finish within ${limits.caseMs / 1000} s`);
-    await within(one.run(world), limits.caseMs, late);
+    await standstill.during(() => within(one.run(world), limits.caseMs, late));
   } catch (error) {
     found = resultOf(error);
   } finally {
-    stalledMs = longestStallMs();
+    stalledMs = standstill.look();
     await world.close();
   }
   await delay(strayMs);
@@ -112,25 +113,6 @@ async function attemptCase(
     };
   }
   return { found, stalledMs };
-}
-
-/**
- * Returns a function that stops watching, and returns the longest time in ms for which the event loop was blocked.
- * Node's `monitorEventLoopDelay` would miss a stall at the very start or end.
- */
-function watchEventLoop(): () => number {
-  let lastMs = nowMs();
-  let longestMs = 0;
-  const look = (): void => {
-    longestMs = Math.max(longestMs, nowMs() - lastMs);
-    lastMs = nowMs();
-  };
-  const stop = every(stallPollMs, look);
-  return () => {
-    stop();
-    look();
-    return longestMs;
-  };
 }
 
 /** Returns the result for a skipped test case. If the first test case fails, all others are skipped. */

@@ -1,9 +1,10 @@
-import { delay, nowNs, standstillLimitMs } from '../../base/clock.js';
+import { delay, nowNs } from '../../base/clock.js';
+import { standstillLimitMs, StandstillWatch } from '../../base/standstill.js';
 import type { Plan } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
-import { ClockWatch, StandstillWatch } from './clock-watch.js';
+import { ClockWatch } from './clock-watch.js';
 import type { WorkerPool } from '../worker/worker-pool.js';
 import type { FaultSchedule } from '../../faults/shared/fault-schedule.js';
 import type { RoundSpec } from './round-spec.js';
@@ -92,7 +93,7 @@ export async function measure(
     if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
     return { ...results, answers: await workerPool.stop() };
   });
-  // A later pause does not change the speed that was measured. A long one still hits the last holders.
+  // A pause after the measurement counts only if it is long, because it can then end the leases of the last holders.
   const longestMs = standstill.look();
   const standstillMs = longestMs > standstillLimitMs ? longestMs : inWindowMs;
   const cpuAfterMs = await readServerCpuMs();

@@ -6,7 +6,7 @@ import { ensure, forHowLong } from '../verify.js';
 
 /** Maximum time in ms from the end of a lease until another client gets the lock. */
 const slackMs = 1_500;
-/** Time in ms that a client waits after the end of a lease. It is longer, so that a report can tell the delay. */
+/** Time in ms that a client waits after the end of a lease. It exceeds `slackMs`, so that a report can name the delay. */
 const waitMs = 2_000;
 
 export default {
