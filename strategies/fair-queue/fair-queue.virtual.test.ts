@@ -16,10 +16,10 @@ let bench: () => VirtualBench;
 let latest: VirtualClients | null = null;
 
 /** Connects clients after it has closed the ones before, because only one group can use virtual time. */
-async function opened(strategy: string, options: RawOptions = {}): Promise<VirtualClients> {
+async function opened(strategy: string, options: RawOptions = {}, ageMs = hearingMs): Promise<VirtualClients> {
   await closeLatest();
   latest = await bench().connect({ strategy, nodes: '5', workers: '3', retry: 'full-jitter:2ms-20ms', ...options });
-  await latest.passed(hearingMs);
+  await latest.passed(ageMs);
   return latest;
 }
 
@@ -71,6 +71,16 @@ inVirtualTime('a fair queue', (open) => {
         last = worker;
       }
       expect(clients.scripts - before).toBeLessThanOrEqual(workers.length * clients.servers.length);
+    });
+
+    it('joins every queue at once, even if it asks while its session is still subscribing', async () => {
+      for (let ageMs = 0; ageMs < 3; ageMs += 0.1) {
+        const clients = await opened(design, { workers: '1' }, ageMs);
+        for (const server of clients.servers) server.call('SET', 'k', 'another', 'PX', ttlMs);
+        await asks(clients, 0);
+        const waiters = clients.servers.map((server) => clients.ask(server, 'ZCARD', 'k:queue'));
+        expect(waiters, `${ageMs} ms after the session was opened`).toEqual(clients.servers.map(() => '1'));
+      }
     });
 
     it('is not overtaken by a new client or by the last holder', async () => {

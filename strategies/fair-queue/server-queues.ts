@@ -58,7 +58,9 @@ export class ServerQueues {
         (place) => this.#onGrant(server, place),
         (state) => {
           this.#isSubscribed[server] = state === 'live';
-          if (state === 'live') events.onReconnect(server);
+          if (state !== 'live') return;
+          for (const waiter of this.waiting.values()) this.#joinIfLeftOut(waiter, server);
+          events.onReconnect(server);
         },
       ),
       node.onIncarnation((_, up) => {
@@ -133,6 +135,16 @@ export class ServerQueues {
     send(this.nodes[server].shared, command, this.timeoutMs, done, wanted);
   }
 
+  /**
+   * Queues a client that asked before the subscription was confirmed. Without this, it would join only with the next
+   * heartbeat, and later clients would overtake it.
+   */
+  #joinIfLeftOut(waiter: Waiter, server: number): void {
+    const { state, failed } = waiter.placeStates[server];
+    if (waiter.spec.waits && !waiter.settled && state === 'none' && !failed && this.#isSubscribed[server])
+      this.#askAgain(waiter, server);
+  }
+
   #nextPlace(placeState: PlaceState, state: 'asked' | 'yielding'): number {
     placeState.state = state;
     placeState.clean = false;
@@ -172,6 +184,7 @@ export class ServerQueues {
     } else this.#refused(waiter, placeState, reply as Refusal, number);
     this.events.changed(waiter, first);
     if (failure === null && reply !== 1) this.events.heldFor(waiter.spec.key, server, (reply as Refusal)[1]);
+    this.#joinIfLeftOut(waiter, server);
   }
 
   /**
