@@ -110,17 +110,20 @@ function refuseMisplaced(args: Args, command: Command): void {
     ([name, option]) => args[name] !== undefined && !accepts(command, option),
   );
   if (misplaced.length === 0) return;
-  const [[, { commands, whyNot }]] = misplaced as [[string, Option]];
+  const [[, { commands, whyNot, instead }]] = misplaced as [[string, Option]];
   const options = misplaced
     .filter(([, one]) => String(one.commands) === String(commands) && one.whyNot === whyNot)
     .map(([name]) => `--${name}`)
     .join(' and ');
   const reason = whyNot?.[command];
+  const example = instead?.[command];
   throw new LockbenchError(
     'BAD_ARGUMENT',
     args._.length === 0
       ? `${options} works only with a command such as lockbench ${commands[0]}`
       : `lockbench ${command} does not support ${options}${reason === undefined ? '' : `, because ${reason}`}`,
-    `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`,
+    example === undefined
+      ? `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`
+      : `Write its value directly after the command. Example: ${commandLine(`${command} ${example}`)}`,
   );
 }

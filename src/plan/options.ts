@@ -54,6 +54,8 @@ type Entry = (OptionField | TextField) & {
   >;
   /** Reasons why some commands cannot use this option, for the error message. */
   readonly whyNot?: Readonly<Partial<Record<Command, string>>>;
+  /** Example arguments for commands that take the value without this option, for the error message. */
+  readonly instead?: Readonly<Partial<Record<Command, string>>>;
   /**
    * Commands such as `list` normally ignore benchmark options, so that scripts can pass the same options to every
    * command. If true, these commands reject this option instead.
@@ -117,6 +119,7 @@ const table = {
       default: 'redlock',
       help: 'locks to test, separated by commas, such as single,redlock@quorum=all or ./my-lock.js. The command "list strategies" shows all locks',
       commands: ['run', 'scorecard', 'calibrate', 'conform', 'worker'],
+      instead: { compare: './our-lock.mjs --against main', simulate: './our-lock.mjs' },
       byCommand: {
         scorecard: { defaultText: 'the most common locks' },
         worker: {

@@ -142,6 +142,7 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
     ],
     [['compare', '--baseline', 'single', '--candidate', '../../../strategies/none.js'], 'cannot be loaded'],
     [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'needs a repository'],
+    [['compare', '--strategy', './a.js'], 'after the command. Example: npx lockbench compare ./our-lock.mjs'],
     [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],
   ])('%o', async (args, words) => {
     const { code, err } = await bench([...args]).ended;
