@@ -189,9 +189,12 @@ function lockFileAnswer(result: ContestantResult): string[] {
 
 function answerOf(result: ContestantResult): string[] {
   if (isLockFile(result)) return lockFileAnswer(result);
-  const failed = result.cases.filter(({ verdict }) => verdict === 'fail').map((one) => one.case);
-  if (failed.length === 0) return [];
-  return [`${contestantName(result)} failed ${failed.length} ${plural(failed.length, 'test')}: ${inWords(failed)}.`];
+  const failed = result.cases.filter(({ verdict }) => verdict === 'fail');
+  const [first] = failed;
+  if (first === undefined) return [];
+  const tests = `${failed.length} ${plural(failed.length, 'test')}: ${inWords(failed.map((one) => one.case))}`;
+  const where = failed.length === 1 ? 'this test' : 'the first one';
+  return [withFullStop(`${contestantName(result)} failed ${tests}. In ${where}, ${first.evidence}`)];
 }
 
 function cellOf(one: CaseResult | undefined): MatrixCell {
