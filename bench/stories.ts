@@ -37,7 +37,7 @@ async function play(lock: string): Promise<readonly Telling[]> {
   const random = seededRandom(0);
   const told: Telling[] = [];
   while (told.length < repeated)
-    told.push(await runner.tell(randomStory(runner.facts, faultsFor(runner.facts, null), random), false));
+    told.push(await runner.tell(randomStory(runner.facts, faultsFor(runner.facts, {}), random), false));
   await runner.close();
   return told;
 }

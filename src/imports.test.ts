@@ -24,6 +24,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/faults',
     'src/measure/metrics',
     'src/judge/own-lock',
+    'src/judge/stories/faults.ts',
   ],
   'src/measure/record': [],
   'src/measure/workloads': ['src/measure/record'],

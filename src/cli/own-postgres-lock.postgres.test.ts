@@ -59,6 +59,19 @@ export default (setup) => {
   expect(readFileSync(join(room, 'starts'), 'utf8').split(' ').length).toBeGreaterThan(6);
 });
 
+it('a search in real time says that it never saw the renewal of a long lease', { tags: ['slow'] }, async () => {
+  const { out, err } = await run(
+    'simulate',
+    './correct/renewal-gives-up-10s.mjs',
+    '--env',
+    'REDIS_URL',
+    '--real-time',
+    '--stories',
+    '2',
+  );
+  expect(out.replaceAll('\n', ' '), err).toContain('no mistake. The search never saw a renewal');
+});
+
 it('a late release is found on a server that lockbench does not know', { tags: ['slow'] }, async () => {
   const endsMs = new Map<string, number>();
   const server = createServer(({ method, url = '' }, response) => {
@@ -84,9 +97,11 @@ export default () => ({ acquire: async (key) => (await send('PUT', key)) && { ke
 
 describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
   eachCase(
-    [0, 2],
+    [0, 4],
     [
       ['outside-transaction.mjs', oneJob],
+      ['failed-unlock-stays-in-pool.mjs', `${oneJob},error@p1.3`],
+      ['failed-unlock-stays-in-pool-repaired.mjs', `${oneJob},error@p1.3`],
       ['row-never-expires.mjs', deadHolder],
       ['advisory-on-pool.mjs', 'ttl=1000,p1@0+800,p1@300+200'],
       ['unlock-on-pool.mjs', 'ttl=1000,p1@0+200:lock2,p1@80+800,p2@rival,slow-answer@p1.1+300'],

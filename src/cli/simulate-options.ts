@@ -1,5 +1,5 @@
 /** Validates the options of `lockbench simulate` and of the API function `simulate()`. */
-import { LockbenchError, severeTroubles, type Simulation } from '../contract/index.js';
+import { LockbenchError, type Simulation } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { catalogueFor } from '../plan/catalogue.js';
@@ -7,7 +7,7 @@ import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { parseStrategies } from '../plan/strategy-text.js';
-import { troublesOf } from '../judge/virtual-time/faults.js';
+import { kindsOf, troublesOf } from '../judge/virtual-time/faults.js';
 import { checkSimulation, simulate, type SimulationRequest } from '../judge/virtual-time/simulate.js';
 import { faultKinds } from '../judge/stories/faults.js';
 import { troublesOfNumber } from '../judge/stories/lock-test.js';
@@ -41,22 +41,22 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
   const told = text === null || /^\d+$/.test(text) ? null : parseStory(text, Object.keys(faultKinds));
   const raw: RawOptions = { ...ownLockOptions(options), strategy: lock, client, nodes, topology, replicas };
   const strategy = resolvePlan(raw, await catalogueFor(raw), 0).strategies[0]!;
-  const faults = troublesOf([fault].flat().map(String));
+  const kinds = kindsOf([fault].flat().map(String));
+  const faults = troublesOf(kinds);
   const asked = faults.length === 0 ? null : faults;
-  const wanted = [...faults, ...(told?.faults.map(({ kind }) => faultKinds[kind]!.trouble) ?? [])];
+  const wanted = [...kinds, ...(told?.faults.map(({ kind }) => kind) ?? [])];
   const isRealTime =
     parsedOption(options, 'real-time') === true || (strategy.env !== undefined && strategy.backend !== 'redis');
   const onlyVirtual = [
     ...(strategy.env === undefined ? [`the lock ${strategy.label}`] : []),
     ...['for', 'pairs', 'seed'].flatMap((name) => (options[name] === undefined ? [] : `--${name}`)),
-    ...wanted.filter((trouble) => severeTroubles.some((severe) => severe === trouble)),
   ];
-  if (!isRealTime) checkSimulation(strategy, wanted);
+  if (!isRealTime) checkSimulation(strategy, troublesOf(wanted));
   else if (onlyVirtual.length > 0)
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `stories in real time do not support ${onlyVirtual.join(' and ')}`,
-      'For faults of real servers, use --strategy with --fault.',
+      'They play your own lock, with each fault at the first step of each kind. --stories plays more.',
     );
   const troubles = text === null || told !== null ? asked : troublesOfNumber(Number(text), asked);
   return {
@@ -64,6 +64,7 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
     ...(isRealTime ? { isRealTime } : {}),
     seed,
     asked,
+    ...(asked === null ? {} : { kinds }),
     ...(troubles === null ? {} : { troubles }),
     ...(told === null ? {} : { story: told }),
     ...(stories === null || text !== null ? {} : { stories }),

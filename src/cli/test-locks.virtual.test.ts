@@ -20,6 +20,26 @@ describe('the test locks', { timeout: 180_000 }, () => {
     expect(story?.mistake, text).toBe(rule);
   });
 
+  eachCase(
+    0,
+    [
+      ['broken/pexpire-renewal', 'ttl=1000,p1@0+3000,p2@rival,pause-holder@p1.2+1250', 'false-extension'],
+      ['correct/pexpire-renewal-repaired', 'ttl=1000,p1@0+3000,p2@rival,pause-holder@p1.2+1250', undefined],
+      ['broken/release-retries-for-ever', 'ttl=1000,p1@0+1250', 'never-returns'],
+      ['correct/release-retries-for-ever-repaired', 'ttl=1000,p1@0+1250', undefined],
+      ['broken/redlock-using', 'ttl=1000,p2@0+1500,p1@100+2500', 'renewal-missing-after-wait'],
+      ['correct/renewing-late-answer', 'ttl=1000,p1@0+3000,p1@rival,late-answer@p1.1+1250', undefined],
+      ['correct/crlf-shebang', 'ttl=1000,p1@0+400,p2@100+400', undefined],
+      ['correct/many-connections', 'ttl=1000,p1@0+400,p2@0+400,p3@0+400,p4@0+400', undefined],
+    ] as const,
+    '%s in the story %s has the mistake %s',
+    async (name, story, mistake) => {
+      const { path, options } = [...broken, ...lockFiles('correct')].find((lock) => lock.name === name)!;
+      const found = await firstMistake(path, { ...options, story });
+      expect(found.name, found.text).toBe(mistake);
+    },
+  );
+
   it('an accepted mistake keeps its name if both holders share a process', { tags: ['slow'] }, async () => {
     const { path } = broken.find(({ name }) => name === 'broken/fails-open')!;
     const story = 'ttl=1000,seed=879250,p3@0+469,p3@0+351,errors-for-good@p3.2+35000';

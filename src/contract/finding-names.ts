@@ -41,6 +41,7 @@ export const mistakeRules = {
   'never-released': 'renewal-goes-on',
   'extended-by-others': 'renewal-goes-on',
   'never-granted': 'never-granted',
+  'never-returns': 'never-returns',
   'locked-out': 'locked-out',
   'unlock-on-other-connection': 'locked-out',
   'needs-all-servers': 'locked-out',

@@ -22,6 +22,8 @@ export interface LockFinding {
   readonly command?: string;
   /** The line of the user's code that sent `command`, such as "lock.mjs:14". Missing if unknown. */
   readonly place?: string;
+  /** True if `command` has changed the valid lock of another client. Missing otherwise. */
+  readonly isForeignWrite?: true;
   /** Path of the source file that `place` names, relative to the working directory. */
   readonly file?: string;
   /** Details of the resource leak. Only set if `name` is `leak`. */
@@ -69,6 +71,8 @@ export interface Coverage {
   readonly leftOut: readonly string[];
   /** Number of inconclusive test runs: they took too long, or their result could not be reproduced. */
   readonly undecided: number;
+  /** True if no job was long enough to see a renewal, because the lease is too long for real time. */
+  readonly isRenewalUnseen?: true;
 }
 
 export interface LockTest {

@@ -75,6 +75,7 @@ export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'serve
  * - crashes: an error that nobody handles ended a process, for example because a connection broke
  * - stuck: a client never returned from a call of the lock, after a connection broke
  * - never-granted: a client waited for ever, although the lock was free and no connection broke
+ * - never-returns: a call went on for ever after its job, although the server answered
  * - locked-out: all later calls of a process were refused, although the lock was free
  * - blocks-itself: failed attempts left their keys on so many servers that nobody got the lock until they expired
  * - wrong-unit: the lock uses the TTL as seconds
@@ -90,6 +91,7 @@ export type StoryMistake =
   | 'renewal-too-rare'
   | 'renewal-goes-on'
   | 'never-granted'
+  | 'never-returns'
   | 'locked-out'
   | 'crashes'
   | 'stuck'

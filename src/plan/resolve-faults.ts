@@ -9,9 +9,11 @@ import {
   type Plan,
   type StrategyPlan,
 } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
 import { persistenceOf } from '../faults/shared/fault-needs.js';
 import { targetOf } from '../faults/shared/targets.js';
+import { faultKinds } from '../judge/stories/faults.js';
 import { parseField } from './read-options.js';
 import type { Problems } from './problems.js';
 
@@ -28,6 +30,11 @@ export function resolveFaults(texts: readonly string[], known: readonly Fault[],
     const parsed = parseFault(text);
     if ('expected' in parsed) {
       problems.add('--fault', text, parsed.expected);
+      return [];
+    }
+    if (Object.hasOwn(faultKinds, parsed.name) && !known.some(({ name }) => name === parsed.name)) {
+      const command = commandLine(`simulate LOCK --fault ${parsed.name}`);
+      problems.refuse('--fault', text, `only the search for mistakes has this fault. Use ${command}`);
       return [];
     }
     const fault = problems.find('--fault', parsed.name, 'fault', known);

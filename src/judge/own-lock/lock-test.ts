@@ -12,7 +12,7 @@ import {
   type StrategyPlan,
 } from '../../contract/index.js';
 import { lockWords } from '../virtual-time/refusal.js';
-import { simulate, type SimulationRequest } from '../virtual-time/simulate.js';
+import { simulate, strictRulesOf, type SimulationRequest } from '../virtual-time/simulate.js';
 import { lockTestOf } from '../stories/lock-test.js';
 import { Search, type SearchResult } from '../stories/search.js';
 import { lookAtLock } from './first-look.js';
@@ -85,19 +85,22 @@ async function openStoredLocks({ strategy, endpoints }: RealSetup): Promise<Stor
   return strategy.backend === 'postgres' ? (await import('../real-time/lock-rows.js')).lockRows(endpoints[0]!) : {};
 }
 
-type RealOptions = Partial<Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'asked' | 'onProgress'>>;
+type RealOptions = Partial<
+  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress'>
+>;
 
 export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
 
 export async function testInRealTime(
   request: RealSetup,
-  { stories, story, troubles, asked = null, onProgress }: RealOptions,
+  options: RealOptions,
 ): Promise<{ readonly test: LockTest; readonly result: SearchResult }> {
   const { strategy } = request;
+  const { stories, story, troubles, kinds, asked = null, onProgress } = options;
   const { servers } = await lookAtLock(strategy);
   const others = servers.map(({ address }) => address);
   const stored = await openStoredLocks(request);
-  const runner = new RealRunner(request, stored, servers);
+  const runner = new RealRunner(request, stored, servers, strictRulesOf(options));
   try {
     await runner.prepare().catch((error: unknown) => {
       throw withAdvice(error, strategy, others);
@@ -106,6 +109,7 @@ export async function testInRealTime(
       stories: stories ?? mostRealStories,
       isBrief: stories === undefined,
       ...(troubles === undefined ? {} : { troubles }),
+      ...(kinds === undefined ? {} : { kinds }),
       isOnlyFaults: asked !== null,
       isOver: () => false,
       onProgress: (played) => onProgress?.(played, Infinity),

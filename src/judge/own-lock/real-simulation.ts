@@ -10,6 +10,6 @@ export function simulateInRealTime(
   const { strategy, signal } = request;
   return withOwnServers(strategy, servers, async (setup, version) => {
     const { test, result } = await testInRealTime({ ...setup, signal }, request);
-    return simulationOf(strategy, test, result, { [strategy.backend]: version });
+    return simulationOf(request, test, result, { [strategy.backend]: version });
   });
 }

@@ -7,6 +7,7 @@ import { Director, processesOf } from '../stories/director.js';
 import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
 import { faultKinds } from '../stories/faults.js';
 import type { History, LockFacts } from '../stories/history.js';
+import type { StrictRules } from '../stories/judge.js';
 import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
 import type { Runner } from '../stories/search.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
@@ -66,6 +67,7 @@ export class RealRunner implements Runner {
     private readonly setup: RealSetup,
     private readonly stored: StoredLocks,
     private readonly others: readonly OtherServer[],
+    private readonly strict: StrictRules,
   ) {
     const { strategy, endpoints, signal } = setup;
     // Proxies do not work with Sentinel or Cluster, whose clients bypass them. They also cannot read TLS traffic.
@@ -124,9 +126,10 @@ export class RealRunner implements Runner {
     const { leaseMs, isProgram = false } = this.facts;
     const reachesServers = this.#hasRelays && this.usedServers?.length !== 0;
     const isPossible = ({ kind }: StoryPlan['faults'][number]): boolean =>
+      !['servers', 'replicas'].includes(faultKinds[kind]!.needs ?? '') &&
       (reachesServers || faultKinds[kind]!.needsOnlyProcess === true) &&
       !(isProgram && kind.endsWith('-clock')) &&
-      (leaseMs <= longestRealLeaseMs || !/^(pause|late-|outage$)/.test(kind));
+      (leaseMs <= longestRealLeaseMs || !/^(pause|late-|outage$|cut$)/.test(kind));
     const longestMs = leaseMs > longestRealLeaseMs ? longestRealLeaseMs : 60_000;
     return faults.every(isPossible) && clients.every(({ atMs, jobMs }) => atMs + jobMs < longestMs);
   }
@@ -141,7 +144,7 @@ export class RealRunner implements Runner {
         const [at, story] = next;
         const history = await this.#play(this.#fitted(story), this.facts, 'shared');
         this.#histories.set(story, history);
-        outcomes[at] = outcomeOf(story, history, {}, 0);
+        outcomes[at] = outcomeOf(story, history, this.strict, 0);
       }
     };
     await Promise.all(Array.from({ length: storiesAtOnce }, work));
@@ -152,7 +155,7 @@ export class RealRunner implements Runner {
     const history =
       (isProof ? undefined : this.#histories.get(story)) ??
       (await this.#play(this.#fitted(story), this.facts, isProof ? 'new' : 'own'));
-    return tellingOf(story, history, {}, null);
+    return tellingOf(story, history, this.strict, null);
   }
 
   async close(): Promise<void> {

@@ -9,7 +9,7 @@ import {
   type StoryMistake,
   type StrategyPlan,
 } from '../../contract/index.js';
-import { decidesSafety, troublesOf } from '../virtual-time/faults.js';
+import { decidesSafety, kindsOf, troublesOf } from '../virtual-time/faults.js';
 import { checkSimulation, simulate } from '../virtual-time/simulate.js';
 
 const stories = 110;
@@ -28,7 +28,7 @@ export function isSimulated(strategy: StrategyPlan, fault: string): boolean {
   // Only locks that use a Node.js Redis client can be simulated.
   if (!decidesSafety(fault) || strategy.client === null) return false;
   try {
-    checkSimulation(strategy, troublesOf([fault]));
+    checkSimulation(strategy, troublesOf(kindsOf([fault])));
     return true;
   } catch (error) {
     if (error instanceof LockbenchError) return false;
@@ -43,7 +43,7 @@ export async function simulateCell(
   signal: AbortSignal,
 ): Promise<SimulatedCell | null> {
   if (!isSimulated(strategy, fault)) return null;
-  const troubles = troublesOf([fault]);
+  const troubles = troublesOf(kindsOf([fault]));
   try {
     const { simulation } = await simulate({ strategy, troubles, asked: troubles, signal, stories, isUnread: true });
     if (simulation.whyNoEffect !== undefined)

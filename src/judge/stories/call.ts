@@ -25,7 +25,7 @@ export type CallEvent = { readonly atMs: number } & (
     }
   | { readonly kind: 'extending'; readonly job: number }
   | { readonly kind: 'extended'; readonly job: number; readonly reportedMs: number }
-  | { readonly kind: 'left'; readonly job: number; readonly hasFailed: boolean }
+  | { readonly kind: 'left'; readonly job: number; readonly hasFailed: boolean; readonly isAborted: boolean }
   | { readonly kind: 'returned'; readonly error: LockError | null }
 );
 
@@ -94,6 +94,7 @@ export async function runCall(
     const job = jobs++;
     const lost = lossOf(given);
     let reportedMs = reportedEndMs(held);
+    let isAborted = false;
     report({
       kind: 'entered',
       atMs: nowMs(),
@@ -104,7 +105,8 @@ export async function runCall(
     });
     for (let leftMs = jobMs; leftMs > 0;) {
       const ms = Math.min(leftMs, extend === undefined ? longestTimerMs : extendAfterMs!);
-      leftMs = (await Promise.race([delay(ms), lost])) === 'lost' ? 0 : leftMs - ms;
+      isAborted = (await Promise.race([delay(ms), lost])) === 'lost';
+      leftMs = isAborted ? 0 : leftMs - ms;
       if (leftMs === 0 || extend === undefined) continue;
       report({ kind: 'extending', atMs: nowMs(), job });
       if (!(await extend.call(lock, held, ttlMs))) return;
@@ -113,7 +115,7 @@ export async function runCall(
       reportedMs = reportedEndMs(held);
       report({ kind: 'extended', atMs: nowMs(), job, reportedMs: isNew ? reportedMs : Infinity });
     }
-    report({ kind: 'left', atMs: nowMs(), job, hasFailed: fails });
+    report({ kind: 'left', atMs: nowMs(), job, hasFailed: fails, isAborted });
     if (fails) throw new JobFailure();
   };
   let error: LockError | null = null;

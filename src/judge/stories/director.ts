@@ -359,6 +359,7 @@ export class Director implements StageListener {
         enteredMs: atMs,
         leftMs: Infinity,
         hasFailed: false,
+        isAborted: false,
         fence: event.fence,
         doubtful: event.doubtful,
         reportedMs: event.reportedMs,
@@ -373,6 +374,7 @@ export class Director implements StageListener {
       job.leftMs = event.kind === 'extended' ? Infinity : atMs;
       if (event.kind === 'left') {
         job.hasFailed = event.hasFailed;
+        job.isAborted = event.isAborted;
         if (job === this.history.jobs[0]) this.onFirstJob('left');
         this.#working.delete(job);
       }

@@ -20,12 +20,16 @@ export interface PlayedPlot extends Plot {
 
 /**
  * Returns the names of the faults that apply to a lock.
- * @param troubles The fault categories to include. Null selects all faults that every lock should survive.
+ * Without `troubles`, these are the faults that every lock should survive.
  */
-export function faultsFor(facts: LockFacts, troubles: readonly Trouble[] | null): readonly string[] {
-  return Object.entries(troubles === null ? usualFaults : { ...usualFaults, ...severeFaults })
+export function faultsFor(
+  facts: LockFacts,
+  { troubles, kinds }: { readonly troubles?: readonly Trouble[]; readonly kinds?: readonly string[] },
+): readonly string[] {
+  return Object.entries(troubles === undefined ? usualFaults : { ...usualFaults, ...severeFaults })
     .filter(([, kind]) => (troubles?.includes(kind.trouble) ?? true) && (kind.fits?.(facts) ?? true))
-    .map(([name]) => name);
+    .map(([name]) => name)
+    .filter((name) => kinds?.includes(name) ?? true);
 }
 
 /** Returns the faults that can be injected at `step`, which is a command or the start of a job. */

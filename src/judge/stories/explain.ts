@@ -128,6 +128,15 @@ function tokensIn(words: readonly string[]): readonly string[] {
     .filter((word) => word.length > 4 && !/^\d{1,9}$/.test(word) && !lockNames.some((name) => word.includes(name)));
 }
 
+/** Names a write with which another process has changed the valid lock of `victim`. */
+export function explainChange(history: History, victim: Job, state: KeyState): Explanation {
+  const request = state.request!;
+  if (history.faults.some(({ kind }) => kind.endsWith('-clock'))) return { name: 'client-clocks', request };
+  if (state.change !== 'extended') return removal(history, victim, state);
+  const isAttempt = request.signature === state.takenBy!.request!.signature;
+  return { name: isAttempt ? 'extended-by-others' : 'false-extension', request };
+}
+
 function removal(history: History, victim: Job, { change, request: given, atMs, endMs }: KeyState): Explanation {
   const request = given!;
   if (change === 'shortened' && request.process === victim.call.process)

@@ -29,6 +29,8 @@ export interface Prober {
 export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingSuffixes' | 'handOverMs'>> {
   readonly facts: LockFacts;
   readonly notes: readonly LockFinding[];
+  /** True if no job was long enough to see a renewal, because the lease is too long for real time. */
+  readonly isRenewalUnseen: boolean;
 }
 
 /** Delays in ms for listing the keys. `held` counts from the start of the first job, and `left` from its end. */
@@ -148,7 +150,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   const [holder, waiter] = (await prober.probe(probeStory(facts.ttlMs, {}, { atMs: probeJobMs / 2 }), facts)).history
     .jobs;
   const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
-  return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs };
+  return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped };
 }
 
 /** Returns whether a lock in an external program really extends its lease when asked. Many programs ignore `extend`. */
@@ -287,6 +289,7 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
   );
   const [job, second] = history.jobs;
   if (job === undefined) return null;
+  const lastsMs = job.leftMs - job.call.calledMs;
   // Skip the start of the job, because the last commands of the acquire can still arrive then.
   const fromMs = job.enteredMs + probeJobMs / 2;
   const extensions = history.keys.filter(
@@ -296,7 +299,7 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
   if (!prober.isVirtual || key == null) {
     const isKept = job.leftMs > job.enteredMs + 2 * leaseMs && (second === undefined || second.enteredMs >= job.leftMs);
     const expires = key == null || history.keys.every(({ endMs }) => endMs < Infinity);
-    return extensions.length > 0 || (isKept && expires) ? { everyMs: leaseMs, requests: [] } : null;
+    return extensions.length > 0 || (isKept && expires) ? { everyMs: leaseMs, requests: [], lastsMs } : null;
   }
   const isAttempt = (request: Request): boolean => {
     const words = request.commands.flat();
@@ -315,5 +318,5 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
   )
     return null;
   const everyMs = latest(attempts.map(({ atMs }, at) => atMs - (attempts[at - 1]?.atMs ?? job.enteredMs)));
-  return { everyMs, requests: [...new Set(attempts.map(({ signature }) => signature))] };
+  return { everyMs, requests: [...new Set(attempts.map(({ signature }) => signature))], lastsMs };
 }

@@ -51,6 +51,8 @@ export interface FaultKind {
   readonly at: readonly ('command' | 'job' | 'load' | 'start')[];
   /** Returns whether the fault applies to a lock. Default: it applies to all locks */
   fits?(facts: LockFacts): boolean;
+  /** The condition of `fits` in words, such as "a lock with Lua scripts". */
+  readonly requires?: string;
   /** Returns the duration of the fault in ms, or the offset for a wrong clock. Default: 0 */
   lasts?(key: KeyLife, facts: LockFacts): number;
   /** True for a permanent fault. It ends early once the affected process has stopped trying to get the lock. */
@@ -191,6 +193,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     trouble: 'restart',
     at: ['command'],
     fits: ({ usesScripts }) => usesScripts,
+    requires: 'a lock with Lua scripts',
     begin(hit) {
       hit.impair('server', hit.everyProcess);
       for (const server of hit.everyServer) hit.stage.forgetScripts(server);
@@ -271,6 +274,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     trouble: 'partition',
     at: ['start', ...both],
     fits: onSeveral,
+    requires: 'a lock on at least three independent servers (--nodes 3)',
     lasts: (_, { leaseMs }) => 2 * leaseMs,
     needs: 'all-processes',
     begin: (hit) => split(hit, minorityOf(hit.facts), majorityOf(hit.facts.servers)),
@@ -281,6 +285,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     trouble: 'partition',
     at: ['start', ...both],
     fits: ({ mayBeDown }) => mayBeDown > 0,
+    requires: 'a lock on at least three independent servers (--nodes 3)',
     lasts: (_, { leaseMs }) => 3 * leaseMs,
     needs: 'all-processes',
     begin: (hit) => hit.cut(hit.everyProcess, hit.everyServer.slice(0, hit.facts.mayBeDown), 'minority'),

@@ -14,6 +14,8 @@ export interface Finding {
   /** The request that caused the problem. */
   readonly request?: Request | undefined;
   readonly error?: LockError | null;
+  /** True if `request` has changed the lock of another client. Two jobs need not have overlapped. */
+  readonly isForeignWrite?: true;
 }
 
 export type Leases = ReadonlyMap<Job, Lease>;

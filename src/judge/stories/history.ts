@@ -16,8 +16,11 @@ export interface LockFacts {
   readonly keys: readonly (string | null)[];
   /** True if the lock is held exactly while its key exists. False for a lock that stores its expiry in the value. */
   readonly showsLease: boolean;
-  /** Describes automatic lease renewal: its interval and the commands it sends. Null if the lock does not renew. */
-  readonly renewal: { readonly everyMs: number; readonly requests: readonly string[] } | null;
+  /**
+   * Describes automatic lease renewal: its interval, the commands it sends, and for how long after its call it has kept
+   * a job running in a trial. Null if the lock does not renew.
+   */
+  readonly renewal: { readonly everyMs: number; readonly requests: readonly string[]; readonly lastsMs: number } | null;
   readonly canExtend: boolean;
   /** True if the lock has a `withLock` method that runs a callback, instead of `acquire` and `release`. */
   readonly runsJobs: boolean;
@@ -58,6 +61,8 @@ export interface Job {
   /** Time at which the job last stopped working. A job also stops during `extend`, and resumes only on success. */
   leftMs: number;
   hasFailed: boolean;
+  /** True if the job has stopped early, because the lock has aborted its signal. */
+  isAborted: boolean;
   readonly fence: bigint | null;
   /** The `acquire` result as text if it looks like a failure, such as `{ acquired: false }`. Otherwise null. */
   readonly doubtful: string | null;
@@ -107,6 +112,11 @@ export interface KeyState {
   readonly request: Request | null;
   /** Number of the process that wrote the value. Null if unknown. */
   readonly owner: number | null;
+  /**
+   * The write that had taken the key which this change replaces. Null if there was no key, or if it is not certain
+   * that the key belonged to the sender of that write alone.
+   */
+  readonly takenBy: KeyState | null;
 }
 
 /** A period in which a client process could not work normally, for example because it was paused or disconnected. */

@@ -5,10 +5,11 @@
 import type { LockFindingName } from '../../contract/index.js';
 import { explainOverlap } from './explain.js';
 import type { Finding, Leases } from './finding.js';
-import { statesOn, type History, type Job } from './history.js';
+import { foreignWrites } from './foreign-writes.js';
+import { impairmentsOf, knowsWriters, requestsOf, statesOn, type History, type Job } from './history.js';
 import { isValidAt, leaseOf, overlapOf } from './lease.js';
-import { blockedForEver, notesOf } from './progress.js';
-import { lostRenewal } from './renewal.js';
+import { blockedForEver, endlessCalls, notesOf } from './progress.js';
+import { abortedWithoutFault, lostRenewal } from './renewal.js';
 
 /** Optional checks that most or all locks fail. They run only if the user asks for them. */
 export interface StrictRules {
@@ -36,12 +37,16 @@ export function judge(history: History, strict: StrictRules = {}): Verdict {
   const untouched =
     agedMs === Infinity ? history : { ...history, jobs: history.jobs.filter((job) => job.enteredMs < agedMs) };
   const mistakes: readonly Finding[] = [
+    ...foreignWrites(untouched, leases),
     ...overlaps(untouched, leases),
-    ...untouched.jobs.flatMap((job) => lostRenewal(untouched, job, leases) ?? []),
+    ...untouched.jobs.flatMap(
+      (job) => lostRenewal(untouched, job, leases) ?? abortedWithoutFault(untouched, job) ?? [],
+    ),
     ...fallingTokens(untouched, leases),
     ...unboundedLeases(history),
     ...rowsInSeconds(history),
     ...blockedForEver(history),
+    ...endlessCalls(history),
     ...(strict.lateGrants === true ? lateGrants(history, leases) : []),
     ...late.flatMap(([job]) => (job.fence === null ? about('late-write', job.leftMs, job) : [])),
   ];
@@ -125,10 +130,24 @@ function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Finding[] {
 
 function lateGrants(history: History, leases: Leases): readonly Finding[] {
   return history.jobs.flatMap((job) => {
+    if (!knowsWriters(history, job.call.lock))
+      return wasPausedPastLease(history, job) ? about('granted-late', job.enteredMs, job) : [];
     const takes = leases.get(job)!.takes.filter((take) => take !== null);
     const isLate = takes.length > 0 && takes.every(({ endMs }) => endMs < job.enteredMs);
     return isLate && !isHandedOver(history, job) ? about('granted-late', job.enteredMs, job) : [];
   });
+}
+
+/** Returns whether a job began after a pause that had outlasted the lease, without asking the server again. */
+function wasPausedPastLease(history: History, { call, enteredMs }: Job): boolean {
+  const { facts, jobs } = history;
+  const sentMs = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1)?.executedMs ?? Infinity;
+  const isPaused = impairmentsOf(history, call.process, sentMs, enteredMs).some(({ kind }) => kind === 'pause');
+  // The holder before may have handed the lock over during the pause, with a new lease.
+  const mayBeHandedOver = jobs.some(
+    (one) => one.enteredMs < sentMs && one.call.returnedMs > sentMs && one.call !== call,
+  );
+  return facts.endsWithConnection !== true && isPaused && !mayBeHandedOver && enteredMs > sentMs + facts.leaseMs;
 }
 
 /**

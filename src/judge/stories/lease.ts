@@ -38,6 +38,13 @@ export function leaseOf(history: History, job: Job): Lease {
   const { enteredMs, leftMs, call } = job;
   const states = knowsWriters(history, call.lock) ? statesOn(history, call.lock) : [];
   const writes = states.map((one) => ownWrites(one, job));
+  // If a delayed call shares its process with another one, either may have made the later writes.
+  const isAmbiguous =
+    impairmentsOf(history, call.process, call.calledMs, enteredMs).length > 0 &&
+    history.calls.some(
+      (one) =>
+        one !== call && one.process === call.process && one.calledMs < enteredMs && one.returnedMs > call.calledMs,
+    );
   const lastWrites = writes.map((one) => one.at(-1) ?? null);
   // Ignore keys that the process deleted again, because they belong to failed acquire attempts.
   const kept = lastWrites.map((write, server) =>
@@ -47,7 +54,8 @@ export function leaseOf(history: History, job: Job): Lease {
   const renewals = takes.map((take, server) => (take === null ? [] : keptStates(states[server]!, take, job)));
   const endOf = (startMs: number, reportedMs: number): number =>
     reportedMs === Infinity ? startMs + promisedShare * ttlMs : Math.min(startMs + ttlMs, reportedMs) - 3;
-  const renewedEnds = renewals.map((own) => {
+  const renewedEnds = renewals.map((own, server) => {
+    if (isAmbiguous && writes[server]!.length > 1) return -Infinity;
     const last = own.findLast(
       ({ change, atMs, request }) => change === 'extended' && atMs > enteredMs && request?.process === call.process,
     );

@@ -69,6 +69,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     facts.serverName === undefined;
   const coverage = {
     ...result.coverage,
+    ...(learned.isRenewalUnseen ? { isRenewalUnseen: true as const } : {}),
     leftOut: [...result.coverage.leftOut, ...(isOnOneServer ? ['sentinel', 'redis-cluster'] : [])],
   };
   const told = result.findings.map(({ story, ...finding }): LockFinding => ({

@@ -4,7 +4,7 @@ import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
 import { faultKinds, type KeyLife } from './faults.js';
 import type { Finding } from './finding.js';
-import { freeMsOf, majorityOf, statesOn, type History } from './history.js';
+import { freeMsOf, majorityOf, statesOn, type History, type Job } from './history.js';
 import { judge, type StrictRules, type Verdict } from './judge.js';
 import { storyText, type StoryPlan } from './story.js';
 import { drawingOf, eventsOf, placeText, requestText } from './tell.js';
@@ -32,7 +32,10 @@ export interface Outcome {
 
 /** Returns whether this kind of bug takes a long wait to detect. Tests skip the wait once the bug is known. */
 export function needsLongWait(name: LockFindingName): boolean {
-  return isMistakeName(name) && /^(locked-out|never-expires|lost-script|renewal-goes-on)$/.test(mistakeRules[name]);
+  return (
+    isMistakeName(name) &&
+    /^(locked-out|never-returns|never-expires|lost-script|renewal-goes-on)$/.test(mistakeRules[name])
+  );
 }
 
 export function outcomeOf(story: StoryPlan, history: History, strict: StrictRules, work: number): Outcome {
@@ -45,9 +48,16 @@ export function outcomeOf(story: StoryPlan, history: History, strict: StrictRule
     steps: stepsOf(history),
     refusedWrites: refusals.length,
     hasAllFaults: history.faults.length === story.faults.length,
-    isUndecided: findings.length === 0 && (history.isCutShort || (!history.isVirtual && history.waiters.length > 0)),
+    isUndecided: findings.length === 0 && hasNoResult(history),
     work,
   };
+}
+
+/** Returns whether a run has ended too early to tell that the lock goes on working. */
+function hasNoResult({ isCutShort, isVirtual, waiters, jobs, deaths }: History): boolean {
+  const isOpen = ({ call }: Job): boolean =>
+    call.returnedMs === Infinity && !deaths.some(({ process }) => process === call.process);
+  return isCutShort || (!isVirtual && (waiters.length > 0 || jobs.some(isOpen)));
 }
 
 function stepsOf(history: History): readonly OpenStep[] {
@@ -89,6 +99,7 @@ export interface Telling {
   readonly findings: readonly LockFinding[];
   /** The events of the run. If a fencing token blocked a write, the events end there. */
   readonly story: Story;
+  readonly isUndecided: boolean;
 }
 
 export function troubleOf({ faults, clients }: StoryPlan, leaseMs: number): Trouble {
@@ -121,6 +132,7 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
   const findings = [...new Map(verdict.findings.toReversed().map((finding) => [finding.name, finding])).values()];
   return {
     story: storyOf(null),
+    isUndecided: findings.length === 0 && hasNoResult(history),
     findings: findings.map((finding) => {
       const { name, ms, request, error } = finding;
       const place = request?.sender.place ?? error?.place ?? null;
@@ -132,6 +144,7 @@ export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules
         ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
         ...(error == null ? {} : { error: error.text }),
         ...(history.facts.serverName === undefined ? {} : { server: history.facts.serverName }),
+        ...(finding.isForeignWrite === true ? { isForeignWrite: true } : {}),
         ...circumstancesOf(finding, history),
         story: storyOf(finding),
       };

@@ -15,7 +15,7 @@ import {
   type Waiter,
 } from './history.js';
 import { isValidAt } from './lease.js';
-import { connectionEndOf, misplacedUnlock } from './sessions.js';
+import { connectionEndOf, keptBySession, misplacedUnlock } from './sessions.js';
 
 /**
  * Returns the idle timeout in ms. The test ends when clients have waited this long for an unused lock. In simulated
@@ -59,6 +59,24 @@ export function blockedForEver(history: History): readonly Finding[] {
   return history.waiters.flatMap((waiter) => {
     const found = whyWaiting(history, waiter, idleMs);
     return found === null || found.name === 'stuck' || found.name === 'never-reconnects' ? [] : found;
+  });
+}
+
+/** Detects a call that never returns after its job, although the server answers and every fault has ended. */
+export function endlessCalls(history: History): readonly Finding[] {
+  const { jobs, deaths, endMs, isVirtual } = history;
+  const ms = endMs - busyUntilMs(history, endMs);
+  // In real time, the wait is too short to tell an endless call from one with many retries.
+  if (!isVirtual || ms < 0.9 * patienceOf(history)) return [];
+  return jobs.flatMap(({ call: { process, client, returnedMs } }): Finding[] => {
+    if (returnedMs < Infinity || deaths.some((one) => one.process === process)) return [];
+    if (isImpaired(history, process, endMs)) return [];
+    const hasWaiter = history.waiters.some(({ call }) => call.process === process);
+    const request = requestsOf(history, process, endMs - ms / 2, endMs).findLast((one) => one.executedMs < Infinity);
+    if (request !== undefined && !hasWaiter)
+      return [{ name: 'never-returns', atMs: endMs, clients: [client], ms, request }];
+    if (ms < 5 * patienceOf(history)) return [];
+    return hasLostConnection(history, process) ? [] : [{ name: 'never-returns', atMs: endMs, clients: [client], ms }];
   });
 }
 
@@ -127,6 +145,8 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
     return found(call.returnedMs === Infinity ? 'stuck' : 'never-reconnects');
   const unlock = facts.endsWithConnection === true ? misplacedUnlock(history) : undefined;
   if (unlock !== undefined) return { ...found('unlock-on-other-connection'), request: unlock };
+  const kept = facts.endsWithConnection === true ? keptBySession(history, endMs - ms / 2) : undefined;
+  if (kept !== undefined) return { ...found('locked-out'), request: kept };
   const aging = history.agings.findLast(({ atMs }) => atMs > endMs - idleMs);
   if (aging?.row?.isOld === true && facts.endsWithConnection !== true && !hasLostConnection(history, call.process)) {
     const answered = requestsOf(history, call.process, aging.atMs, endMs).filter((one) => one.executedMs < Infinity);

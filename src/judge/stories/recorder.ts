@@ -36,13 +36,25 @@ export function codeOf({ signature }: Request): string {
   return signature.replace(/[\da-f]{40}/g, (hash) => scripts.get(hash) ?? '');
 }
 
+/** Returns the arguments of a request that are stored in `value` and long enough to identify an owner. */
+function tokensOf({ commands }: Request, value: string): readonly string[] {
+  return commands.flatMap((words) => words.slice(1).filter((word) => word.length >= 4 && value.includes(word)));
+}
+
+interface LastSeen {
+  state: KeyState | null;
+  value: string | null;
+  /** The write that has taken the key, and its tokens. Null if the owner of the key is not certain. */
+  take: { readonly state: KeyState; readonly tokens: readonly string[] } | null;
+}
+
 export class KeyRecorder {
   /** The last state and value of each lock on each server. */
-  readonly #last: { state: KeyState | null; value: string | null }[][];
+  readonly #last: LastSeen[][];
 
   constructor(private readonly history: History) {
     const { keys, servers } = history.facts;
-    this.#last = keys.map(() => Array.from({ length: servers }, () => ({ state: null, value: null })));
+    this.#last = keys.map(() => Array.from({ length: servers }, () => ({ state: null, value: null, take: null })));
   }
 
   /** Returns the time at which the lock's key has expired on a majority of the servers. */
@@ -90,8 +102,19 @@ export class KeyRecorder {
               ? 'extended'
               : 'shortened';
     const owner = change === 'taken' || change === 'overwritten' ? (request?.process ?? null) : before!.owner;
+    // A new value that keeps the owner's token, such as a hash with one more waiter, shows that others share the key.
+    const tokens = last.take?.tokens ?? [];
+    const isShared =
+      change === 'overwritten' && (tokens.length === 0 || tokens.some((token) => value!.includes(token)));
+    const takenBy = hasExisted && !isShared ? (last.take?.state ?? null) : null;
     last.value = value;
-    last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner };
+    last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner, takenBy };
+    if (change !== 'extended' && change !== 'shortened') {
+      const own = request === null || value === null ? [] : tokensOf(request, value);
+      // A hand-over writes the token of another client. On several servers, it can also create the key.
+      const isCertain = own.length > 0 ? !isShared : change === 'taken' && this.history.facts.servers === 1;
+      last.take = isCertain && request !== null ? { state: last.state, tokens: own } : null;
+    } else if (value !== oldValue && !tokens.some((token) => value!.includes(token))) last.take = null;
     this.history.writes.push(last.state);
     if (!this.history.facts.showsLease) return null;
     this.history.keys.push(last.state);

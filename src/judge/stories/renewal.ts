@@ -35,6 +35,18 @@ function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }:
   return endMs > enteredMs ? endMs + 2 : Infinity;
 }
 
+/**
+ * Detects a job that the lock has aborted, although nothing failed and the lock keeps other jobs running for longer.
+ * Such a job can never finish. If it ignores the signal, it works without a lock.
+ */
+export function abortedWithoutFault(history: History, { call, enteredMs, leftMs, isAborted }: Job): Finding | null {
+  const { facts, faults, impairments } = history;
+  if (!isAborted || facts.renewal === null || faults.length + impairments.length > 0) return null;
+  if (leftMs - call.calledMs > facts.renewal.lastsMs - facts.renewal.everyMs / 2) return null;
+  const hasWaited = enteredMs - call.calledMs > facts.renewal.everyMs / 2;
+  return { name: hasWaited ? 'renewal-missing-after-wait' : 'renewal-stops', atMs: leftMs, clients: [call.client] };
+}
+
 /** Detects a job that lost its lock because lease renewal stopped, came too late, or had no effect. */
 export function lostRenewal(history: History, job: Job, leases: Leases): Finding | null {
   const { facts, isVirtual } = history;

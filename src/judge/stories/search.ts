@@ -5,7 +5,14 @@
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
-import type { Coverage, LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
+import {
+  LockbenchError,
+  type Coverage,
+  type LockFinding,
+  type LockFindingName,
+  type Story,
+  type Trouble,
+} from '../../contract/index.js';
 import {
   faultsAt,
   faultsFor,
@@ -42,6 +49,8 @@ export interface Runner {
 export interface SearchOptions {
   /** The fault categories to inject. Default: the faults that every lock should tolerate */
   readonly troubles?: readonly Trouble[];
+  /** Limits the faults of these categories to the ones with the given names. Default: no limit */
+  readonly kinds?: readonly string[];
   /** True to report only problems that the selected faults cause. Default: false */
   readonly isOnlyFaults?: boolean;
   /** Number of test scenarios to run. By default, the search decides, within the `work` limit. */
@@ -137,7 +146,7 @@ export class Search {
       rivals: [],
       faults: [{ kind, process: 1, step: 1, forMs: 0 }],
     });
-    this.#kinds = faultsFor(facts, options.troubles ?? null).filter((kind) => runner.canPlay(probe(kind)));
+    this.#kinds = faultsFor(facts, options).filter((kind) => runner.canPlay(probe(kind)));
     this.#random = seededRandom(options.seed ?? 0, 'search');
   }
 
@@ -200,7 +209,14 @@ export class Search {
 
   /** Runs a single given scenario, without searching or shrinking. */
   async playOne(plan: StoryPlan): Promise<void> {
-    const { findings, story } = await this.runner.tell(plan, true);
+    if (!this.runner.canPlay({ ...plan, clients: [] }))
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        `--story: a fault of this story cannot be played with this lock in ${this.runner.time} time`,
+        'See "In real time" in docs/simulate.md.',
+      );
+    const { findings, story, isUndecided } = await this.runner.tell(plan, true);
+    this.#counts.undecided += Number(isUndecided);
     for (const finding of findings) this.#findings.set(finding.name, finding);
     this.#counts.plots += 1;
     this.#counts.refusedWrites += story.refusedWrites ?? 0;
@@ -213,7 +229,7 @@ export class Search {
     const { troubles } = this.options;
     const names = [
       ...(troubles === undefined ? plotsFor(facts).map(({ name }) => name) : []),
-      ...faultsFor(facts, troubles ?? null),
+      ...faultsFor(facts, this.options),
     ];
     const findings = [...this.#findings.values()];
     return {
@@ -232,7 +248,7 @@ export class Search {
         undecided: undecided + unproven,
       },
       crashesEarly: this.#crashesEarly || (troubles === undefined && crashes > 0.75 * this.#stories),
-      isConclusive: unproven < mostUnproven,
+      isConclusive: unproven < mostUnproven && undecided < this.#stories,
       refusedWrites,
       refusal: this.#refusal,
     };

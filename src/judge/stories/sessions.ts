@@ -1,10 +1,11 @@
 /** Analyses the recorded SQL of a lock to find out how it uses PostgreSQL sessions and transactions. */
 import type { LockFindingName } from '../../contract/index.js';
-import { hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
+import { hasError, hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
 
 const forSession = /\bpg_(try_)?advisory_lock\s*\(/i;
 const forTransaction = /\bpg_(try_)?advisory_xact_lock\s*\(|^\s*SELECT\b.*\bFOR (NO KEY )?UPDATE\b|^\s*LOCK\b/is;
 const unlock = /\bpg_advisory_unlock(_all)?\s*\(/i;
+const unlockAll = /\bpg_advisory_unlock_all\s*\(|\bDISCARD ALL\b/i;
 
 const does = (what: RegExp, { commands }: Request): boolean => commands.some(([sql]) => what.test(sql!));
 const isFalse = ({ answers }: Request): boolean => /^\+(f|false|0|no row)\r/.test(answers.at(-1) ?? '');
@@ -97,4 +98,25 @@ export function misplacedUnlock(history: History): Request | undefined {
           ),
       ),
   );
+}
+
+/**
+ * Finds a session that has kept its advisory lock after its call had returned, because the unlock or the job had
+ * failed. Returns the failed unlock, or else the request that took the lock.
+ * @param untilMs The time by which the call must have returned.
+ */
+export function keptBySession(history: History, untilMs: number): Request | undefined {
+  const { jobs, deaths, endMs } = history;
+  for (const job of jobs) {
+    const { process, returnedMs } = job.call;
+    const take = takesOf(history, job, forSession).at(-1);
+    if (take === undefined || returnedMs > untilMs || deaths.some((one) => one.process === process)) continue;
+    const later = laterOnConnection(history, take, endMs);
+    const count = (what: RegExp): number => later.filter((request) => succeeds(what, request)).length;
+    // A session can take its lock again, and then needs one more unlock.
+    if (count(unlock) > count(forSession) || count(unlockAll) > 0) continue;
+    const failed = later.find((request) => does(unlock, request) && hasError(request));
+    if (failed !== undefined || job.hasFailed) return failed ?? take;
+  }
+  return undefined;
 }

@@ -74,7 +74,7 @@ export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): 
 const mostClients = 20;
 
 /** Aliases for fault names, kept for compatibility with saved scenarios. */
-const otherNames = new Map<string | undefined, string>([
+export const earlierFaultNames = new Map<string | undefined, string>([
   ['die', 'crash-holder'],
   ['pause', 'pause-holder'],
   ['lost-answer', 'cut-replies'],
@@ -106,7 +106,7 @@ export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
       /^p([1-9])@(\d{1,11})\+(\d{1,11})((?::(?:lock[23]|fails|dies|extends-early|extends-late|once))*)$/.exec(part);
     const rival = /^p([1-9])@rival$/.exec(part);
     const fault = /^([a-z-]+)@p([1-9])\.(\d{1,9})(?:\+(\d{1,11}))?$/.exec(part);
-    const kind = otherNames.get(fault?.[1]) ?? fault?.[1] ?? '';
+    const kind = earlierFaultNames.get(fault?.[1]) ?? fault?.[1] ?? '';
     if (setting !== null) story[setting[1] === 'ttl' ? 'ttlMs' : 'seed'] = Number(setting[2]);
     else if (client !== null) story.clients.push(clientOf(client));
     else if (rival !== null) story.rivals.push(Number(rival[1]));

@@ -261,22 +261,25 @@ function jobEvents(history: History, job: Job, finding: Finding | null): readonl
       text: `extend tells ${client} that it still has the lock`,
       sameAs: `extend ${client}`,
     })),
+    job.isAborted && { kind: 'client', atMs: leftMs, text: `The lock aborts the signal of ${client}`, isKey },
     isLate && {
       kind: 'client',
       atMs: next.enteredMs + 1e-6,
       text: `${client} still works, although its lease has ended`,
     },
-    !hasDied && {
-      kind: job.hasFailed ? 'trouble' : 'client',
-      atMs: leftMs,
-      text: `${client} has finished its job${job.hasFailed ? ' with an error' : ''}`,
-    },
+    !hasDied &&
+      !job.isAborted && {
+        kind: job.hasFailed ? 'trouble' : 'client',
+        atMs: leftMs,
+        text: `${client} has finished its job${job.hasFailed ? ' with an error' : ''}`,
+      },
   ];
   return events.filter((one) => one !== false);
 }
 
-function conclusionOf({ name, clients: [first = 'Nobody', second], ms = 0 }: Finding): string {
+function conclusionOf({ name, clients: [first = 'Nobody', second], ms = 0, isForeignWrite }: Finding): string {
   const time = formatMs(ms);
+  if (isForeignWrite === true) return `${second} still works, and its lease was valid`;
   switch (isMistakeName(name) ? mistakeRules[name] : name) {
     case 'overlap':
       return `${first === second ? `Two jobs of ${first}` : `${first} and ${second}`} work at the same time`;
@@ -293,6 +296,8 @@ function conclusionOf({ name, clients: [first = 'Nobody', second], ms = 0 }: Fin
       return name === 'lease-grows'
         ? `The lock now expires only after ${time}`
         : 'Nobody has the lock, but it stays taken for ever';
+    case 'never-returns':
+      return `The call of ${first} has not returned for ${time}`;
     case 'wrong-unit':
       return `The lock expires only after ${time}`;
     case 'renewal-goes-on':

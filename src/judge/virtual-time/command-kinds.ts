@@ -17,6 +17,10 @@ const patterns = {
   beginsTransaction: /^MULTI$/i,
   /** Commands that change the state of the connection, such as its database. */
   changesConnection: /^(SELECT|CLIENT)$/i,
+  isAboutClient: /^CLIENT$/i,
+  /** Commands whose reply can contain the ID of a connection. */
+  showsClient: /^(HELLO|CLIENT)$/i,
+  managesFunctions: /^FUNCTION$/i,
   hasScriptText: /^EVAL(_RO)?$/i,
   hasScriptHash: /^EVALSHA(_RO)?$/i,
   managesScripts: /^SCRIPT$/i,
@@ -58,4 +62,9 @@ export function timeoutIn(words: readonly string[]): { readonly at: number; read
   if (!/^X/i.test(words[0]!)) return { at: /MPOP$/i.test(words[0]!) ? 1 : words.length - 1, unitMs: 1000 };
   const option = words.findIndex((word) => /^(BLOCK|STREAMS)$/i.test(word));
   return /^BLOCK$/i.test(words[option] ?? '') ? { at: option + 1, unitMs: 1 } : null;
+}
+
+/** Returns whether a command such as `EVAL` has a valid number of keys. */
+export function hasKeyCount(words: readonly string[]): boolean {
+  return /^\d+$/.test(words[2] ?? '') && Number(words[2]) <= words.length - 3;
 }

@@ -1,44 +1,53 @@
+/** Reads the values of `--fault` for the search. */
 import { LockbenchError, severeTroubles, type Trouble } from '../../contract/index.js';
+import { commandLine } from '../../base/command-line.js';
 import { nearest } from '../../base/plugins.js';
-import { faultKinds, severeFaults } from '../stories/faults.js';
+import { faultKinds, severeFaults, usualFaults } from '../stories/faults.js';
+import { earlierFaultNames } from '../stories/story.js';
 
-/** Faults that have the same name in the `--fault` option and in the simulator. */
-const sameName = ['restart', 'pause-holder', 'crash-holder', 'cut-replies'];
+const searched = Object.keys({ ...usualFaults, ...severeFaults });
 
-/** Maps other values of `--fault` to the most similar simulated fault. */
-const similar = {
-  'delayed-restart:all': 'all-restart-late',
-  'client-clock-step': 'slow-clock',
-  delay: 'late-answer',
-  'busy-script': 'error',
+/** Maps faults of benchmarks, and faults that plots use, to the most similar faults of the search. */
+const similar: Readonly<Record<string, readonly string[]>> = {
+  'delayed-restart:all': ['all-restart-late'],
+  'client-clock-step': ['fast-clock', 'slow-clock'],
+  delay: ['late-command', 'late-answer'],
+  'busy-script': ['error', 'errors-for-good'],
+  'slow-answer': ['late-answer'],
+  'bare-majority': ['partition'],
 };
 
-/** Maps each value of `--fault` to a category of simulated faults. */
-const troubleOfFault: Readonly<Record<string, Trouble>> = Object.fromEntries(
-  [...[...Object.keys(severeFaults), ...sameName].map((name) => [name, name] as const), ...Object.entries(similar)].map(
-    ([name, kind]) => [name, faultKinds[kind]!.trouble],
-  ),
-);
+/** Returns the faults of the search that a name stands for. JSON and CSV reports print the name of a category. */
+function kindsNamed(name: string): readonly string[] {
+  if (searched.includes(name)) return [name];
+  if (earlierFaultNames.has(name)) return [earlierFaultNames.get(name)!];
+  return Object.hasOwn(similar, name) ? similar[name]! : searched.filter((kind) => faultKinds[kind]!.trouble === name);
+}
 
 /** Returns true for simulated faults that test a lock's safety. Returns false for faults that test its availability. */
 export function decidesSafety(fault: string): boolean {
-  const { [fault]: trouble } = troubleOfFault;
+  const [trouble] = troublesOf(kindsNamed(fault));
   return trouble !== 'silent-server' && trouble !== 'cut-off' && severeTroubles.some((severe) => severe === trouble);
 }
 
-/** Converts values of `--fault` to categories of simulated faults. Throws if a fault cannot be simulated. */
-export function troublesOf(faults: readonly string[]): readonly Trouble[] {
-  const names = faults.flatMap((text) => text.split(',')).map((name) => name.trim());
-  return names.map((name) => {
-    const { [name]: trouble } = troubleOfFault;
-    if (trouble !== undefined) return trouble;
-    const known = Object.keys(troubleOfFault);
-    const near = nearest(name, known);
+/** Returns the categories of the given faults of the search. */
+export function troublesOf(kinds: readonly string[]): readonly Trouble[] {
+  return [...new Set(kinds.map((kind) => faultKinds[kind]!.trouble))];
+}
+
+/** Converts values of `--fault` to faults of the search. Throws if the search does not have one of them. */
+export function kindsOf(faults: readonly string[]): readonly string[] {
+  // Reports join names with commas and "and", and the manual puts them in backticks.
+  const names = faults.flatMap((text) => text.toLowerCase().split(/[\s,`]+/)).filter((one) => !/^(and)?$/.test(one));
+  return names.flatMap((name) => {
+    const kinds = kindsNamed(name);
+    if (kinds.length > 0) return kinds;
+    const near = nearest(name, searched);
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `the fault ${JSON.stringify(name)} cannot be played in virtual time`,
-      `${near.length > 0 ? `Did you mean ${near.join(' or ')}? ` : ''}Possible are ${known.join(', ')}. ` +
-        'For all other faults, test the lock in real time, with --strategy and --fault.',
+      `the search for mistakes has no fault ${JSON.stringify(name)}`,
+      `${near.length > 0 ? `Did you mean ${near.join(' or ')}? ` : ''}Possible are ${searched.join(', ')}. ` +
+        `Plots are played without --fault. For faults of real servers, see ${commandLine('list faults')}`,
     );
   });
 }

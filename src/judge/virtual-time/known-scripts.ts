@@ -3,7 +3,7 @@
  * real cache would be slow, because the server would have to compile the scripts again.
  */
 import { hashOf } from '../stories/recorder.js';
-import { kindOf } from './command-kinds.js';
+import { hasKeyCount, kindOf } from './command-kinds.js';
 
 /** A hash that matches no script. Sending it makes the real server reply NOSCRIPT. */
 const unknownHash = '0'.repeat(40);
@@ -12,7 +12,7 @@ export class KnownScripts {
   /** Hashes of the scripts that the real server has received, keyed by script source. */
   readonly #loaded = new Map<string, string>();
   /** The emulated script cache. Maps each hash to the source of its script. */
-  readonly #known = new Map<string, string>();
+  #known = new Map<string, string>();
 
   get loadedCount(): number {
     return this.#loaded.size;
@@ -21,6 +21,12 @@ export class KnownScripts {
   /** Empties the emulated script cache, as a server restart does. */
   forget(): void {
     this.#known.clear();
+  }
+
+  /** Returns a function that puts the emulated script cache back to its current state. */
+  save(): () => void {
+    const known = new Map(this.#known);
+    return () => void (this.#known = known);
   }
 
   /**
@@ -32,14 +38,14 @@ export class KnownScripts {
     const first = words[1];
     if (first === undefined) return words;
     if (kind.hasScriptHash) return this.#knows(first) ? words : words.with(1, unknownHash);
-    if (kind.hasScriptText) this.#learn(first);
+    if (kind.hasScriptText && hasKeyCount(words)) this.#learn(first);
     if (!kind.managesScripts) return words;
     if (/^LOAD$/i.test(first)) this.#learn(words[2] ?? '');
     if (/^EXISTS$/i.test(first)) return words.map((word, at) => (at < 2 || this.#knows(word) ? word : unknownHash));
     if (!/^FLUSH$/i.test(first)) return words;
     this.forget();
     // Do not flush the real script cache. Send a harmless command that also replies OK.
-    return ['SCRIPT', 'DEBUG', 'NO'];
+    return ['EVAL', "return redis.status_reply('OK')", '0'];
   }
 
   /**

@@ -41,6 +41,8 @@ export interface Interference {
 
 /** The error reply of Redis while another client runs a long script. */
 export const refusal = '-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n';
+/** Fields of `INFO` that clients read when they connect. */
+const greetingFields = /^((redis|valkey)_version|(redis|server)_mode|loading|role|maxmemory_policy|cluster_enabled):/;
 const dayMs = 86_400_000;
 const unknownSender: Sender = { client: null, place: null };
 const nothing = (): null => null;
@@ -339,8 +341,12 @@ export class Network implements SocketNetwork {
       case 'DISCARD':
         socket.isInTransaction = /^MULTI$/i.test(name);
         return words;
-      case 'INFO':
-        return ['ECHO', this.#info()];
+      case 'INFO': {
+        // Clients send INFO when they connect. A short reply is enough for that, and much faster to parse.
+        const isGreeting = words.length === 1 && !socket.hasAskedInfo && socket.connection.settings !== null;
+        socket.hasAskedInfo = true;
+        return ['ECHO', this.#info(isGreeting)];
+      }
       case 'QUIT':
         // The real connection must stay open for reuse. Send UNWATCH instead of QUIT, because it also replies OK.
         time.schedule(0, null, () => socket.hangUp());
@@ -361,10 +367,21 @@ export class Network implements SocketNetwork {
     return words;
   }
 
-  /** Builds a deterministic reply to `INFO`. Most fields of the real reply differ between runs. */
-  #info(): string {
-    const uptime = Math.max(0, Math.floor((this.time.nowMs - this.startedMs) / 1000));
-    return [...this.server.info, `uptime_in_seconds:${uptime}`, `connected_slaves:${this.replicas}`, ''].join('\r\n');
+  /** Builds the reply to `INFO`. The fields about time, restarts and replicas follow the simulation. */
+  #info(isGreeting: boolean): string {
+    const uptimeMs = Math.max(0, this.time.nowMs - this.startedMs);
+    const simulated = {
+      run_id: `${this.number}${Math.round(this.startedMs + dayMs)}`.padEnd(40, 'a'),
+      server_time_usec: Math.round(1000 * this.#clockMs()),
+      uptime_in_seconds: Math.floor(uptimeMs / 1000),
+      uptime_in_days: Math.floor(uptimeMs / dayMs),
+      connected_slaves: this.replicas,
+    };
+    const isKept = (line: string): boolean =>
+      isGreeting ? greetingFields.test(line) : !(line.split(':')[0]! in simulated);
+    return [...this.server.info.filter(isKept), ...Object.entries(simulated).map((field) => field.join(':')), ''].join(
+      '\r\n',
+    );
   }
 
   #deliverMessages(): void {

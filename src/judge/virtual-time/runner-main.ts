@@ -33,8 +33,6 @@ export interface RunnerSetup {
   readonly strict: StrictRules;
   /** Cached facts about the lock from an earlier child process. If null, this process detects them itself. */
   readonly known: Knowledge | null;
-  /** Maximum number of client connections to each server. Default: `usualConnections` */
-  readonly connections?: number;
 }
 
 export type RunnerRequest =
@@ -74,7 +72,7 @@ const mostGrowth = 150e6;
 let runner: StoryRunner | null = null;
 let firstBytes: number | null = null;
 
-async function open({ strategy, servers, strict, known, connections }: RunnerSetup): Promise<RunnerAnswer> {
+async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<RunnerAnswer> {
   const { file, env } = strategy;
   // Changes the working directory, because the user's code may read files, such as Lua scripts, by relative paths.
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
@@ -84,7 +82,7 @@ async function open({ strategy, servers, strict, known, connections }: RunnerSet
   runner = new StoryRunner({
     strategy,
     strict,
-    servers: await Promise.all(servers.map((server) => ServerLink.open(server, connections))),
+    servers: await Promise.all(servers.map((server) => ServerLink.open(server))),
     // Only a user's lock module has `env`. Every other lock is wrapped with `moduleOfDesign`.
     load: async () =>
       (file !== null && env !== undefined ? await loadLockModule(file, true) : null) ?? moduleOfDesign(strategy),

@@ -16,7 +16,7 @@ import { lockNames, type StoryPlan } from '../stories/story.js';
 import type { CostSetup } from './costs/cost-stage.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
-import { usualConnections, type ServerLink } from './server-link.js';
+import { mostConnections, type ServerLink } from './server-link.js';
 import { VirtualStage } from './virtual-stage.js';
 import { SimProcess, type TimedEvent } from './virtual-time.js';
 import { virtualUrls, World } from './world.js';
@@ -217,7 +217,7 @@ export class StoryRunner {
     // limit in its first calls gets an error instead.
     const isFull = (): boolean =>
       director.history.calls.length > leakingCalls &&
-      world.servers.some(({ sockets }) => sockets.size > usualConnections - 3);
+      world.servers.some(({ sockets }) => sockets.size > 0.9 * mostConnections);
     stage.listen(director);
     onProbe?.(director);
     director.begin();

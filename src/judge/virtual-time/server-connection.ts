@@ -12,6 +12,8 @@ interface Handle {
   setBlocking(isBlocking: boolean): void;
 }
 
+/** The unpatched method, because the simulation forbids it to the lock. */
+const connect = Reflect.get(Socket.prototype, 'connect') as (this: Socket, address: SocketConnectOpts) => Socket;
 const chunk = Buffer.allocUnsafe(65_536);
 
 export class ServerConnection {
@@ -29,8 +31,10 @@ export class ServerConnection {
   isTracking = false;
   /** The commands of the open transaction, starting with `MULTI`. Null if no transaction is open. */
   transaction: Commands | null = null;
-  /** The ID that the server returns for `CLIENT ID`. */
+  /** The ID of the connection on the real server. */
   readonly id: number;
+  /** The ID and the virtual times that the simulated client sees. They start again when the connection is reused. */
+  shown = { id: 0, openedMs: 0, usedMs: 0 };
   #inbox = '';
   /** Requests to send along with the next write. Their replies are discarded. */
   #deferred: string[] = [];
@@ -48,10 +52,20 @@ export class ServerConnection {
   static open(address: SocketConnectOpts): Promise<ServerConnection> {
     return new Promise((resolve, reject) => {
       // The socket is paused, so that Node.js does not consume the data that `readSync` must read.
-      const socket = new Socket().connect(address).pause();
+      const socket = connect.call(new Socket(), address).pause();
       socket.once('error', reject);
       socket.once('connect', () => resolve(new ServerConnection(socket.unref())));
     });
+  }
+
+  /** Connects to a Unix socket. This needs no turn of the event loop, because the system connects it at once. */
+  static openNow(folder: string, name: string): ServerConnection {
+    // The path is relative, because it is limited to about 100 characters.
+    const before = process.cwd();
+    process.chdir(folder);
+    const socket = connect.call(new Socket(), { path: name }).pause();
+    process.chdir(before);
+    return new ServerConnection(socket.on('error', () => {}).unref());
   }
 
   /** Queues a request to be sent with the next write, which saves a round trip. Its reply is discarded. */

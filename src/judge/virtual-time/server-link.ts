@@ -1,10 +1,11 @@
 /** Executes commands on a real Redis server, and makes key expiry follow the simulation's virtual time. */
 import { socketName } from '../../backends/redis/redis-process.js';
 import type { StoredKey } from '../stories/stage.js';
+import { withRealIds, withShownIds } from './client-list.js';
 import { kindOf } from './command-kinds.js';
 import { KnownScripts } from './known-scripts.js';
 import { notSimulated } from './refusal.js';
-import { hasReply, numberAt, request, withoutReplies, type Commands } from './resp.js';
+import { hasReply, numberAt, request, withoutPushes, withoutReplies, type Commands } from './resp.js';
 import { ServerConnection } from './server-connection.js';
 import { FarExpiries } from './server-time/far-expiries.js';
 import { preloadedClock } from './server-time/preloaded-clock.js';
@@ -18,14 +19,13 @@ for i, key in ipairs(found) do found[i] = redis.call('pttl', key) .. ' ' .. key 
 return found`;
 /** A TTL of more than one year is treated as no expiry. */
 const yearMs = 365 * 86_400_000;
-export const usualConnections = 24;
+/** Maximum number of client connections to one server. */
+export const mostConnections = 500;
 /**
  * Size limit for the caches of Lua scripts and handshake replies. Without a limit, they would grow forever if every
  * script contained a unique token.
  */
 const mostStored = 200;
-/** Fields of `INFO` that are the same in every run. */
-const fixedFields = /^((redis|valkey)_version|(redis|server)_mode|loading|role|maxmemory_policy|cluster_enabled):/;
 
 /** Returns true if the reply to this command is the same on every new connection, and can therefore be cached. */
 function hasFixedAnswer([name = '', first = '']: readonly string[]): boolean {
@@ -51,13 +51,18 @@ function keysIn(answer: string): readonly StoredKey[] {
 }
 
 export class ServerLink {
+  readonly #control: ServerConnection;
   readonly #used = new Set<ServerConnection>();
+  /** Idle connections. They are reused after a `RESET`, because opening one takes real time. */
+  readonly #spare: ServerConnection[] = [];
+  #lastId = 0;
+  #hasFunctions = false;
   /** Connections that can receive data at any time: Pub/Sub or push messages, or the reply to a blocking command. */
   readonly #listening = new Map<ServerConnection, 'messages' | 'answer'>();
   readonly #time: ServerTime;
   readonly #transactions = new Transactions((words) => {
-    this.control.write(request('MULTI') + request(...words) + request('DISCARD'));
-    return [1, 2, 3].map(() => this.control.read())[1]!;
+    this.#control.write(request('MULTI') + request(...words) + request('DISCARD'));
+    return [1, 2, 3].map(() => this.#control.read())[1]!;
   });
   /** The lock keys whose value and expiry the simulation reads after each client command. */
   #watched: readonly string[] = [];
@@ -74,45 +79,42 @@ export class ServerLink {
   #scripts = new KnownScripts();
   /** True if the server still has the keys of the previous simulation. FLUSHALL is then sent with the next command. */
   #hasOldKeys = false;
-  /** The lines of `INFO` that are the same in every run. */
+  /** The lines of `INFO` at the start of the server. */
   readonly info: readonly string[];
   #selected = '0';
   #epochMs = 0;
   #contentsMs = -1;
 
   private constructor(
-    private readonly control: ServerConnection,
-    /** Pool of idle connections. Connections are reused after a `RESET`, because opening one takes real time. */
-    private readonly spare: ServerConnection[],
+    /** The folder of the server's Unix socket. */
+    private readonly folder: string,
     clockFile: VirtualServer['clockFile'],
   ) {
+    this.#control = this.#connect();
+    // Without compression, the reply to `DUMP` contains the token of a lock as text.
+    this.#ask('CONFIG', 'SET', 'rdbcompression', 'no');
     const ask = this.#ask.bind(this);
     this.#time = clockFile === null ? new FarExpiries(ask) : preloadedClock(clockFile, ask);
-    this.info = ask('INFO')
-      .split('\r\n')
-      .filter((line) => fixedFields.test(line));
+    this.info = ask('INFO').split('\r\n').slice(1, -2);
   }
 
-  /** @param connections Maximum number of simultaneous client connections. */
-  static async open({ host, port, clockFile }: VirtualServer, connections = usualConnections): Promise<ServerLink> {
+  static async open({ host, port, clockFile }: VirtualServer): Promise<ServerLink> {
     const first = await ServerConnection.open({ host, port });
     first.write(request('CONFIG', 'GET', 'dir'));
     const [, , , , folder = ''] = first.read().split('\r\n');
     first.close();
-    // Uses a Unix socket, because it keeps the order of messages across connections, and TCP sometimes does not. The
-    // socket path is relative, because it is limited to about 100 characters.
-    const before = process.cwd();
-    process.chdir(Buffer.from(folder, 'latin1').toString());
-    const opening = Array.from({ length: 1 + connections }, () => ServerConnection.open({ path: socketName }));
-    process.chdir(before);
-    const [control, ...spare] = await Promise.all(opening);
-    return new ServerLink(control!, spare, clockFile);
+    return new ServerLink(Buffer.from(folder, 'latin1').toString(), clockFile);
+  }
+
+  /** Uses a Unix socket, because it keeps the order of messages across connections, and TCP sometimes does not. */
+  #connect(): ServerConnection {
+    return ServerConnection.openNow(this.folder, socketName);
   }
 
   /** Sends a command to the real server without converting its times, and returns the raw reply. */
   #ask(...words: readonly (string | number)[]): string {
-    this.control.write(request(...words));
-    return this.control.read();
+    this.#control.write(request(...words));
+    return this.#control.read();
   }
 
   /** Sets the virtual time, in ms since 1970, at which the server executes the next commands. */
@@ -130,7 +132,7 @@ export class ServerLink {
   #write(connection: ServerConnection, bytes: string): void {
     const before = this.#time.prepare(this.#epochMs);
     // A subscribed or blocked connection cannot run the script that deletes expired keys. Use the control connection.
-    const preparing = before !== '' && this.#listening.has(connection) ? this.control : connection;
+    const preparing = before !== '' && this.#listening.has(connection) ? this.#control : connection;
     this.#contents = null;
     if (this.#hasOldKeys) preparing.defer(request('FLUSHALL'));
     this.#hasOldKeys = false;
@@ -141,8 +143,8 @@ export class ServerLink {
 
   call(...words: readonly (string | number)[]): string {
     const script = words[0] === 'EVAL' ? String(words[1]) : undefined;
-    this.#write(this.control, request(...this.#time.rewrite(words.map(String), this.#epochMs, script)));
-    return this.control.read();
+    this.#write(this.#control, request(...this.#time.rewrite(words.map(String), this.#epochMs, script)));
+    return this.#control.read();
   }
 
   /**
@@ -178,8 +180,8 @@ export class ServerLink {
     this.watch(keys);
     if (this.#contents !== null && this.#epochMs === this.#contentsMs) return this.#contents;
     this.#select(this.watchedDatabase);
-    this.#write(this.control, this.#question);
-    return this.#readContents(this.control);
+    this.#write(this.#control, this.#question);
+    return this.#readContents(this.#control);
   }
 
   #readContents(connection: ServerConnection): readonly KeyContent[] {
@@ -192,16 +194,17 @@ export class ServerLink {
   }
 
   take(): ServerConnection {
-    const connection = this.spare.pop();
-    if (connection === undefined)
-      throw notSimulated(`a lock with more than ${this.#used.size} connections at the same time`);
+    if (this.#used.size >= mostConnections)
+      throw notSimulated(`a lock with more than ${mostConnections} connections at the same time`);
+    const connection = this.#spare.pop() ?? this.#connect();
+    connection.shown = { id: (this.#lastId += 1), openedMs: this.#epochMs, usedMs: this.#epochMs };
     this.#used.add(connection);
     return connection;
   }
 
   giveBack(connection: ServerConnection): void {
     if (!this.#used.delete(connection)) return;
-    this.spare.push(connection);
+    this.#spare.push(connection);
     if (this.#listening.delete(connection)) this.#stopListening(connection);
     connection.reset();
   }
@@ -228,20 +231,32 @@ export class ServerLink {
       return this.#execute(connection, commands, original);
     connection.settings = null;
     return this.#transactions.execute(connection, commands, (some) => {
+      const restoreScripts = this.#scripts.save();
       const answers = this.#execute(connection, some, null);
-      return answers.length < some.length ? withoutReplies(answers[0]!, some.length - 1) : answers.at(-1)!;
+      const answer = answers.length < some.length ? withoutReplies(answers[0]!, some.length - 1) : answers.at(-1)!;
+      // A transaction that was discarded or aborted has loaded no script.
+      if (some.length > 1 && !/^\*\d/.test(withoutPushes(answer))) restoreScripts();
+      return answer;
     });
   }
 
   #execute(connection: ServerConnection, commands: Commands, original: string | null): readonly string[] {
     const translated = commands.map((words) =>
-      this.#time.rewrite(this.#scripts.translate(words), this.#epochMs, this.#scripts.textOf(words)),
+      kindOf(words).isAboutClient
+        ? withRealIds(words, connection, this.#used)
+        : this.#time.rewrite(this.#scripts.translate(words), this.#epochMs, this.#scripts.textOf(words)),
     );
     const isSame = original !== null && translated.every((words, at) => words === commands[at]);
     const bytes = isSame ? original : translated.map((words) => request(...words)).join('');
-    if (connection.settings !== null && commands.every(hasFixedAnswer)) return this.#greet(connection, bytes, commands);
-    connection.settings = null;
-    return this.#send(connection, bytes, commands);
+    connection.shown.usedMs = this.#epochMs;
+    if (!commands.every(hasFixedAnswer)) connection.settings = null;
+    const answers =
+      connection.settings === null ? this.#send(connection, bytes, commands) : this.#greet(connection, bytes, commands);
+    return answers.map((answer, at) =>
+      kindOf(commands[at]!).showsClient
+        ? withShownIds(commands[at]!, answer, connection, this.#used, this.#epochMs)
+        : answer,
+    );
   }
 
   /** Answers handshake commands, such as HELLO, from a cache, because every simulation opens new connections. */
@@ -257,15 +272,16 @@ export class ServerLink {
 
   #send(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
     for (const words of commands) {
-      const { subscribes, blocks, changesConnection } = kindOf(words);
+      const { subscribes, blocks, changesConnection, managesFunctions } = kindOf(words);
+      this.#hasFunctions ||= managesFunctions;
       const about = changesConnection ? words[1]?.toUpperCase() : undefined;
       connection.isTracking ||= about === 'TRACKING';
       if (subscribes || connection.isTracking) this.#listening.set(connection, 'messages');
       // A blocking command that is sent with other commands is part of a transaction, where it does not block.
       else if (blocks && commands.length === 1 && !this.#listening.has(connection))
         this.#listening.set(connection, 'answer');
-      // CLIENT LIST and CLIENT KILL need the names of all connections. Send the queued setup commands first.
-      if (about === 'LIST' || about === 'KILL') for (const other of [...this.#used, ...this.spare]) other.write('');
+      // CLIENT LIST needs the names of all connections. Send the queued setup commands first.
+      if (about === 'LIST') for (const other of this.#used) other.write('');
       connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
     const isListening = this.#listening.has(connection);
@@ -304,6 +320,9 @@ export class ServerLink {
     for (const connection of this.#used) this.giveBack(connection);
     this.watch([]);
     this.#hasOldKeys = true;
+    this.#lastId = 0;
+    if (this.#hasFunctions) this.#ask('FUNCTION', 'FLUSH');
+    this.#hasFunctions = false;
     this.forgetScripts();
     if (this.#scripts.loadedCount + this.#greetings.size < mostStored) return;
     this.#ask('SCRIPT', 'FLUSH');
@@ -317,6 +336,6 @@ export class ServerLink {
   }
 
   close(): void {
-    for (const one of [this.control, ...this.spare, ...this.#used]) one.close();
+    for (const one of [this.#control, ...this.#spare, ...this.#used]) one.close();
   }
 }

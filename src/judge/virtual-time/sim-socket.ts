@@ -51,6 +51,7 @@ export class SimSocket extends Duplex {
   isBroken = false;
   /** True between `MULTI` and `EXEC`. */
   isInTransaction = false;
+  hasAskedInfo = false;
   /** Requests that are queued behind a delayed or blocking request. Null if no request is delayed or blocking. */
   held: (() => void)[] | null = null;
   #connection: ServerConnection | null = null;

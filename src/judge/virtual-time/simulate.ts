@@ -5,6 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { clockShimAvailable } from '../../servers/preload/clock.js';
 import { nowMs } from '../../base/clock.js';
+import { commandLine } from '../../base/command-line.js';
 import {
   LockbenchError,
   type Costs,
@@ -16,6 +17,7 @@ import {
   type Trouble,
 } from '../../contract/index.js';
 import { faultKinds } from '../stories/faults.js';
+import type { StrictRules } from '../stories/judge.js';
 import { lockTestOf } from '../stories/lock-test.js';
 import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
 import { parseStory, type StoryPlan } from '../stories/story.js';
@@ -23,7 +25,10 @@ import { lockWords, realTimeHint, withWayOut } from './refusal.js';
 import { wantsPreloadedClock } from './server-time/server-time.js';
 import { VirtualRunner } from './virtual-runner.js';
 
-export interface SimulationRequest extends Pick<SearchOptions, 'troubles' | 'stories' | 'pairs' | 'seed' | 'isUnread'> {
+export interface SimulationRequest extends Pick<
+  SearchOptions,
+  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread'
+> {
   readonly strategy: StrategyPlan;
   /** The fault categories from `--fault`. If set, failures with other causes are not reported. Default: null */
   readonly asked?: readonly Trouble[] | null;
@@ -71,12 +76,16 @@ export async function simulate(request: SimulationRequest): Promise<Simulated> {
   }
 }
 
+/** Returns the optional rules that the chosen faults, or the faults of the chosen story, ask for. */
+export function strictRulesOf({ troubles = [], story }: Pick<SimulationRequest, 'troubles' | 'story'>): StrictRules {
+  const has = (name: Trouble): boolean =>
+    troubles.includes(name) || story?.faults.some(({ kind }) => kind === name) === true;
+  return { lateGrants: has('pause-acquire'), lateWrites: has('pause-before-write') };
+}
+
 async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean): Promise<Simulated> {
-  const { strategy, signal, troubles = [], forMs, pairs } = request;
-  const strict = {
-    lateGrants: troubles.includes('pause-acquire'),
-    lateWrites: troubles.includes('pause-before-write'),
-  };
+  const { strategy, signal, forMs, pairs } = request;
+  const strict = strictRulesOf(request);
   const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : 1;
   let runner: VirtualRunner | null = null;
   let search: Search | null = null;
@@ -141,10 +150,8 @@ function simulatedOf(
       lockWords: lockWords(strategy),
       asked,
     });
-  const whyNoEffect = whyNoEffectIn(request, result);
   const simulation = {
-    ...simulationOf(strategy, test, result, runner?.versions ?? {}),
-    ...(whyNoEffect === null ? {} : { isDecided: false, whyNoEffect }),
+    ...simulationOf(request, test, result, runner?.versions ?? {}),
     ...(runner === null ? {} : { runsCronJobsTwice: runner.facts.keptMs === 0 }),
   };
   return { simulation, test: test && costs ? { ...test, costs } : test };
@@ -152,33 +159,47 @@ function simulatedOf(
 
 /** Checks that the faults chosen with `--fault` had an effect. Returns the reason if they had none, otherwise null. */
 function whyNoEffectIn(
-  { strategy, asked, story }: SimulationRequest,
+  { strategy, asked, story, kinds: names }: SimulationRequest,
   { findings, coverage, stories }: SearchResult,
+  test: LockTest | null,
 ): string | null {
-  if (asked == null || story !== undefined || stories === 0 || findings.some(({ isMistake }) => isMistake)) return null;
-  const kinds = Object.entries(faultKinds).filter(([, { trouble }]) => asked.includes(trouble));
-  if (!strategy.claims.expires && kinds.some(([, { needsLease }]) => needsLease))
+  if (findings.some(({ isMistake }) => isMistake) || stories === 0) return null;
+  if (story !== undefined) return coverage.undecided > 0 ? 'the story reached its limit before it had a result' : null;
+  if (asked == null) return null;
+  const kinds = Object.entries(faultKinds).filter(
+    ([name, { trouble }]) => names?.includes(name) ?? asked.includes(trouble),
+  );
+  if (
+    (!strategy.claims.expires || test?.endsWithConnection === true) &&
+    kinds.every(([, { needsLease }]) => needsLease)
+  )
     return 'the fault tests what happens when a lease ends, and this lock never expires';
-  return kinds.every(([name]) => coverage.played[name] === undefined) ? 'the fault did not happen in any story' : null;
+  if (kinds.some(([name]) => coverage.played[name] !== undefined)) return null;
+  const [name, { needs, requires }] = kinds[0]!;
+  if (coverage.time === 'real' && (needs === 'servers' || needs === 'replicas'))
+    return `${name} changes the server itself, which stories in real time share. A benchmark can do that: see ${commandLine('list faults')}`;
+  return requires === undefined ? 'the fault did not happen in any story' : `${name} needs ${requires}`;
 }
 
 export function simulationOf(
-  strategy: StrategyPlan,
+  request: SimulationRequest,
   test: LockTest | null,
   result: SearchResult,
   versions: Simulation['versions'],
 ): Simulation {
   const { refusedWrites, refusal, stories } = result;
   const findings = test?.findings ?? [];
+  const whyNoEffect = whyNoEffectIn(request, result, test);
   const found = findings.find(({ story, isAccepted }) => story?.mistake != null && isAccepted !== true)?.story;
   return {
     schemaVersion: 1,
-    strategy: strategy.label,
+    strategy: request.strategy.label,
     stories,
     found: (found ?? null) as Simulation['found'],
     findings,
     coverage: test?.coverage ?? result.coverage,
-    isDecided: stories > 0 && !result.crashesEarly && result.isConclusive,
+    isDecided: stories > 0 && !result.crashesEarly && result.isConclusive && whyNoEffect === null,
+    ...(whyNoEffect === null ? {} : { whyNoEffect }),
     staysAfterFailedJob: findings.some(({ name }) => name === 'kept-after-failure'),
     ...(refusedWrites === 0 ? {} : { refusedWrites }),
     ...(refusal === null ? {} : { refusal }),

@@ -28,11 +28,6 @@ import { virtualUrls } from './world.js';
  */
 const limitMs = (): number => 180_000 + loadLimitMs();
 const storiesPerGroup = 25;
-/**
- * Connection limit per server for cost and load measurements, which use up to 25 simulated processes with several
- * connections each.
- */
-const connectionsOfCosts = 100;
 
 export interface VirtualSetup {
   readonly strategy: StrategyPlan;
@@ -57,14 +52,8 @@ class Seat {
     readonly running: VirtualServers,
   ) {}
 
-  /**
-   * Returns the child process, and starts it if necessary.
-   * @param connections Maximum number of client connections to each server.
-   */
-  async process(
-    connections?: number,
-    strategy = this.setup.strategy,
-  ): Promise<RequestChild<RunnerRequest, RunnerAnswer>> {
+  /** Returns the child process, and starts it if necessary. */
+  async process(strategy = this.setup.strategy): Promise<RequestChild<RunnerRequest, RunnerAnswer>> {
     const { signal, strict = {} } = this.setup;
     signal.throwIfAborted();
     if (this.#child !== null) return this.#child;
@@ -80,7 +69,7 @@ class Seat {
     const opened = await child.ask(
       {
         kind: 'open',
-        setup: { strategy, servers, strict, known: this.known, ...(connections === undefined ? {} : { connections }) },
+        setup: { strategy, servers, strict, known: this.known },
       },
       limitMs(),
       'opened',
@@ -180,7 +169,7 @@ export class VirtualRunner implements Runner {
    */
   async costs(): Promise<Costs> {
     await this.#first.endProcess();
-    const child = await this.#first.process(connectionsOfCosts);
+    const child = await this.#first.process();
     const { costs } = await child.ask({ kind: 'costs' }, limitMs(), 'costs');
     await this.#first.endProcess();
     return costs;
@@ -193,7 +182,7 @@ export class VirtualRunner implements Runner {
   async load(trial: LoadTrial): Promise<LoadFigures | string> {
     const retry = { kind: 'uniform', minMs: trial.retryMs / 2, maxMs: 1.5 * trial.retryMs, limit: null } as const;
     await this.#first.endProcess();
-    const child = await this.#first.process(connectionsOfCosts, { ...this.strategy, retry });
+    const child = await this.#first.process({ ...this.strategy, retry });
     const { figures } = await child.ask({ kind: 'load', trial }, limitMs(), 'loaded');
     await this.#first.endProcess();
     return figures;

@@ -14,6 +14,7 @@ import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../base/user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
+import { faultKinds } from '../../judge/stories/faults.js';
 import { inWords, plural } from './text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';
 
@@ -85,7 +86,8 @@ export function lockFindingText(finding: LockFinding): string {
     'never-released': `after a job has failed, its lock is extended for ever${by}. Stop the renewal and release the lock in a finally block`,
     'extended-by-others': `a lock that nobody releases never expires as long as clients ask for it, because each refused attempt extends it${by}. Only the attempt that gets the lock may set its expiry`,
     'never-granted': `a client waited for ${long} without asking again, although nobody had the lock`,
-    'locked-out': `a client was refused for ${long}, although nobody had the lock${by}. Something that an earlier call has left behind blocks it, such as a place in a queue or a flag`,
+    'never-returns': `a call had not returned ${long} after its job, although ${server} answered${by}`,
+    'locked-out': `a client did not get the lock for ${long}, although nobody worked${by}`,
     'unlock-on-other-connection': `the lock stays after its job, because lock and unlock were sent on different connections of a pool${by}. Only the session that has an advisory lock can release it. Use one connection for both, such as pool.connect() gives, and no pooler in transaction mode`,
     'needs-all-servers': 'nobody gets the lock while a minority of the servers is down',
     'lost-script': `nobody gets the lock any more after Redis has forgotten its scripts, which happens at each restart${by}. If EVALSHA fails with NOSCRIPT, send the script with EVAL`,
@@ -115,6 +117,8 @@ export function lockFindingText(finding: LockFinding): string {
     'other-servers': serverUseText(finding) ?? '',
     'unused-servers': serverUseText(finding) ?? '',
   };
+  if (finding.isForeignWrite === true)
+    return `a command changed the lock of another client, whose lease was valid${by}`;
   return [texts[name], ...likelyCauses(finding)].join('. ');
 }
 
@@ -168,7 +172,7 @@ const parts: Readonly<Record<LockTestPart, string>> = {
   'dead-client': 'clients that die',
   'failed-jobs': 'jobs that fail',
   waiting: 'clients that wait',
-  faults: 'faults, because the processes of the lock crash early, or its stories cannot be repeated',
+  faults: 'faults, because the processes of the lock crash early, or its stories have no result',
 };
 
 export function untestedText(untested: readonly LockTestPart[]): string {
@@ -183,7 +187,10 @@ const topologies: Readonly<Record<string, string>> = {
 /** Describes which faults the search for bugs has tried, and which it has left out. */
 export function coverageText(coverage: Coverage, hasMistake: boolean): string {
   const { steps, faults, singles, pairs, randomStories, undecided, time } = coverage;
-  const leftOut = coverage.leftOut.filter((name) => !(name in topologies));
+  // Only faults are shown by their names, because no option takes the name of a plot.
+  const leftOut = coverage.leftOut
+    .filter((name) => !(name in topologies))
+    .map((name) => (name in faultKinds ? name : `the plot "${name.replaceAll('-', ' ')}"`));
   const all = `${faults} ${plural(faults, 'fault')} at each of ${formatCount(steps)} steps`;
   const isWhole = singles[0] === singles[1];
   const tried = [
@@ -202,6 +209,9 @@ export function coverageText(coverage: Coverage, hasMistake: boolean): string {
   ];
   return [
     `tried ${inWords(tried)} in ${time} time: ${hasMistake ? 'no other mistake' : 'no mistake'}`,
+    ...(coverage.isRenewalUnseen === true
+      ? ['The search never saw a renewal, because the lease is too long to wait for in real time']
+      : []),
     ...(undecided === 0 ? [] : [`${formatCount(undecided)} ${plural(undecided, 'story', 'stories')} had no result`]),
     ...(missing.length === 0 ? [] : [`Not tried: ${inWords(missing)}`]),
   ].join('. ');

@@ -15,11 +15,8 @@ const idleMs = 65_000;
 /** Each iteration of the leak test runs two jobs, because two clients compete for the same lock. */
 const jobsOfRound = 2;
 const rounds = { quick: 5, long: 125 } as const;
-/**
- * Above this many connections, the leak test checks for a leak early. Otherwise the server could run out of
- * connections. The two test clients never need this many.
- */
-const mostConnections = 18;
+/** If the jobs have opened this many connections, the leak test ends early, before the server runs out of them. */
+const mostConnections = 100;
 
 /**
  * Lua script that measures the long-lived data in Redis. With the argument 'keys', it returns the number of keys.
@@ -70,9 +67,9 @@ async function play(stage: CostStage, census: Census, count: number): Promise<re
       const fails = runsJobs && round % 5 === 3;
       await Promise.all(clients.map((client) => stage.job(client, { name, jobMs: 5, fails })));
       jobs += jobsOfRound;
-      if (census.connections <= mostConnections) continue;
+      if (census.connections <= connectionsAtStart + mostConnections) continue;
       await stage.sleep(idleMs);
-      if (census.connections > mostConnections)
+      if (census.connections > connectionsAtStart + mostConnections)
         return [census.leak('connections', (census.connections - connectionsAtStart) / jobs)];
     }
     await stage.sleep(idleMs);

@@ -3,6 +3,7 @@
  * server never expires a key itself. Instead, a cleanup script (the sweep) deletes each key when it expires in virtual
  * time.
  */
+import { hasKeyCount } from '../command-kinds.js';
 import { numberAt, request } from '../resp.js';
 import { commandScript, farMs, sweepScript, timedLibrary, timedScript } from './lua.js';
 import { needsPreloadedClock, type Ask, type ServerTime } from './server-time.js';
@@ -64,10 +65,9 @@ export class FarExpiries implements ServerTime {
   rewrite(words: readonly string[], nowMs: number, script: string | undefined): readonly string[] {
     const name = words[0]?.toUpperCase() ?? '';
     const nowUs = String(Math.round(nowMs * 1000));
-    const hasKeyCount = (): boolean => /^\d+$/.test(words[2] ?? '') && Number(words[2]) <= words.length - 3;
     if (script !== undefined || name.startsWith('FCALL')) {
       const hash = script === undefined ? words[1]! : this.#hashOf(script);
-      if (hash === null || !hasKeyCount()) return words;
+      if (hash === null || !hasKeyCount(words)) return words;
       this.#willChange = true;
       return [name.replace(/^EVAL(SHA)?/, 'EVALSHA'), hash, ...words.slice(2), nowUs];
     }
@@ -84,7 +84,8 @@ export class FarExpiries implements ServerTime {
   #hashOf(script: string): string | null {
     if (!this.#hashes.has(script)) {
       this.#noticeCode(script);
-      this.#hashes.set(script, this.#load(timedScript(script)));
+      // Loads the original too, so that `SCRIPT EXISTS` finds it.
+      this.#hashes.set(script, this.#load(script) && this.#load(timedScript(script)));
     }
     return this.#hashes.get(script)!;
   }

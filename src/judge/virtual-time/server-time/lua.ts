@@ -118,7 +118,7 @@ local redis, server = lockbench, lockbench `;
  */
 function withPrelude(prelude: string): (text: string) => string {
   const line = prelude.replaceAll(/\n\s*/g, ' ');
-  return (text) => text.replace(/^(#!.*\n)?/, (shebang) => shebang + line);
+  return (text) => text.replace(/^(#![^\n]*\n)?/, (shebang) => shebang + line);
 }
 
 export const timedScript = withPrelude(forScript);
