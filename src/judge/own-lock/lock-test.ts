@@ -17,7 +17,7 @@ import { lockTestOf } from '../stories/lock-test.js';
 import { Search, type SearchResult } from '../stories/search.js';
 import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
-import type { StoredLocks } from '../real-time/stored-locks.js';
+import { withExactNames, type StoredLocks } from '../real-time/stored-locks.js';
 import { createTables } from './tables.js';
 import { backends } from '../../backends/registry.js';
 
@@ -79,9 +79,12 @@ function storiesPerTest(): number | null {
   );
 }
 
-async function openStoredLocks({ strategy, endpoints }: RealSetup): Promise<StoredLocks> {
+export async function openStoredLocks({
+  strategy,
+  endpoints,
+}: Pick<RealSetup, 'strategy' | 'endpoints'>): Promise<StoredLocks> {
   if (strategy.backend === 'redis')
-    return (await import('../real-time/lock-keys.js')).LockKeys.open(strategy, endpoints);
+    return withExactNames(await (await import('../real-time/lock-keys.js')).LockKeys.open(strategy, endpoints));
   return strategy.backend === 'postgres' ? (await import('../real-time/lock-rows.js')).lockRows(endpoints[0]!) : {};
 }
 
