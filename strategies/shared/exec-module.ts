@@ -4,23 +4,24 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { nowMs } from '../../src/base/clock.js';
+import { after, nowMs } from '../../src/base/clock.js';
 import type { LockFacts, LockServers } from '../../src/contract/index.js';
+import { parseAnswer, type Answer } from './exec-answer.js';
 import type { ProgramLock, RenewedLock } from './lock-module.js';
 
-interface Answer extends LockFacts {
-  readonly lock?: unknown;
-  readonly busy?: boolean;
-  readonly lost?: boolean;
-  readonly error?: string;
-  /** New end of the lease. The lock program sends it without a request. A time in the past means "lock lost". */
-  readonly renewedUntil?: number;
+interface Request {
+  readonly do: 'start' | 'acquire' | 'release' | 'extend';
+  readonly key?: string;
+  /** JSON text of the lock, exactly as the program has written it. */
+  readonly lock?: string;
+  readonly ttlMs?: number;
+  readonly waitMs?: number;
 }
 
 interface Held extends LockFacts, RenewedLock {
   readonly process: LockProcess;
   readonly key: string;
-  readonly lock: unknown;
+  readonly lock: string;
   isReleased: boolean;
 }
 
@@ -31,6 +32,8 @@ export interface Program {
 }
 
 const keptErrorBytes = 500;
+/** A line that is not JSON counts as a log line if the answer follows within this time. */
+const logLineMs = 1000;
 
 class LockProcess {
   onRenewed: ((untilMs: number) => void) | null = null;
@@ -66,11 +69,11 @@ class LockProcess {
     return this.#end !== null;
   }
 
-  async ask(request: Readonly<Record<string, unknown>>): Promise<Answer> {
+  async ask(request: Request): Promise<Answer> {
     if (this.#end !== null) throw new Error(this.#end);
     const answer = await new Promise<Answer>((resolve) => {
       this.#waiting.push(resolve);
-      this.#child.stdin!.write(`${JSON.stringify(request)}\n`);
+      this.#child.stdin!.write(lineOf(request));
     });
     if (answer.error !== undefined) throw new Error(answer.error);
     return answer;
@@ -92,15 +95,22 @@ class LockProcess {
   }
 
   #receive(line: string): void {
-    let answer: Answer;
-    try {
-      answer = JSON.parse(line) as Answer;
-    } catch {
-      answer = { error: `the command printed a line that is not JSON: ${line.slice(0, keptErrorBytes)}` };
-    }
-    if (answer.renewedUntil === undefined) this.#waiting.shift()?.(answer);
-    else this.onRenewed?.(answer.renewedUntil);
+    const answer = parseAnswer(line);
+    if (answer?.renewedUntil !== undefined) return this.onRenewed?.(answer.renewedUntil);
+    if (answer !== null) return this.#waiting.shift()?.(answer);
+    const [asker] = this.#waiting;
+    if (asker === undefined || line.trim() === '') return;
+    const error = `the command printed a line that is not JSON: ${line.slice(0, keptErrorBytes)}`;
+    after(logLineMs, () => {
+      if (this.#waiting[0] === asker) this.#waiting.shift()!({ error });
+    });
   }
+}
+
+/** Returns the line for a request. Times are whole numbers, because Go and Java refuse a fraction for an integer. */
+function lineOf({ lock, ttlMs, waitMs, ...rest }: Request): string {
+  const json = JSON.stringify({ ...rest, ttlMs: ttlMs && Math.ceil(ttlMs), waitMs: waitMs && Math.round(waitMs) });
+  return lock === undefined ? `${json}\n` : `${json.slice(0, -1)},"lock":${lock}}\n`;
 }
 
 /**
@@ -141,12 +151,12 @@ export function execModule(
         let answer: Answer;
         try {
           answer = await process.ask({ do: 'acquire', key, ttlMs, waitMs });
-          isHeld = hasLock(answer);
+          isHeld = answer.lock !== undefined;
         } finally {
           if (!isHeld) idle.push(process);
         }
-        if (!isHeld) return null;
         const { lock, expiresAt, fence } = answer;
+        if (lock === undefined) return null;
         return {
           process,
           key,
@@ -180,14 +190,10 @@ export function execModule(
   };
 }
 
-function hasLock({ lock }: Answer): boolean {
-  return lock !== undefined && lock !== null && lock !== false;
-}
-
 /** Waits until the program is running, by taking and releasing a test lock. An error reply also counts as ready. */
 async function useOnce(process: LockProcess, key: string): Promise<void> {
-  const answer: Answer = await process.ask({ do: 'acquire', key, ttlMs: 1000, waitMs: 0 }).catch(() => ({}));
-  if (hasLock(answer)) await process.ask({ do: 'release', key, lock: answer.lock }).catch(() => {});
+  const { lock }: Answer = await process.ask({ do: 'acquire', key, ttlMs: 1000, waitMs: 0 }).catch(() => ({}));
+  if (lock !== undefined) await process.ask({ do: 'release', key, lock }).catch(() => {});
 }
 
 const echoRequests = 100;
