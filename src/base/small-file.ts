@@ -4,18 +4,23 @@ import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 const limitBytes = 16 * 1024 * 1024;
 const chunkBytes = 64 * 1024;
 
+/** Returns the text of a file of at most 16 MB. */
+export function readSmallFile(path: string): string {
+  return decodeText(readSmallBytes(path));
+}
+
 /**
- * Returns the text of a file. Throws if the file is longer than 16 MB, because the path may name an endless device such
+ * Returns the bytes of a file. Throws if the file is longer than 16 MB, because the path may name an endless device such
  * as /dev/zero.
  */
-export function readSmallFile(path: string): string {
+export function readSmallBytes(path: string): Buffer {
   const file = openSync(path, 'r');
   try {
     const chunks: Buffer[] = [];
     for (let total = 0; ;) {
       const chunk = Buffer.alloc(chunkBytes);
       const length = readSync(file, chunk);
-      if (length === 0) return decode(Buffer.concat(chunks));
+      if (length === 0) return Buffer.concat(chunks);
       total += length;
       if (total > limitBytes) throw new Error(`${path} is larger than ${limitBytes / 1024 / 1024} MB`);
       chunks.push(chunk.subarray(0, length));
@@ -27,7 +32,7 @@ export function readSmallFile(path: string): string {
 
 /** Returns the text of a file of any length, such as a stored result. */
 export function readTextFile(path: string): string {
-  return decode(readFileSync(path));
+  return decodeText(readFileSync(path));
 }
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
@@ -42,7 +47,7 @@ export function encodingOf([first, second]: Uint8Array): Encoding {
 }
 
 /** Returns the text without a byte-order mark. Throws if the encoding is unknown, instead of guessing characters. */
-function decode(bytes: Uint8Array): string {
+export function decodeText(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes);
   const read = (fatal: boolean): string => new TextDecoder(encoding, { fatal }).decode(bytes);
   let text: string;

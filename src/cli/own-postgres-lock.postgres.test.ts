@@ -143,6 +143,14 @@ describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { tim
     expect(result!.commandsPerGrant).toBeGreaterThan(1.5);
   });
 
+  it('gets its table from a dump, and is told what was skipped', { tags: ['slow'] }, async () => {
+    const table = readFileSync(join(room, 'postgres/tables.sql'), 'utf8');
+    writeFileSync(join(room, 'dump.sql'), `CREATE SCHEMA public;\n${table}`);
+    const lock = ['./postgres/row-without-owner.mjs', '--env', 'DATABASE_URL', '--sql', 'dump.sql'];
+    const { code, err } = await run('simulate', ...lock, '--story', 'ttl=1000,p1@0+50');
+    expect([code, err]).toEqual([0, expect.stringContaining('dump.sql:1: skipped "CREATE SCHEMA public", because')]);
+  });
+
   it('is told the line of a wrong SQL file, and the way to its tables', { tags: ['long'] }, async () => {
     writeFileSync(join(room, 'wrong.sql'), '\ufeff-- 表\r\nCREATE TABEL locks ();\r\n');
     const lock = ['simulate', './postgres/row-for-30s.mjs', '--env', 'DATABASE_URL'];

@@ -70,6 +70,7 @@ export async function checkOtherServers(
   progress: Progress,
 ): Promise<Permission> {
   if (step.locks.every(({ file }) => file === null)) return { allows: 'announced', known: [] };
+  (await import('../judge/own-lock/tables.js')).showSkipped((text) => progress.note(text));
   return (await import('./other-servers.js')).permissionFor(step, args, progress);
 }
 

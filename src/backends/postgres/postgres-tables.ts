@@ -1,47 +1,151 @@
-/** Runs the SQL file that creates the tables of a user's app. */
+/** Runs an SQL file, such as a dump with the tables of a user's app. */
 import { relative } from 'node:path';
-import { readSmallFile, whyUnreadable } from '../../base/small-file.js';
+import { Query, type Client } from 'pg';
+import { after } from '../../base/clock.js';
+import { whyUnreadable } from '../../base/small-file.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { closeConnection, openConnection } from './postgres-connection.js';
+import { readSqlFile, statementsIn, type Statement } from './sql-file.js';
+import { SqlRules, type SqlError } from './sql-rules.js';
 
 const connectLimitMs = 10_000;
+const statementLimitMs = 120_000;
+const shownCharacters = 60;
+const fileHint =
+  'The file must be plain SQL for PostgreSQL. To get it from your database: pg_dump --schema-only DATABASE';
 
-export function readSqlFile(path: string): string {
-  try {
-    // Removes the `\restrict` and `\unrestrict` lines that pg_dump writes, because only psql understands them.
-    return readSmallFile(path).replaceAll(/^\\(un)?restrict .*/gm, '');
-  } catch (cause) {
-    const message = `--sql: ${relative('', path)} cannot be read: ${whyUnreadable(cause)}`;
-    throw new LockbenchError('BAD_ARGUMENT', message, 'Name a file with statements such as CREATE TABLE.', { cause });
-  }
+/**
+ * Lines of a dump that only tell `psql` how to read it. lockbench runs no commands of `psql`, and always sends UTF-8.
+ */
+const forReader = /^(\\(un)?restrict\b|SET\s+client_encoding\b)/i;
+const transactionEnd = /^(COMMIT|END|ROLLBACK|ABORT)(\s+(WORK|TRANSACTION))?$/i;
+/** Statements that need no savepoint, because they cannot be skipped, or would end the savepoint. */
+const unguarded = /^(INSERT|COPY|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE|SET\s+TRANSACTION|BEGIN|START)\b/i;
+
+export interface Skipped extends Statement {
+  readonly reason: string;
 }
 
-/** Returns whether a PostgreSQL error says that a table, type, schema or function already exists. */
-export function alreadyExists(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
-  return /^42(P07|P06|710|723)$/.test(String(code)) || (cause !== undefined && alreadyExists(cause));
-}
-
-/** Runs the statements in an SQL file. They run in one transaction, so a file with an error changes nothing. */
-export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<void> {
-  const sql = readSqlFile(path);
+/**
+ * Runs an SQL file in one transaction, so a file with an error changes nothing, unless it has a `COMMIT` of its own.
+ * Returns the statements that were skipped. The caller must show them to the user: see `skippedText`.
+ */
+export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<readonly Skipped[]> {
+  const { statements, dumpedFrom } = load(path);
   const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
+  const rules = new SqlRules();
+  const skipped: Skipped[] = [];
+  /** Runs a statement. Returns the reason if it was skipped. */
+  const run = async ({ text, data }: Statement): Promise<string | null> => {
+    const isGuarded = !unguarded.test(text);
+    if (isGuarded) await send(client, 'SAVEPOINT lockbench');
+    let reason: string | null = null;
+    try {
+      await send(client, text, data);
+      rules.succeeded(text);
+    } catch (error) {
+      reason = isGuarded ? rules.whyHarmless(text, error as SqlError) : null;
+      if (reason === null) throw error;
+      await send(client, 'ROLLBACK TO lockbench');
+    }
+    if (isGuarded) await send(client, 'RELEASE lockbench');
+    if (transactionEnd.test(text)) await send(client, 'BEGIN');
+    return reason;
+  };
+  let current: Statement | null = null;
+  let version = 0;
   try {
-    await client.query(sql);
+    version = parseInt((await client.query<{ server_version: string }>('SHOW server_version')).rows[0]!.server_version);
+    await send(client, 'BEGIN');
+    for (current of statements) {
+      const reason = rules.whySkipped(current.text) ?? (await run(current));
+      if (reason !== null) skipped.push({ ...current, reason });
+    }
+    current = null;
+    // Behind a pooler, other clients get this session later. They must not get the empty `search_path` of a dump.
+    await send(client, 'SET CONSTRAINTS ALL IMMEDIATE; RESET SESSION AUTHORIZATION; RESET ROLE; RESET ALL; COMMIT');
+    return skipped;
   } catch (cause) {
-    if (alreadyExists(cause)) return;
-    const { message, position } = cause as { message: string; position?: string };
-    // PostgreSQL gives the error position in Unicode characters, but JavaScript indexes strings by UTF-16 units.
-    const before = Array.from(sql).slice(0, Number(position) - 1);
-    const line = position === undefined ? '' : `:${before.join('').split('\n').length}`;
+    const { message, where } = cause as SqlError;
+    const place = current === null ? '' : `:${lineOf(current, cause as SqlError)}`;
+    const extensions = skipped.filter(({ text }) => /^CREATE\s+EXTENSION\b/i.test(text));
+    const facts = [
+      ...skippedText(path, extensions),
+      ...(dumpedFrom > version
+        ? [`The dump is from PostgreSQL ${dumpedFrom}, but the server has version ${version}`]
+        : []),
+    ];
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `--sql: ${relative('', path)}${line}: ${message}`,
-      'The file must be plain SQL for PostgreSQL. To get it from your database: pg_dump --schema-only --no-owner --no-privileges --table TABLE',
+      `${relative('', path)}${place}: ${message}${where?.startsWith('COPY ') === true ? ` (${where})` : ''}`,
+      facts.length === 0
+        ? fileHint
+        : `${facts.join('.\n')}.\nTo use another server, set --postgres. To dump less, use pg_dump --table TABLE.`,
       { cause },
     );
   } finally {
     closeConnection(client);
   }
+}
+
+/** Returns one sentence for each reason why statements of a file were skipped. */
+export function skippedText(path: string, skipped: readonly Skipped[]): readonly string[] {
+  return [...new Set(skipped.map(({ reason }) => reason))].map((reason) => {
+    const [first, ...more] = skipped.filter((one) => one.reason === reason) as [Skipped, ...Skipped[]];
+    const others = more.length === 0 ? '' : ` and ${more.length} more (up to line ${more.at(-1)!.line})`;
+    return `${relative('', path)}:${first.line}: skipped "${startOf(first.text)}"${others}, because ${reason}`;
+  });
+}
+
+function startOf(text: string): string {
+  const start = text.split(/\s+\(?\n|\n/, 1)[0]!.slice(0, shownCharacters);
+  return start === text ? text : `${start} ...`;
+}
+
+/** Returns the statements of a file, and the version of the server that it was dumped from (NaN if unknown). */
+function load(path: string): { readonly statements: readonly Statement[]; readonly dumpedFrom: number } {
+  const refuse = (what: string, hint: string, cause?: unknown): never => {
+    throw new LockbenchError('BAD_ARGUMENT', `${relative('', path)}${what}`, hint, { cause });
+  };
+  let sql = '';
+  let statements: readonly Statement[] = [];
+  try {
+    sql = readSqlFile(path);
+    statements = statementsIn(sql).filter(({ text }) => !forReader.test(text));
+  } catch (cause) {
+    refuse(` cannot be read: ${whyUnreadable(cause)}`, fileHint, cause);
+  }
+  if (/^--\n-- PostgreSQL database cluster dump/.test(sql)) refuse(' is a dump of a whole server', fileHint);
+  const command = statements.find(({ text }) => /^\\(?!(c|connect|encoding)\s)/.test(text));
+  if (command !== undefined) refuse(`:${command.line}: only psql can run ${startOf(command.text)}`, fileHint);
+  return { statements, dumpedFrom: Number(/^-- Dumped from database version (\d+)/m.exec(sql)?.[1]) };
+}
+
+/** The methods of a connection of `pg` that send the data of `COPY`. */
+interface CopyConnection {
+  sendCopyFromChunk(chunk: Buffer): void;
+  endCopyFrom(): void;
+}
+
+function send(client: Client, text: string, data = ''): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const stop = after(statementLimitMs, () => reject(new Error(`no answer within ${statementLimitMs / 1000} s`)));
+    const query = new Query(text, (error?: Error | null) => {
+      stop();
+      if (error == null) resolve();
+      else reject(error);
+    });
+    const handleCopyInResponse = (connection: CopyConnection): void => {
+      connection.sendCopyFromChunk(Buffer.from(data));
+      connection.endCopyFrom();
+    };
+    client.query(Object.assign(query, { handleCopyInResponse }));
+  });
+}
+
+function lineOf({ text, line }: Statement, { position = '1' }: SqlError): number {
+  // PostgreSQL counts Unicode characters, but JavaScript indexes strings by UTF-16 units.
+  const before = Array.from(text).slice(0, Number(position) - 1);
+  return line + before.filter((character) => character === '\n').length;
 }

@@ -2,35 +2,41 @@
  * Calls the `setup` function of a user's lock file, if there is one. Runs in a child process, so that any connections
  * it leaves open are closed on exit.
  */
-import { alreadyExists } from '../../backends/postgres/postgres-tables.js';
+import { alreadyExists } from '../../backends/postgres/sql-rules.js';
 import { answerRequests } from '../../base/child-process.js';
 import { importFile } from '../../base/user-code/import-file.js';
 import { importPlugin } from '../../base/user-code/lock-file.js';
 import { errorOf } from '../../base/user-code/user-code.js';
 import { LockbenchError, type LockServers } from '../../contract/index.js';
 import { nameServers } from './named-servers.js';
-import type { SetupRequest } from './tables.js';
+import type { SetupAnswer, SetupRequest } from './tables.js';
 
 interface WithSetup {
   setup?(servers: LockServers): unknown;
 }
 
-async function setUp(file: string, urls: readonly string[]): Promise<void> {
+async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer> {
   const owners = [await importPlugin('strategy', file), await importFile(file, false)] as readonly WithSetup[];
   try {
     await owners.find((owner) => typeof owner.setup === 'function')?.setup!({ urls });
+    return { kind: 'ready' };
   } catch (cause) {
-    if (alreadyExists(cause)) return;
     const { text, place } = errorOf(cause);
-    const message = `${place === null ? file : `${place.file}:${place.line}`}: the function setup failed: ${text}`;
-    throw new LockbenchError('BAD_PLUGIN', message, 'This function must create the tables of the lock.');
+    const where = place === null ? file : `${place.file}:${place.line}`;
+    if (alreadyExists(cause))
+      return { kind: 'ready', note: `${where}: skipped the rest of the function setup: ${text}` };
+    throw new LockbenchError(
+      'BAD_PLUGIN',
+      `${where}: the function setup failed: ${text}`,
+      'This function must create the tables of the lock.',
+    );
   }
 }
 
 answerRequests(
   ({ strategy, urls }: SetupRequest) =>
-    new Promise<{ kind: 'ready' }>((resolve, refuse) => {
+    new Promise<SetupAnswer>((resolve, refuse) => {
       nameServers(strategy, urls, { announce() {}, refuse });
-      setUp(strategy.file!, urls).then(() => resolve({ kind: 'ready' }), refuse);
+      setUp(strategy.file!, urls).then(resolve, refuse);
     }),
 );

@@ -1,0 +1,159 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { newTempFolder } from '../../base/temp-folder.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import type { PrivateServers } from '../../servers/private.testing.js';
+import { runsPgbouncer, startPgbouncer } from './pgbouncer.testing.js';
+import { findPostgres } from './postgres-binary.js';
+import { closeConnection, openConnection } from './postgres-connection.js';
+import { runSqlFile, skippedText } from './postgres-tables.js';
+import { postgres, runsPostgres, skipped } from './postgres.testing.js';
+
+const schema = fileURLToPath(new URL('../../../../test-data/app-schema.sql', import.meta.url));
+const pgDump = join(dirname(findPostgres()?.postgres ?? '/'), 'pg_dump');
+const startOfDump = "SELECT pg_catalog.set_config('search_path', '', false);\n";
+
+describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
+  const folder = newTempFolder('sql-test-');
+  const file = join(folder, 'a.sql');
+  let own: PrivateServers;
+  const on = (database: string): NodeEndpoint => ({ ...own.servers.endpoints[0]!, database });
+  const ask = async (text: string, endpoint = on('target')): Promise<unknown> => {
+    const client = await openConnection(endpoint, 10_000, 'test');
+    return (await client.query({ text, rowMode: 'array' }).finally(() => closeConnection(client))).rows;
+  };
+  /** Returns the messages about skipped statements, without the name of the file. */
+  const run = async (content: string | Buffer, endpoint = on('target')): Promise<readonly string[]> => {
+    writeFileSync(file, content);
+    return skippedText('a.sql', await runSqlFile(endpoint, file)).map((text) => text.replace('a.sql:', ''));
+  };
+
+  beforeAll(async () => void (own = await postgres()));
+  afterAll(() => own.close().finally(() => rmSync(folder, { recursive: true })));
+  beforeEach(async () => {
+    for (const text of ['DROP DATABASE IF EXISTS target WITH (FORCE)', 'CREATE DATABASE target'])
+      await ask(text, on('postgres'));
+  });
+
+  describe.skipIf(!existsSync(pgDump))('from pg_dump', { tags: ['slow'] }, () => {
+    const dump = (database: string, ...options: string[]): Buffer => {
+      const { host, port, username = 'postgres', password = '' } = on(database);
+      const words = ['-h', host, '-p', String(port), '-U', username, ...options, database];
+      return execFileSync(pgDump, words, { env: { PGPASSWORD: password } });
+    };
+    const contentOf = (database: string, ...options: string[]): string =>
+      String(dump(database, '--no-owner', '--no-privileges', ...options)).replaceAll(/^\\(un)?restrict \w+$/gm, '');
+    const forms = [
+      '--schema-only',
+      '--inserts',
+      '--clean',
+      '--create --clean --if-exists',
+      '--use-set-session-authorization --quote-all-identifiers --disable-dollar-quoting',
+      '--encoding WIN1252',
+    ];
+    const dumps = new Map<string, Buffer>();
+
+    beforeAll(async () => {
+      await ask('CREATE DATABASE app', on('postgres'));
+      expect(await runSqlFile(on('app'), schema)).toEqual([]);
+      await ask('CREATE ROLE gone; ALTER TABLE job_locks OWNER TO gone; GRANT ALL ON log TO gone', on('app'));
+      for (const form of forms) dumps.set(form, dump('app', ...form.split(' ')));
+      await ask('REASSIGN OWNED BY gone TO current_user; DROP OWNED BY gone; DROP ROLE gone', on('app'));
+    });
+
+    it.each(forms)('%s makes the same database, and changes nothing the second time', async (form) => {
+      const options = form === '--schema-only' ? [form] : [];
+      expect(await run(dumps.get(form)!)).toContainEqual(expect.stringContaining('role "gone" does not exist'));
+      expect(contentOf('target', ...options)).toBe(contentOf('app', ...options));
+      await ask(`INSERT INTO job_locks VALUES ('a', 'b', now()); INSERT INTO "My App"."Job;s" DEFAULT VALUES`);
+      const inUse = contentOf('target');
+      expect(await run(dumps.get(form)!)).toContainEqual(expect.stringContaining('exists already'));
+      expect(contentOf('target')).toBe(inUse);
+    });
+
+    it('can be saved by PowerShell, with UTF-16 and CRLF', async () => {
+      const text = String(dump('app', '--encoding', 'UTF8')).replace("'UTF8'", "'WIN1252'");
+      await run(Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'));
+      expect(contentOf('target')).toBe(contentOf('app'));
+    });
+
+    it('must be plain SQL', async () => {
+      for (const format of ['custom', 'tar'])
+        await expect(run(dump('app', '--format', format))).rejects.toThrow(`${format} format. Convert it to SQL`);
+      await expect(run(gzipSync(dump('app')))).rejects.toThrow('it is compressed');
+      await expect(runSqlFile(on('target'), folder)).rejects.toThrow('directory format');
+    });
+  });
+
+  it('can come from a newer server, and names everything that is skipped', async () => {
+    const lines = [
+      '\\restrict abc',
+      'SET later_timeout = 0;',
+      'CREATE SCHEMA public;',
+      "COMMENT ON SCHEMA public IS 'other';",
+      'CREATE EXTENSION later;',
+      'CREATE TABLE public.locks ();',
+      'GRANT LATER ON public.locks TO PUBLIC;',
+      'SELECT * FROM pg_catalog.pg_restore_later_stats();',
+      '\\unrestrict abc',
+    ];
+    expect(await run(lines.join('\n'))).toEqual([
+      '2: skipped "SET later_timeout = 0", because unrecognized configuration parameter "later_timeout"',
+      '3: skipped "CREATE SCHEMA public" and 1 more (up to line 4), because lockbench does not change what exists already',
+      expect.stringMatching(/^5: skipped "CREATE EXTENSION later"/),
+      expect.stringMatching(/^7: skipped "GRANT LATER/),
+      expect.stringMatching(/^8: skipped .* statistics/),
+    ]);
+    expect(await ask('TABLE locks')).toEqual([]);
+  });
+
+  it('adds the tables that are missing, and leaves the others as they are', async () => {
+    await ask('CREATE TABLE old (id int)');
+    const table = (name: string): string =>
+      `CREATE TABLE ${name} (id int); CREATE INDEX ON ${name} (id); INSERT INTO ${name} VALUES (1);\n`;
+    expect(await run(table('old') + table('new'))).toEqual([expect.stringMatching(/^1: .* 2 more \(up to line 1\)/)]);
+    expect(await ask('SELECT (SELECT count(*)::int FROM old), id FROM new')).toEqual([[0, 1]]);
+    expect(await ask(`SELECT tablename FROM pg_indexes WHERE schemaname = 'public'`)).toEqual([['new']]);
+  });
+
+  it('can be written by hand, with DROP and with transactions', async () => {
+    await ask('CREATE TABLE a (old int)');
+    const lines = [
+      "DROP TABLE a; BEGIN; CREATE TYPE t AS ENUM ('x'); COMMIT;",
+      "ALTER TYPE t ADD VALUE 'y'; COMMIT;",
+      "CREATE TABLE a AS SELECT 'y'::t; SAVEPOINT s; DELETE FROM a; ROLLBACK TO s",
+    ];
+    expect([await run(lines.join('\n')), await ask('TABLE a')]).toEqual([[], [['y']]]);
+  });
+
+  it.each([
+    ['\n-- 🔒\nCREATE TABLE b (\n  "🔒🔒🔒🔒🔒🔒🔒🔒" int,\n,);', /a\.sql:5: syntax error/, /plain SQL/],
+    ['GRANT ALL ON a TO PUBLIC\nCREATE TABLE b ();', /a\.sql:2: syntax error/, /plain SQL/],
+    ['\nCOPY a FROM stdin;\n1\nx\n\\.', /a\.sql:2: invalid input .*COPY a, line 2/, /plain SQL/],
+    ['\n\\i other.sql', /a\.sql:2: only psql can run \\i other\.sql/, /plain SQL/],
+    ['CREATE EXTENSION later; CREATE TABLE b (a later);', /type "later"/, /skipped "CREATE EXTENSION later"/],
+    ['\n-- Dumped from database version 99.1\nCREATE LATER;', /syntax error/, /from PostgreSQL 99, but the server/],
+  ])('changes nothing if it has an error: %j', async (text, message, hint) => {
+    await expect(run(`CREATE TABLE a (id int); ${text}`)).rejects.toMatchObject({
+      code: 'BAD_ARGUMENT',
+      message: expect.stringMatching(message) as string,
+      hint: expect.stringMatching(hint) as string,
+    });
+    expect(await ask(`SELECT to_regclass('a')`)).toEqual([[null]]);
+  });
+
+  it.skipIf(!runsPgbouncer)('leaves no settings in the session of a pooler', async () => {
+    const pooler = await startPgbouncer(on('target'), ['pool_mode = transaction', 'default_pool_size = 1']);
+    const endpoint = { ...pooler.endpoint, database: 'target' };
+    try {
+      await run(`${startOfDump}CREATE TABLE public.a (); BEGIN; COMMIT;`, endpoint);
+      expect(await ask('TABLE a', endpoint)).toEqual([]);
+    } finally {
+      await pooler.close();
+    }
+  });
+});
