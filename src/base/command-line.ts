@@ -13,6 +13,11 @@ function programName(): string {
   return process.env[commandVariable] ?? usualName;
 }
 
+/** Returns the name with which this process was started: `bench`, or otherwise `lockbench`. */
+export function typedName(): string {
+  return basename(process.argv[1] ?? '') === 'bench' ? 'bench' : 'lockbench';
+}
+
 /** Returns a whole command, such as `npx lockbench list faults`. */
 export function commandLine(words: string): string {
   return `${programName()} ${words}`.trim();

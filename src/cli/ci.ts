@@ -15,6 +15,7 @@ import { configFile, runOptions } from '../plan/options.js';
 import type { Args } from './args.js';
 import { prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
+import { splitReport } from './report-files.js';
 import {
   checkOtherServers,
   chooseLoading,
@@ -76,7 +77,7 @@ function checkReports(steps: readonly ConfigStep[], file: string): void {
   const writers = new Map<string, string>();
   for (const { title, options } of steps) {
     for (const report of [options['report'] ?? []].flat().map(String)) {
-      const path = resolve(report.slice(report.indexOf('=') + 1));
+      const path = resolve(splitReport(report).path);
       const other = writers.get(path);
       if (other !== undefined)
         throw new LockbenchError(

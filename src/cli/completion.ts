@@ -3,6 +3,7 @@
  * zsh needs for this.
  */
 import yargs from 'yargs';
+import { typedName } from '../base/command-line.js';
 import { listPlugins, type Named } from '../base/plugins.js';
 import { exitCodes } from '../contract/index.js';
 import { allOptions } from '../plan/command-options.js';
@@ -11,7 +12,7 @@ import { commandHelp } from './help.js';
 export async function completionCommand(words: readonly string[]): Promise<number> {
   const found = await candidates(words.at(-1) ?? '', words.at(-2) ?? '');
   await yargs([...words])
-    .scriptName('bench')
+    .scriptName(typedName())
     .help(false)
     .version(false)
     .exitProcess(false)

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LockbenchError, exitCodes } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
 import { printable } from '../base/terminal-text.js';
 import type { Args } from './args.js';
 import { writeNewFile } from './new-file.js';
@@ -18,7 +19,7 @@ export async function debateCommand({ _: [, path = '.'] }: Args): Promise<number
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `${file} already exists`,
-      'Choose another name, such as bench debate play.html, or delete the file.',
+      `Delete the file, or choose another name: ${commandLine('debate play.html')}`,
     );
   writeNewFile(file, text);
   await print(`Wrote ${printable(file)}. Open it in a browser:\n\n  ${pathToFileURL(resolve(file)).href}\n`);

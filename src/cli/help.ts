@@ -156,7 +156,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
 };
 
 const footer = (): readonly string[] => [
-  `To complete the commands and options of bench with the tab key: ${commandLine('completion >> ~/.bashrc')}`,
+  `To complete the commands and options with the tab key: ${commandLine('completion >> ~/.bashrc')}`,
   'Write durations with a unit, such as 500us, 20ms, 10s or 2m. A number without a unit is in milliseconds.',
   'Exit codes: 0: success. 1: error in lockbench. 2: wrong arguments. 3: something is missing on this machine, such as a server. 4: a threshold was not met, or a lock became slower. 5: a lock failed, or a client continued to work after its lease had ended. 6: the results are not valid. 130: interrupted.',
 ];

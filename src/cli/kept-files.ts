@@ -1,6 +1,6 @@
 /** Protects the user's source files and a command's input files from being overwritten by `--report`. */
-import { statSync, type Stats } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, statSync, type Stats } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import type { Args } from './args.js';
 
 const sourceCode = /\.([cm]?[jt]sx?|py|php|rb|go|rs|java|kt|cs|sh|lua|sql)$/i;
@@ -24,6 +24,12 @@ function statsOf(path: string): Stats | null {
   } catch {
     return null;
   }
+}
+
+/** Returns whether `path` is the folder of a run, or one of the files with its results. */
+export function isStoredResult(path: string): boolean {
+  const isFile = storedResults.some((name) => basename(path) === `${name}.json`);
+  return existsSync(path) && existsSync(join(isFile ? dirname(path) : path, 'plan.json'));
 }
 
 /** Returns why `--report` must not overwrite the file at `path`. Null if overwriting is safe. */

@@ -41,11 +41,11 @@ describe('a new option', () => {
     ['--help', '--colour red | green: colour of each lock [default: red]'],
     ['--get-yargs-completions bench --', '--colour'],
     ['--dry-run --colour green', '0: { "schemaVersion"'],
-    ['--dry-run --colour blue', '2: bench: --colour: got "blue", expected one of red, green'],
+    ['--dry-run --colour blue', '2: lockbench: --colour: got "blue", expected one of red, green'],
     ['--dry-run --colour red,green', '"options": [ { "name": "colour", "values": [ "red", "green" ] } ]'],
-    ['conform --dry-run --colour red', '2: bench: lockbench conform does not support --colour'],
+    ['conform --dry-run --colour red', '2: lockbench: lockbench conform does not support --colour'],
     ['ci --dry-run --config good.json', '0: npx lockbench --colour red,green'],
-    ['ci --dry-run --config wrong.json', '2: bench: wrong.json: conform: there is no option "colour"'],
+    ['ci --dry-run --config wrong.json', '2: lockbench: wrong.json: conform: there is no option "colour"'],
   ])('is known to bench %s', async (words, expected) => {
     expect(await bench(...words.split(' '))).toContain(expected);
   });

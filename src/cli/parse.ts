@@ -7,10 +7,10 @@ import { configSections } from '../plan/config.js';
 import { infoOptions, type Command, type Option } from '../plan/options.js';
 import { isBlank } from '../plan/read-options.js';
 import type { Args } from './args.js';
+import { formatNamed, formatOfFile } from './report-files.js';
 
 export async function parseArguments(words: readonly string[], commands: readonly string[]): Promise<Args> {
   const cli = yargs([...words])
-    .scriptName('bench')
     .parserConfiguration({
       'camel-case-expansion': false,
       'parse-numbers': false,
@@ -45,10 +45,22 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `there is no option --${name}`,
-      near.length > 0 ? `Did you mean --${near.join(' or --')}?` : `To see all options: ${commandLine('--help')}`,
+      fileHint(args[name]) ??
+        (formatOfFile(`a.${name}`) !== null || name === 'junit'
+          ? `Did you mean --format ${formatNamed(name)}?`
+          : null) ??
+        (near.length > 0 ? `Did you mean --${near.join(' or --')}?` : `To see all options: ${commandLine('--help')}`),
     );
   }
   const [command = 'run', ...rest] = args._;
+  const format = [args['report'] ?? []].flat().find((text) => /^[\w-]+$/.test(String(text)));
+  const file = args._.find((word) => formatOfFile(word) !== null);
+  if (format !== undefined && file !== undefined)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--report: got ${JSON.stringify(format)}, but expected FORMAT=PATH`,
+      `Did you mean --report ${String(format)}=${file}?`,
+    );
   if (!commands.includes(command)) {
     const near = nearest(command, commands);
     throw new LockbenchError(
@@ -74,6 +86,12 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
         ? 'To choose a configuration file, use --config.'
         : `To see the arguments of each command: ${commandLine('--help')}`,
     );
+}
+
+/** Returns a hint if the value of a wrong option is the name of a report file, as in `--output result.html`. */
+function fileHint(value: unknown): string | null {
+  const isReport = typeof value === 'string' && formatOfFile(value) !== null && !/\.json$/i.test(value);
+  return isReport ? `To write the report to this file, use --report ${value}` : null;
 }
 
 /** Throws if an option has an empty value. For example, `--redis "$REDIS"` is empty if the variable is not set. */
@@ -110,7 +128,7 @@ function refuseMisplaced(args: Args, command: Command): void {
     ([name, option]) => args[name] !== undefined && !accepts(command, option),
   );
   if (misplaced.length === 0) return;
-  const [[, { commands, whyNot, instead }]] = misplaced as [[string, Option]];
+  const [[first, { commands, whyNot, instead }]] = misplaced as [[string, Option]];
   const options = misplaced
     .filter(([, one]) => String(one.commands) === String(commands) && one.whyNot === whyNot)
     .map(([name]) => `--${name}`)
@@ -123,7 +141,8 @@ function refuseMisplaced(args: Args, command: Command): void {
       ? `${options} works only with a command such as lockbench ${commands[0]}`
       : `lockbench ${command} does not support ${options}${reason === undefined ? '' : `, because ${reason}`}`,
     example === undefined
-      ? `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`
+      ? (fileHint(args[first]) ??
+          `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`)
       : `Write its value directly after the command. Example: ${commandLine(`${command} ${example}`)}`,
   );
 }

@@ -3,7 +3,7 @@
  * them on (force-color.org). If both are set, FORCE_COLOR wins, as in Node.
  */
 import type { ReportStyle } from '../reports/shared/page.js';
-import { commandLine } from '../base/command-line.js';
+import { commandLine, typedName } from '../base/command-line.js';
 import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
 import { hideSecrets } from '../base/passwords.js';
 import { explainSystemError } from '../base/system-errors.js';
@@ -89,5 +89,5 @@ export function reportError(given: unknown): number {
 }
 
 function printError(text: string): void {
-  process.stderr.write(sanitizeForTerminal(visible(hideSecrets(`bench: ${text}`))));
+  process.stderr.write(sanitizeForTerminal(visible(hideSecrets(`${typedName()}: ${text}`))));
 }

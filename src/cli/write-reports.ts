@@ -3,15 +3,18 @@
  * GitHub Actions job.
  */
 import { appendFileSync, existsSync, statSync, truncateSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
+import { commandLine, typedName } from '../base/command-line.js';
 import { sanitizeForTerminal, visible } from '../base/terminal-text.js';
+import { shellQuoted } from '../base/shell-text.js';
 import { loadPlugin } from '../base/plugins.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { makeFolder } from '../measure/record/run-folder.js';
 import type { Page, Reporter } from '../reports/shared/page.js';
 import type { Args } from './args.js';
-import { whyKept } from './kept-files.js';
+import { isStoredResult, whyKept } from './kept-files.js';
+import { formatNamed, formatOfFile, reportHint, splitReport } from './report-files.js';
 import { terminalStyle, print, write } from './terminal.js';
 
 export interface Reports {
@@ -27,7 +30,6 @@ interface ReportFile {
 
 const fileStyle = { columns: 100, colour: false } as const;
 const formatsForPeople: ReadonlySet<string> = new Set(['table', 'markdown', 'github']);
-const hint = 'Example: --report junit=out.xml --report json=out/result.json';
 
 /** Loads the report formats that the user chose. Throws if a format needs latency histograms and there are none. */
 export async function chooseReports(args: Args, hasHistograms: boolean): Promise<Reports> {
@@ -40,17 +42,28 @@ export async function chooseReports(args: Args, hasHistograms: boolean): Promise
       'This format works only with a benchmark and with the commands check and report, and only if no option has several values.',
     );
   };
-  const printed = await find(typeof args['format'] === 'string' ? args['format'] : 'table');
+  const format = typeof args['format'] === 'string' ? args['format'] : 'table';
+  if (formatOfFile(format) !== null)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--format: got ${JSON.stringify(format)}, expected the name of a format`,
+      `To write a file, use --report ${format}`,
+    );
+  const printed = await find(formatNamed(format));
   const texts = [args['report']].flat().filter((one): one is string => typeof one === 'string');
   const files: ReportFile[] = [];
   for (const text of texts) {
-    const at = text.indexOf('=');
-    const [name, path] = at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+    const { format: name, path, isBare } = splitReport(text);
+    const refusal = (why: string, hint = reportHint): LockbenchError =>
+      new LockbenchError('BAD_ARGUMENT', `--report: got ${JSON.stringify(text)}, but ${why}`, hint);
+    if (isBare && isStoredResult(path))
+      throw refusal('this is a stored result', `To show it: ${commandLine(`report ${shellQuoted(path)}`)}`);
+    if (isBare && /\.\w+[,=]/.test(basename(path))) throw refusal('expected one file, or FORMAT=PATH');
+    if (name === null) throw refusal('the name of the file does not show its format. Write FORMAT=PATH');
     const reporter = await find(name);
     const kept = whyKept(path, args);
     const wrong = kept === null ? pathProblem(path, files) : `${kept}, and the report would replace it`;
-    if (wrong !== null)
-      throw new LockbenchError('BAD_ARGUMENT', `--report: got ${JSON.stringify(text)}, but ${wrong}`, hint);
+    if (wrong !== null) throw refusal(wrong);
     files.push({ reporter, path });
   }
   return { printed, files, brief: args['verbose'] !== true };
@@ -156,5 +169,5 @@ async function renderAs(name: string, page: Page): Promise<string> {
 }
 
 export function noteOnStderr(text: string): void {
-  process.stderr.write(sanitizeForTerminal(visible(`bench: ${text}\n`)));
+  process.stderr.write(sanitizeForTerminal(visible(`${typedName()}: ${text}\n`)));
 }

@@ -530,7 +530,7 @@ const table = {
     report: {
       kind: 'texts',
       default: '',
-      help: 'also write the report to a file, as FORMAT=FILE, such as junit=out.xml. Can be used several times',
+      help: 'also write the report to a file, such as result.html, or as FORMAT=FILE, such as junit=out.xml. Can be used several times',
       commands: [...testing, 'check', 'report'],
       worksWithPlan: true,
     },
