@@ -3,6 +3,7 @@ import { answerRequests } from '../base/child-process.js';
 import { LockbenchError } from '../contract/index.js';
 import { setLoading } from '../base/user-code/load-limit.js';
 import { nearest } from '../base/plugins.js';
+import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { simulationText } from '../reports/simulation/page.js';
 import { removeCheckouts } from '../plan/revisions/checkout.js';
 import { parsedOption } from '../cli/args.js';
@@ -43,7 +44,11 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
   const given = { ...options, 'real-time': options.realTime };
   const simulation = await planSimulation(lock, given)
-    .then((plan) => runSimulation({ ...plan, signal: new AbortController().signal }))
+    .then((plan) =>
+      runSimulation({ ...plan, signal: new AbortController().signal }).catch(async (error: unknown) => {
+        throw plan.isRealTime === true ? error : await withEnvHint(error, plan.strategy, true);
+      }),
+    )
     // Cleans up before replying, because the parent kills this process as soon as it has the reply.
     .finally(removeCheckouts);
   const message = simulationText(simulation, simulateCommand(lock, given));

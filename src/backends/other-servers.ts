@@ -5,7 +5,7 @@
  */
 import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
 import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../base/user-code/connections.js';
-import { envAdvice, variableAdvice } from '../base/user-code/server-use.js';
+import { adviceFor } from '../base/user-code/server-use.js';
 import { backends } from './registry.js';
 
 export interface OtherServer {
@@ -72,19 +72,18 @@ export function wrongServerError(
   );
 }
 
-export function notAllowedError({ label }: OwnLock, addresses: readonly string[]): LockbenchError {
+export function notAllowedError({ label }: OwnLock, servers: readonly OtherServer[]): LockbenchError {
   return new LockbenchError(
     'OTHER_SERVER',
-    `${label} connects to ${addresses.join(' and ')}, which lockbench has not named. Nothing was sent there`,
-    `${envAdvice}. ${allowAdvice}`,
+    `${label} connects to ${servers.map(({ address }) => address).join(' and ')}, which lockbench has not named. Nothing was sent there`,
+    `${adviceFor(servers)}. ${allowAdvice}`,
   );
 }
 
 /** Returns the notice that the user sees before a lock first sends data to unexpected servers. */
 export function announcement({ label, env = [] }: OwnLock, servers: readonly OtherServer[]): string {
   const addresses = servers.map(({ address }) => address);
-  const isPostgres = servers.every(({ protocol }) => protocol === 'postgres');
-  const advice = env.length === 0 ? `. ${isPostgres ? variableAdvice('DATABASE_URL') : envAdvice}` : '';
+  const advice = env.length === 0 ? `. ${adviceFor(servers)}` : '';
   return `${label} connects to ${addresses.join(' and ')}, which lockbench has not named. The test puts load on ${addresses.length === 1 ? 'this server' : 'these servers'}${advice}`;
 }
 
@@ -119,7 +118,8 @@ export function guardConnections({ lock, topology, named, announce, refuse }: Gu
       const error =
         allows === 'all'
           ? null
-          : (wrongServerError(lock, { address, protocol }) ?? (isAsked ? null : notAllowedError(lock, [address])));
+          : (wrongServerError(lock, { address, protocol }) ??
+            (isAsked ? null : notAllowedError(lock, [{ address, protocol }])));
       if (error !== null) refuse(error);
       else if (!shown.has(address)) announce(announcement(lock, [{ address, protocol }]));
       if (error === null) shown.add(address);

@@ -56,7 +56,7 @@ export async function permissionFor(
     if (addresses.length === 0) continue;
     const text = announcement(lock, unknown);
     if (isAllowed || !hasTerminal) progress.note(text);
-    else if (!(await agrees(text))) throw notAllowedError(lock, addresses);
+    else if (!(await agrees(text))) throw notAllowedError(lock, unknown);
     known.push(...addresses);
   }
   return { allows: isAllowed ? 'all' : hasTerminal && known.length === 0 ? 'known' : 'announced', known };

@@ -3,6 +3,7 @@ import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
+import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { realTimePhase } from '../judge/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
 import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
@@ -43,6 +44,8 @@ export const prepareSimulation: PrepareCommand = async (args) => {
             () =>
               `${formatCount(played)} stories${leftMs === Infinity ? '' : `, ${Math.max(0, Math.round(leftMs / 1000))} s left`}`,
           ),
+      }).catch(async (error: unknown) => {
+        throw plan.isRealTime === true ? error : await withEnvHint(error, strategy, true);
       });
       progress.end();
       const isBroken = simulation.findings.some(({ isMistake }) => isMistake);

@@ -103,7 +103,11 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
       'this option is only for your own lock, such as --strategy ./our-lock.mjs',
     );
   if (given.sql !== undefined && !modules.some(({ backend }) => backend === 'postgres'))
-    problems.refuse('--sql', given.sql, 'this option is only for your own lock on PostgreSQL');
+    problems.refuse(
+      '--sql',
+      given.sql,
+      `this option is only for your own lock on PostgreSQL${modules.length === 0 ? '' : '. Name the variable from which your lock reads the address, such as --env DATABASE_URL, or set --backend postgres'}`,
+    );
   if (given.client !== undefined && usesNoClient)
     problems.refuse('--client', given.client, 'none of the strategies uses a Redis client');
 }

@@ -3,8 +3,10 @@
  * crash or never finish.
  */
 import { LockbenchError, type Judgement, type LockStrategy, type Options, type Topology } from '../contract/index.js';
+import { backendOfVariables } from '../backends/registry.js';
 import { RequestChild } from '../base/child-process.js';
 import { loadLimitMs, whileLoading } from '../base/user-code/load-limit.js';
+import { thrownHint } from '../base/user-code/import-file.js';
 import { slowLoadHint } from '../base/user-code/lock-file.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
@@ -61,6 +63,20 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
         );
       },
     };
+  } catch (error) {
+    // Other errors have their own hint. A file that hangs would hang again.
+    const hasRun = error instanceof LockbenchError && (error.hint === thrownHint || /exit code/.test(error.message));
+    if (!hasRun) throw error;
+    const { file, given } = order;
+    const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
+    const { withEnvHint } = await import('../judge/own-lock/env-hint.js');
+    throw await withEnvHint(error, {
+      label: path,
+      file,
+      env: given.env ?? [],
+      backend: given.backend ?? backendOfVariables(given.env ?? []) ?? 'redis',
+      topology,
+    });
   } finally {
     await child.kill();
   }

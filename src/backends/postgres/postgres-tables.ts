@@ -116,7 +116,7 @@ function load(path: string): { readonly statements: readonly Statement[]; readon
   } catch (cause) {
     refuse(` cannot be read: ${whyUnreadable(cause)}`, fileHint, cause);
   }
-  if (/^--\n-- PostgreSQL database cluster dump/.test(sql)) refuse(' is a dump of a whole server', fileHint);
+  if (sql.startsWith('--\n-- PostgreSQL database cluster dump')) refuse(' is a dump of a whole server', fileHint);
   const command = statements.find(({ text }) => /^\\(?!(c|connect|encoding)\s)/.test(text));
   if (command !== undefined) refuse(`:${command.line}: only psql can run ${startOf(command.text)}`, fileHint);
   return { statements, dumpedFrom: Number(/^-- Dumped from database version (\d+)/m.exec(sql)?.[1]) };

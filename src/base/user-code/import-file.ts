@@ -124,6 +124,8 @@ async function registerTypeScript(file: string): Promise<boolean> {
   return false;
 }
 
+export const thrownHint = 'The file, or a module that it imports, threw this error while it was loaded.';
+
 export interface Explained {
   readonly reason: string;
   readonly hint: string;
@@ -151,7 +153,10 @@ export function explainImportError(file: string, error: unknown): Explained {
   const line = isSyntaxError ? lineOfSyntaxError(file) : lineIn(file, error);
   return {
     reason: `${error instanceof ExitCall ? '' : `${name}: `}${message}${line === null ? '' : ` (line ${line})`}`,
-    hint: 'The file must be a JavaScript module that Node can import.',
+    hint:
+      isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code))
+        ? 'The file must be a JavaScript module that Node can import.'
+        : thrownHint,
   };
 }
 

@@ -1,11 +1,17 @@
 /** Messages for a user's lock that does not connect to the servers that lockbench provides. */
 import type { LockFinding } from '../../contract/index.js';
 
-export function variableAdvice(example: string): string {
+function variableAdvice(example: string): string {
   return `If your app reads the address from an environment variable, name this variable with --env, such as --env ${example}`;
 }
 
 export const envAdvice = variableAdvice('REDIS_URL');
+
+/** Returns the advice about `--env`, with an example that fits the servers to which the lock connects. */
+export function adviceFor(servers: readonly { readonly protocol: string | null }[]): string {
+  const isPostgres = servers.length > 0 && servers.every(({ protocol }) => protocol === 'postgres');
+  return isPostgres ? variableAdvice('DATABASE_URL') : envAdvice;
+}
 
 /** Returns the message for the problems `unused-servers` and `other-servers`. Null for any other problem. */
 export function serverUseText({ name, servers = [], server }: LockFinding): string | null {

@@ -9,6 +9,7 @@ import { standInPackages } from '../../base/user-code/import-file.js';
 import { loadLockModule } from '../../base/user-code/lock-file.js';
 import { serverVariables } from '../../base/user-code/server-variables.js';
 import { startStandInServer } from '../../base/user-code/stand-in-server.js';
+import { isUserCode, replaceExit } from '../../base/user-code/user-code.js';
 import type { BackendName, ModuleLock, StrategyPlan } from '../../contract/index.js';
 import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
@@ -26,7 +27,23 @@ async function useOnce(lock: ModuleLock): Promise<unknown> {
   return held ? lock.release(held) : null;
 }
 
-async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
+/** Records which environment variables are read from now on. Returns a function that lists their names. */
+function watchVariables(): () => readonly string[] {
+  const [ofUser, ofPackages] = [new Set<string>(), new Set<string>()];
+  process.env = new Proxy(process.env, {
+    get(variables, name) {
+      if (typeof name === 'string') (isUserCode(new Error()) ? ofUser : ofPackages).add(name);
+      return Reflect.get(variables, name) as unknown;
+    },
+    // Without this, the assignment would define a property, which `process.env` refuses.
+    set: (variables, name, value) => Reflect.set(variables, name, value),
+  });
+  // An app often exits if a variable is missing. The call then throws, so that the names can still be reported.
+  replaceExit(() => {});
+  return () => [...new Set([...ofUser, ...ofPackages])];
+}
+
+async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLook> {
   const { file, env = [], topology, backend } = strategy;
   let speaks: BackendName | null = null;
   let endSoon = (): void => {};
@@ -45,6 +62,8 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
   const protocols = new Map<string, BackendName | null>();
   let unseen: string | null = null;
   let isLoaded = false;
+  let isFailing = false;
+  const variablesRead = listsVariables ? watchVariables() : () => [];
   await new Promise<void>((done) => {
     endSoon = () => void after(settleMs, done);
     watchConnections((address, socket) => {
@@ -78,7 +97,7 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
     };
     // Ignore errors of the lock here. The real tests report them later.
     void use()
-      .catch(() => {})
+      .catch(() => void (isFailing = true))
       .then(() => delay(settleMs))
       .then(done);
   });
@@ -87,12 +106,14 @@ async function look(strategy: LookRequest['strategy']): Promise<FirstLook> {
     speaks,
     unseen,
     standIns: standInPackages(),
+    variables: variablesRead(),
+    isFailing,
   };
 }
 
 process.on('unhandledRejection', () => {});
 answerRequests(
-  async ({ strategy }: LookRequest) => ({ kind: 'looked', ...(await look(strategy)) }),
+  async (request: LookRequest) => ({ kind: 'looked', ...(await look(request)) }),
   undefined,
   () => true,
 );

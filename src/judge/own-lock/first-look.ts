@@ -15,40 +15,54 @@ export interface FirstLook {
   readonly unseen: string | null;
   /** Packages that the user's file imports but has not installed. lockbench supplies its own copies. */
   readonly standIns: readonly string[];
+  /** Names of the environment variables that the lock reads. Those that only its packages read come last. */
+  readonly variables: readonly string[];
+  /** True if the lock threw an error. After a connection, the fake server can be the cause. */
+  readonly isFailing: boolean;
 }
 
 export interface LookRequest {
   readonly kind: 'look';
   readonly strategy: LockSource;
+  readonly listsVariables: boolean;
 }
 
 /** Time limit in ms for the first use of the lock. It is added to the time limit for loading the file. */
 const useLimitMs = 15_000;
 
+const nothingSeen: FirstLook = {
+  servers: [],
+  speaks: null,
+  unseen: null,
+  standIns: [],
+  variables: [],
+  isFailing: false,
+};
+
 /** Cache of results by lock file and server settings, because one command may ask several times. */
 const looks = new Map<string, Promise<FirstLook>>();
 
-export function lookAtLock(strategy: LockSource): Promise<FirstLook> {
-  const key = JSON.stringify([strategy.file, strategy.env, strategy.topology, strategy.backend]);
-  if (!looks.has(key)) looks.set(key, look(strategy));
+/** @param listsVariables If false, `variables` stays empty. Watching them slows the lock down. */
+export function lookAtLock(strategy: LockSource, listsVariables = false): Promise<FirstLook> {
+  const key = JSON.stringify([strategy.file, strategy.env, strategy.topology, strategy.backend, listsVariables]);
+  if (!looks.has(key)) looks.set(key, look(strategy, listsVariables));
   return looks.get(key)!;
 }
 
-async function look(strategy: LockSource): Promise<FirstLook> {
-  if (strategy.file!.startsWith('exec:'))
-    return { servers: [], speaks: null, unseen: 'is another program', standIns: [] };
+async function look(strategy: LockSource, listsVariables: boolean): Promise<FirstLook> {
+  if (strategy.file!.startsWith('exec:')) return { ...nothingSeen, unseen: 'is another program' };
   const main = new URL('./first-look-main.js', import.meta.url);
   const options = { env: process.env, quiet: true };
   const child = new RequestChild<LookRequest, FirstLook & { readonly kind: 'looked' }>(strategy.label, main, options);
   try {
     return await whileLoading(
       strategy.label,
-      child.ask({ kind: 'look', strategy }, loadLimitMs() + useLimitMs, 'looked'),
+      child.ask({ kind: 'look', strategy, listsVariables }, loadLimitMs() + useLimitMs, 'looked'),
     );
   } catch (error) {
     if (!child.isLost || isEndlessLoop(error)) throw error;
     // The lock crashed or hung. Return an empty result, because the main tests report this problem later.
-    return { servers: [], speaks: null, unseen: null, standIns: [] };
+    return nothingSeen;
   } finally {
     await child.kill();
   }

@@ -2,7 +2,7 @@
 import { ServerHosts } from '../../backends/open-servers.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
-import { envAdvice, otherServersText } from '../../base/user-code/server-use.js';
+import { otherServersText } from '../../base/user-code/server-use.js';
 import {
   LockbenchError,
   troubles as allTroubles,
@@ -15,6 +15,7 @@ import { lockWords } from '../virtual-time/refusal.js';
 import { simulate, strictRulesOf, type SimulationRequest } from '../virtual-time/simulate.js';
 import { lockTestOf } from '../stories/lock-test.js';
 import { Search, type SearchResult } from '../stories/search.js';
+import { withEnvHint } from './env-hint.js';
 import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
 import { withExactNames, type StoredLocks } from '../real-time/stored-locks.js';
@@ -105,8 +106,8 @@ export async function testInRealTime(
   const stored = await openStoredLocks(request);
   const runner = new RealRunner(request, stored, servers, strictRulesOf(options));
   try {
-    await runner.prepare().catch((error: unknown) => {
-      throw withAdvice(error, strategy, others);
+    await runner.prepare().catch(async (error: unknown) => {
+      throw await withEnvHint(withAdvice(error, strategy, others), strategy);
     });
     const search = new Search(runner, {
       stories: stories ?? mostRealStories,
@@ -137,7 +138,7 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
   if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
   const changed = (message: string, hint: string): LockbenchError =>
     new LockbenchError(error.code, message, hint, { cause: error });
-  if (others.length > 0) return changed(`${error.message}. Note that ${otherServersText(others)}`, `${envAdvice}.`);
+  if (others.length > 0) return changed(`${error.message}. Note that ${otherServersText(others)}`, error.hint);
   return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
     ? changed(
         error.message,
