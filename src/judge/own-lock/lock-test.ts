@@ -18,7 +18,7 @@ import { Search, type SearchResult } from '../stories/search.js';
 import { withEnvHint } from './env-hint.js';
 import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
-import { withExactNames, type StoredLocks } from '../real-time/stored-locks.js';
+import type { StoredLocks } from '../real-time/stored-locks.js';
 import { createTables } from './tables.js';
 import { backends } from '../../backends/registry.js';
 
@@ -85,7 +85,7 @@ export async function openStoredLocks({
   endpoints,
 }: Pick<RealSetup, 'strategy' | 'endpoints'>): Promise<StoredLocks> {
   if (strategy.backend === 'redis')
-    return withExactNames(await (await import('../real-time/lock-keys.js')).LockKeys.open(strategy, endpoints));
+    return (await import('../real-time/lock-keys.js')).LockKeys.open(strategy, endpoints);
   return strategy.backend === 'postgres' ? (await import('../real-time/lock-rows.js')).lockRows(endpoints[0]!) : {};
 }
 

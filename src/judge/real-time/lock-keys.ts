@@ -1,5 +1,6 @@
 /** Reads the Redis keys in which a lock is stored. */
 import { openBackend, type BackendClient } from '../../backends/open-client.js';
+import { patternFor } from '../../backends/redis/keys.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { nowMs } from '../../base/clock.js';
 import type { LibraryServers, StrategyPlan } from '../../contract/index.js';
@@ -87,7 +88,7 @@ async function namesOn(server: Redis, text: string): Promise<readonly string[]> 
   const names: string[] = [];
   let cursor = '0';
   do {
-    const [next, some] = await server.scan(cursor, 'MATCH', `*${text}*`, 'COUNT', keysPerScan);
+    const [next, some] = await server.scan(cursor, 'MATCH', `*${patternFor(text)}`, 'COUNT', keysPerScan);
     names.push(...some);
     cursor = next;
   } while (cursor !== '0');

@@ -1,5 +1,4 @@
 /** Reads and modifies the data that a lock stores on its servers. */
-import { patternFor } from '../../backends/redis/keys.js';
 import { nowMs, wallClock } from '../../base/clock.js';
 import type { Aging } from '../stories/history.js';
 
@@ -20,21 +19,6 @@ export interface StoredLocks {
    */
   age?(name: string, commands: string): Promise<Aging['row']>;
   close?(): Promise<void>;
-}
-
-/**
- * Wraps `keys`, which searches Redis with patterns, so that it finds and changes only keys that contain the given name.
- * On a user's server, this name contains the random ID of the run. It also contains `--key-prefix`, in which a
- * character such as `[` could match keys of the user's app.
- */
-export function withExactNames(keys: Required<StoredLocks>): Required<StoredLocks> {
-  const escaped = (name: string): string => patternFor(name).slice(0, -1);
-  return {
-    find: (text) => keys.find(escaped(text)),
-    age: (name, commands) => keys.age(escaped(name), commands),
-    contentsOf: (key) => keys.contentsOf(key),
-    close: () => keys.close(),
-  };
 }
 
 /** Number of years by which timestamps are moved back. A multiple of four keeps 29 February a valid date. */

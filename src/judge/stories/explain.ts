@@ -133,7 +133,10 @@ export function explainChange(history: History, victim: Job, state: KeyState): E
   const request = state.request!;
   if (history.faults.some(({ kind }) => kind.endsWith('-clock'))) return { name: 'client-clocks', request };
   if (state.change !== 'extended') return removal(history, victim, state);
-  const isAttempt = request.signature === state.takenBy!.request!.signature;
+  const isAttempt = !history.jobs.some(
+    ({ call, enteredMs }) =>
+      call.process === request.process && enteredMs < request.atMs && call.returnedMs > request.atMs,
+  );
   return { name: isAttempt ? 'extended-by-others' : 'false-extension', request };
 }
 

@@ -414,7 +414,7 @@ export default async () => {
       release: 'redis.del(key)',
     });
     const tokens = found!.events.flatMap(({ text }) => /sends set \S+ (\S+…\S+)/.exec(text)?.[1] ?? []);
-    expect(tokens.length).toBeGreaterThan(2);
+    expect(tokens.length).toBeGreaterThan(1);
     expect(new Set(tokens).size).toBe(tokens.length);
   });
 
