@@ -100,7 +100,17 @@ it('works after installation from a packed file', { tags: ['slow'], timeout }, (
   const folder = install(join(home, file), skip);
   expect(Number.parseInt(run('du', ['-sm', 'node_modules'], folder), 10)).toBeLessThan(sizeLimitMb);
   hasOnlyTheProduct(join(folder, 'node_modules', 'lockbench'));
+  // Some git commands rewrite the index of the user's repository if a time stamp in it is outdated.
+  for (const words of [
+    'init',
+    'add package.json',
+    '-c user.name=a -c user.email=a@example.com commit --no-gpg-sign -m a',
+  ])
+    run('git', words.split(' '), folder);
+  run('touch', ['-t', '200001010000', 'package.json'], folder);
+  const index = readFileSync(join(folder, '.git', 'index'));
   measuresRedlock(folder);
+  expect(readFileSync(join(folder, '.git', 'index'))).toEqual(index);
   runsTypedProgram(folder);
   lockbench(folder, 'init', 'our-lock.mjs');
   expect(lockbench(folder, '--strategy', './our-lock.mjs', '--keys', '1', '--duration', '500ms')).toContain(

@@ -3,7 +3,9 @@
  * results.
  */
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { cpus, release, totalmem, type as osType } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageVersion } from '../../base/packages.js';
 import type { Environment } from '../../contract/index.js';
@@ -28,6 +30,8 @@ export function environment(servers: Environment['servers'], clients: Environmen
  * Returns the git commit, with `-dirty` if there are uncommitted changes. Null if lockbench was installed as a package.
  */
 function commit(): string | null {
+  // In node_modules, git would find the repository of the user's app, and rewrite its index.
+  if (!existsSync(join(packageRoot, '.git'))) return null;
   try {
     return execFileSync('git', ['describe', '--always', '--dirty', '--abbrev=12', '--exclude=*'], {
       cwd: packageRoot,
