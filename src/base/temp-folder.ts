@@ -1,7 +1,9 @@
-import { mkdtempSync, realpathSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { createHash } from 'node:crypto';
+import { existsSync, lstatSync, mkdtempSync, readdirSync, readlinkSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LockbenchError } from '../contract/index.js';
+import { wallClock } from './clock.js';
 
 /**
  * Returns the absolute path of the system's temporary folder. Resolves symbolic links, because the path is compared
@@ -26,4 +28,37 @@ export function systemTempFolder(): string {
 /** Creates a new folder for temporary files, and returns its path. Its name begins with `prefix`. */
 export function newTempFolder(prefix: string): string {
   return mkdtempSync(join(systemTempFolder(), prefix));
+}
+
+/** A folder counts as abandoned at this age if its process cannot be looked up, for example in another container. */
+const abandonedAfterMs = 7 * 86_400_000;
+
+/**
+ * Creates a temporary folder whose name identifies this process. First removes the folders with the same prefix whose
+ * process has ended, because a process cannot clean up after `kill -9`.
+ */
+export function newProcessFolder(prefix: string): string {
+  // Containers can share a temporary folder, but a process ID is valid only in one of them.
+  const namespace = existsSync('/proc/self/ns/pid') ? readlinkSync('/proc/self/ns/pid') : '';
+  const host = createHash('sha256').update(`${hostname()} ${namespace}`).digest('hex').slice(0, 8);
+  const parent = systemTempFolder();
+  for (const name of readdirSync(parent).filter((one) => one.startsWith(prefix)))
+    try {
+      const match = /^(?:(\w{8})-(\d+)-)?\w{6}$/.exec(name.slice(prefix.length));
+      const stats = lstatSync(join(parent, name));
+      if (match === null || !stats.isDirectory() || stats.uid !== process.getuid?.()) continue;
+      const isOld = wallClock().getTime() - stats.mtimeMs > abandonedAfterMs;
+      if (match[1] === host ? hasEnded(Number(match[2])) : isOld) rmSync(join(parent, name), { recursive: true });
+    } catch {
+      // Another run may be removing the same folder.
+    }
+  return newTempFolder(`${prefix}${host}-${process.pid}-`);
+}
+
+function hasEnded(pid: number): boolean {
+  try {
+    return !process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
 }

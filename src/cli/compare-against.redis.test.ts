@@ -1,11 +1,11 @@
 /** Compares the lock of a small app with its git history. `npm run bench:against` does this with all changes, many times. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase } from '../base/slow.testing.js';
 import type { Result } from '../contract/index.js';
-import { App, changes, firstSentence, type ChangeName } from '../plan/revisions/app.testing.js';
+import { App, changes, checksums, firstSentence, type ChangeName } from '../plan/revisions/app.testing.js';
 import type { AgainstDocument } from '../measure/compare/against-document.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
 
@@ -19,8 +19,20 @@ function appWith(change?: ChangeName): App {
   return app;
 }
 
-function compare({ folder }: App, ...more: readonly string[]): Promise<Ended> {
-  return bench([...command, ...(more.includes('--budget') ? [] : ['--budget', '0']), ...more], { room: folder }).ended;
+/** Runs lockbench, and checks that it changes nothing but the results in the folder of the app, and leaves no copy. */
+async function withoutHarm(room: string, words: readonly string[]): Promise<Ended> {
+  // With an outdated time stamp, some git commands that only seem to read rewrite the index.
+  utimesSync(join(room, 'package.json'), 1, 1);
+  const before = checksums(room);
+  const temp = makeTempFolder();
+  const ended = await bench(words, { room, env: { TMPDIR: temp } }).ended;
+  expect(checksums(room)).toEqual(before);
+  expect(readdirSync(temp).filter((name) => name.startsWith('lockbench-revision'))).toEqual([]);
+  return ended;
+}
+
+function compare({ folder }: { readonly folder: string }, ...more: readonly string[]): Promise<Ended> {
+  return withoutHarm(folder, [...command, ...(more.includes('--budget') ? [] : ['--budget', '0']), ...more]);
 }
 
 function expectSchema(document: AgainstDocument): void {
@@ -28,6 +40,10 @@ function expectSchema(document: AgainstDocument): void {
     JSON.parse(readFileSync(new URL(`../../../results/schema/${name}.schema.json`, import.meta.url), 'utf8')) as object;
   const ajv = new Ajv2020({ strict: true, allowUnionTypes: true, schemas: [read('summary'), read('compare')] });
   expect(ajv.validate(read('against'), document) || ajv.errors).toBe(true);
+}
+
+function storedIn(folder: string): AgainstDocument {
+  return JSON.parse(readFileSync(join(runFolders(folder)[0]!, 'against.json'), 'utf8')) as AgainstDocument;
 }
 
 describe('compare --against', { timeout: 360_000 }, () => {
@@ -96,7 +112,69 @@ describe('compare --against', { timeout: 360_000 }, () => {
     );
   });
 
-  it('tests a lock that main does not have yet', { tags: ['long'] }, async () => {
+  it('does not blame a pull request for lacking a later repair of main', { tags: ['slow'] }, async () => {
+    const app = appWith('one more round trip');
+    app.git('branch', '--force', 'main');
+    const base = app.git('rev-parse', 'main').slice(0, 8);
+    app.change('a comment');
+    app.openPullRequest();
+    app.git('revert', '--no-edit', 'HEAD');
+    const clone = app.cloneInto(makeTempFolder(), 'refs/pull/1/merge');
+    cpSync(join(app.folder, 'node_modules'), join(clone.folder, 'node_modules'), { recursive: true });
+    const { code, out, err } = await compare(clone);
+    expect(code, out + err).toBe(0);
+    expect(out).toContain(`main means ${base} here, the commit that your change is built on.`);
+    expectSchema(storedIn(clone.folder));
+  });
+
+  it('does not pass until a workspace package is built in the copy', { tags: ['slow'] }, async () => {
+    const app = appWith();
+    app.write({
+      'src/package.json': '{ "name": "@shop/lock", "type": "module", "exports": "./dist/lock.mjs" }',
+      'our-lock.mjs': "export default () => import('@shop/lock');",
+    });
+    app.commit('A workspace');
+    app.link('node_modules/@shop/lock', '../../src');
+    app.change('one more round trip');
+    const build = 'mkdir src/dist && cp src/*.mjs src/dist && echo >> node_modules/tiny-lock/index.js && echo >> .env';
+    app.run('sh', ['-c', build]);
+    const unbuilt = await compare(app);
+    expect(unbuilt.code, unbuilt.out + unbuilt.err).toBe(6);
+    expect(unbuilt.out.replace(/\s+/g, ' ')).toMatch(
+      /^our-lock: not decided, because in the copy of main, .*'node_modules\/@shop\/lock\/dist\/lock.mjs'.* --build 'npm run build'\. /,
+    );
+    expectSchema(storedIn(app.folder));
+    const built = await compare(app, '--build', build);
+    expect(built.code, built.out + built.err).toBe(4);
+  });
+
+  it('has no baseline for a program only if main lacks its files', { tags: ['slow'] }, async () => {
+    const app = appWith();
+    app.write({ 'new lock.py': '', 'new.json': '', 'dist/lock': '' });
+    const whyNone = async (program: string): Promise<unknown> => {
+      const { out, err } = await withoutHarm(app.folder, [
+        'compare',
+        `exec:${program}`,
+        '--against',
+        'main',
+        '--dry-run',
+      ]);
+      expect(out, err).toContain('whyNoBaseline');
+      return (JSON.parse(out) as AgainstDocument).whyNoBaseline;
+    };
+    expect(await whyNone('python3 "new lock.py"')).toBe('main does not have new lock.py yet');
+    expect(await whyNone('node our-lock.mjs new.json')).toBeNull();
+    expect(await whyNone('dist/lock')).toBeNull();
+  });
+
+  it('changes no file with --baseline FILE@git=main', { tags: ['slow'] }, async () => {
+    const words = 'compare --baseline ./our-lock.mjs@git=main --candidate ./our-lock.mjs --env REDIS_URL --budget 9s';
+    const { folder } = appWith('a comment');
+    const { out, err } = await withoutHarm(folder, words.split(' '));
+    expect(out, err).toContain('report.html');
+  });
+
+  it('tests a lock that main does not have yet', { tags: ['slow'] }, async () => {
     const app = appWith();
     app.git('rm', '--cached', 'our-lock.mjs');
     app.git('commit', '--message', 'No lock file');

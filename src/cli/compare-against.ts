@@ -1,7 +1,7 @@
 /** `lockbench compare LOCK --against REVISION`: compares a user's lock with its version at a git revision. */
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { commandLine } from '../base/command-line.js';
-import { shellQuoted } from '../base/shell-text.js';
 import { LockbenchError, costKinds, costNames, type StrategyPlan, type ThresholdPlan } from '../contract/index.js';
 import { catalogueFor } from '../plan/catalogue.js';
 import { Problems } from '../plan/problems.js';
@@ -10,8 +10,9 @@ import { resolvePlan } from '../plan/resolve.js';
 import { resolveThresholds } from '../plan/resolve-thresholds.js';
 import { isCommand, isPath, parseStrategies, strategyText, type StrategyText } from '../plan/strategy-text.js';
 import { againstPage } from '../reports/comparison/against-page.js';
-import { checkOut, fileIn } from '../plan/revisions/checkout.js';
-import { workTreeOf } from '../plan/revisions/git.js';
+import { checkOut, commandIn, errorInCopy, fileIn, type Checkout } from '../plan/revisions/checkout.js';
+import { isIgnored, workTreeOf } from '../plan/revisions/git.js';
+import { isInside } from '../plan/revisions/links.js';
 import { compareAgainst, type AgainstPlan, type RealTimePlan } from '../measure/compare/against.js';
 import { Revisions } from '../measure/compare/revision.js';
 import { parsedOption, textOption, type Args } from './args.js';
@@ -32,19 +33,25 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   const plan = resolvePlan(raw, await catalogueFor(raw), 0);
   const candidate = plan.strategies[0]!;
   const thresholds = thresholdsOf(threshold, candidate);
-  const folder = isCommand(lock.name) ? process.cwd() : dirname(resolve(lock.name));
-  const checkout = await checkOut(folder, name, { build: onlyText(args, 'build'), onPhase });
-  const exists = isCommand(lock.name) || (await fileIn(checkout, resolve(lock.name))) !== null;
-  const old = isCommand(lock.name)
-    ? `exec:cd ${shellQuoted(checkout.current)} && ${lock.name.slice('exec:'.length)}`
-    : strategyText({ ...lock, settings: [['git', name], ...lock.settings] });
+  const command = isCommand(lock.name) ? lock.name.slice('exec:'.length) : null;
+  const folder = command === null ? dirname(resolve(lock.name)) : process.cwd();
+  const build = onlyText(args, 'build');
+  const checkout = await checkOut(folder, name, { build, isBase: true, runsCommand: command !== null, onPhase });
+  const { commit, tip } = checkout;
+  const files = command === null ? [lock.name] : await filesOf(command, checkout);
+  const found = await Promise.all(files.map((file) => fileIn(checkout, resolve(file))));
+  const exists = files.length === 0 || found.some((file) => file !== null);
+  const old =
+    command === null
+      ? strategyText({ ...lock, settings: [['git', commit], ...lock.settings] })
+      : `exec:${commandIn(checkout, command)}`;
   const oldRaw = { ...given, strategy: old };
   const baseline = exists ? resolvePlan(oldRaw, await catalogueFor(oldRaw), 0).strategies[0]! : null;
   const against: AgainstPlan = {
     strategy: candidate.label,
-    revision: { name, commit: checkout.commit },
+    revision: { name, commit, ...(tip === commit ? {} : { tip }) },
     workTree: await workTreeOf(checkout.root),
-    whyNoBaseline: exists ? null : `${name} does not have ${lock.name} yet`,
+    whyNoBaseline: exists ? null : `${name} does not have ${files[0]} yet`,
     packages: checkout.packages,
     accepted: candidate.accepted ?? [],
     inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
@@ -66,12 +73,22 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
         observer: progress,
         signal: interruption.signal,
         interruptedExitCode: () => interruption.exitCode(),
+        explain: (error) => errorInCopy(checkout, error),
       });
       progress.end();
       return saveAndPublish(reports, againstPage(document), document.exitCode, (text) => progress.note(text));
     },
   };
 };
+
+/** Returns the files and folders of the repository that a shell command names, except those that it writes to. */
+async function filesOf(command: string, { root }: Checkout): Promise<readonly string[]> {
+  const words = [...command.replace(/>\s*\S+/g, '').matchAll(/'([^']+)'|"([^"]+)"|[^\s;&|]+/g)];
+  const files: string[] = [];
+  for (const word of words.map(([plain, single, double]) => single ?? double ?? plain))
+    if (existsSync(word) && isInside(root, resolve(word)) && !(await isIgnored(root, resolve(word)))) files.push(word);
+  return files;
+}
 
 function onlyText(args: Args, option: string): string | undefined {
   const value = args[option];

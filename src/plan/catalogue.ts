@@ -104,7 +104,7 @@ async function describe(texts: readonly StrategyText[], given: GivenOptions): Pr
   const own = isCommand(path) ? path : resolve(path);
   const name = revisionOf(texts[0]);
   if (name === undefined) return { file: own, strategy: await describeStrategyFile({ path, file: own, texts, given }) };
-  const { buildAdvice, checkOut, fileIn } = await import('./revisions/checkout.js');
+  const { checkOut, errorInCopy, fileIn } = await import('./revisions/checkout.js');
   const checkout = await checkOut(dirname(own), name);
   const file = await fileIn(checkout, own);
   if (file === null)
@@ -114,11 +114,7 @@ async function describe(texts: readonly StrategyText[], given: GivenOptions): Pr
       'Choose a later revision.',
     );
   const strategy = await describeStrategyFile({ path, file, texts, given }).catch((error: unknown) => {
-    if (!(error instanceof LockbenchError)) throw error;
-    const message = `on ${name}, ${error.message.replaceAll(checkout.tree, checkout.root)}`;
-    throw new LockbenchError(error.code, message, /Cannot find/.test(message) ? buildAdvice : error.hint, {
-      cause: error,
-    });
+    throw error instanceof LockbenchError ? errorInCopy(checkout, error) : error;
   });
   return { file, strategy, revision: { name, commit: checkout.commit, file: own } };
 }

@@ -27,6 +27,8 @@ export interface Version {
 export interface ExactPart {
   /** The version at the older git revision. Null if the lock is missing or does not work there. */
   readonly baseline: Version | null;
+  /** Present if the older revision has the lock, but the lock could not run in the copy. Says what to do. */
+  readonly baselineFailure?: { readonly hint: string };
   readonly candidate: Version;
   readonly costs: readonly CostChange[];
   readonly newMistakes: readonly LockFinding[];
@@ -56,7 +58,13 @@ export interface AgainstDocument {
   readonly folder: string | null;
   readonly partial: boolean;
   readonly exitCode: number;
-  readonly revision: { readonly name: string; readonly commit: string };
+  readonly revision: {
+    readonly name: string;
+    /** The commit that was compared. For a branch, this is the commit that the work tree is built on. */
+    readonly commit: string;
+    /** The commit that the branch points to. Absent if it is the same as `commit`. */
+    readonly tip?: string;
+  };
   readonly workTree: { readonly commit: string | null; readonly hasChanges: boolean };
   /**
    * The reason why the older version was not tested, such as "main does not have lock.mjs yet". Null if it was tested.
@@ -101,7 +109,7 @@ export function undecidedInRealTime({ realTime }: Judged): readonly RealTimePart
 export function exitCodeAgainst(judged: Judged): number {
   const { exact, inconclusiveFails } = judged;
   if (exact.newMistakes.length > 0 || hasNewViolation(judged)) return exitCodes.violation;
-  if (!exact.candidate.isDecided) return exitCodes.invalid;
+  if (!exact.candidate.isDecided || exact.baselineFailure !== undefined) return exitCodes.invalid;
   const isWorse = regressionsOf(exact).length + slowerInRealTime(judged).length > 0;
   if (isWorse || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
   if (lostCostsOf(exact).length > 0) return exitCodes.invalid;

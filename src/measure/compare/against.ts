@@ -51,6 +51,8 @@ export interface AgainstOptions {
   readonly observer: Observer;
   readonly signal: AbortSignal;
   interruptedExitCode(): number;
+  /** Adds the cause and a hint to an error of the older version. */
+  explain(error: LockbenchError): LockbenchError;
 }
 
 /** The benchmark reports only changes above 25 %, so that noise does not fail a CI build. */
@@ -102,10 +104,10 @@ async function exactPart(
   ]);
   signal.throwIfAborted();
   if (current.status === 'rejected') throw current.reason;
-  // A lock that does not work at the old revision is not an error, because the new version may be the fix.
-  const isBroken =
-    old.status === 'rejected' && old.reason instanceof LockbenchError && old.reason.code === 'BAD_PLUGIN';
-  if (old.status === 'rejected' && !isBroken) throw old.reason;
+  // If the old version cannot run, the report still shows the costs and mistakes of the new one.
+  const failure =
+    old.status === 'fulfilled' ? null : old.reason instanceof LockbenchError ? options.explain(old.reason) : null;
+  if (old.status === 'rejected' && failure?.code !== 'BAD_PLUGIN') throw failure ?? old.reason;
   const [before, now] = [old.status === 'fulfilled' ? old.value : null, current.value];
   const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
   const mistakes = now.findings.filter(({ isMistake }) => isMistake);
@@ -116,11 +118,10 @@ async function exactPart(
     before?.costs !== undefined && now.costs !== undefined && hasMistakeIn(baseline!, story!, signal);
   for (const mistake of mistakes) if (isKnown(mistake) || (await isInStory(mistake))) oldMistakes.push(mistake);
   return {
-    whyNoBaseline: isBroken
-      ? `the lock does not work on ${revision.name}: ${(old.reason as Error).message}`
-      : plan.whyNoBaseline,
+    whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
     exact: {
       baseline: before && versionOf(before, oldMistakes),
+      ...(failure && { baselineFailure: { hint: failure.hint } }),
       candidate: versionOf(now, []),
       costs: now.costs === undefined ? [] : costChanges(before?.costs ?? null, now.costs, accepted),
       newMistakes: mistakes.filter((one) => !oldMistakes.includes(one)),

@@ -7,7 +7,8 @@ import { existsSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { newTempFolder } from '../../base/temp-folder.js';
+import { newProcessFolder } from '../../base/temp-folder.js';
+import { revisionPrefix } from '../../base/user-code/revision-folder.js';
 import { LockbenchError } from '../../contract/index.js';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -73,7 +74,7 @@ export class Revisions {
   }
 
   async #build(revision: string, commit: string): Promise<BuiltRevision> {
-    const folder = newTempFolder('lockbench-revision-');
+    const folder = newProcessFolder(revisionPrefix);
     const built = { commit, folder };
     this.#built.set(commit, built);
     try {

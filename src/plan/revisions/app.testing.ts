@@ -1,6 +1,7 @@
 /** Test fixture: a small app in a git repository. Each change is committed on its own branch from main. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const lock = `import { randomUUID } from 'node:crypto';
@@ -32,24 +33,17 @@ const tinyLock = (before: string): string => `export async function take(redis, 
   return (await redis.set(key, token, 'PX', ttlMs, 'NX')) === 'OK';
 }`;
 
-export class App {
-  /** Creates the branch main. */
-  constructor(readonly folder: string) {
-    this.write({
-      '.gitignore': 'node_modules\nresults\ndist\nlockbench-*\nnode-compile-cache\n',
-      'package.json': '{ "name": "shop", "type": "module" }',
-      'our-lock.mjs': "export { withLock, close } from './src/lock.mjs';\n",
-      'src/lock.mjs': lock,
-      'src/settings.mjs': 'export const retryMs = 20;\n',
-    });
-    this.git('init', '--initial-branch=main');
-    this.install('1.0.0', tinyLock(''));
-    this.commit('A lock');
-  }
+export class Repository {
+  constructor(readonly folder: string) {}
 
   git(...words: readonly string[]): string {
-    const settings = ['user.name=shop', 'user.email=shop@example.com', 'commit.gpgsign=false'];
-    return this.#run('git', [...settings.flatMap((one) => ['-c', one]), ...words]);
+    const settings = [
+      'user.name=shop',
+      'user.email=shop@example.com',
+      'commit.gpgsign=false',
+      'protocol.file.allow=always',
+    ];
+    return this.run('git', [...settings.flatMap((one) => ['-c', one]), ...words]);
   }
 
   commit(message: string): void {
@@ -64,6 +58,61 @@ export class App {
     }
   }
 
+  link(path: string, target: string): void {
+    mkdirSync(dirname(join(this.folder, path)), { recursive: true });
+    symlinkSync(target, join(this.folder, path));
+  }
+
+  /** Merges the current branch as GitHub does for a pull request, and then checks out main. */
+  openPullRequest(): void {
+    const change = this.git('rev-parse', 'HEAD').trim();
+    this.git('checkout', '--detach', 'main');
+    this.git('merge', '--no-ff', '--message', 'Merge', change);
+    this.git('update-ref', 'refs/pull/1/merge', 'HEAD');
+    this.git('checkout', 'main');
+  }
+
+  /** Makes a clone as actions/checkout does: it has one commit, no branch, and a detached HEAD. */
+  cloneInto(folder: string, ref: string): Repository {
+    const clone = new Repository(folder);
+    clone.git('init');
+    clone.git('remote', 'add', 'origin', `file://${this.folder}`);
+    clone.git('fetch', '--depth=1', 'origin', ref);
+    clone.git('checkout', '--detach', 'FETCH_HEAD');
+    return clone;
+  }
+
+  run(program: string, words: readonly string[]): string {
+    return execFileSync(program, words, { cwd: this.folder, encoding: 'utf8', stdio: 'pipe' });
+  }
+}
+
+/** Returns a checksum for each file and link below a folder, also in .git and node_modules. Leaves out `results`. */
+export function checksums(folder: string, below = ''): readonly string[] {
+  return readdirSync(join(folder, below), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(below, entry.name);
+    if (entry.isDirectory()) return path === 'results' ? [] : [path, ...checksums(folder, path)];
+    const content = entry.isSymbolicLink() ? readlinkSync(join(folder, path)) : readFileSync(join(folder, path));
+    return `${path} ${createHash('sha256').update(content).digest('hex')}`;
+  });
+}
+
+export class App extends Repository {
+  /** Creates the branch main. */
+  constructor(folder: string) {
+    super(folder);
+    this.write({
+      '.gitignore': 'node_modules\nresults\ndist\nlockbench-*\nnode-compile-cache\n',
+      'package.json': '{ "name": "shop", "type": "module" }',
+      'our-lock.mjs': "export { withLock, close } from './src/lock.mjs';\n",
+      'src/lock.mjs': lock,
+      'src/settings.mjs': 'export const retryMs = 20;\n',
+    });
+    this.git('init', '--initial-branch=main');
+    this.install('1.0.0', tinyLock(''));
+    this.commit('A lock');
+  }
+
   replace(old: string | RegExp, text: string, path = 'src/lock.mjs'): void {
     const before = readFileSync(join(this.folder, path), 'utf8');
     const after = before.replace(old, text);
@@ -76,9 +125,9 @@ export class App {
     const manifest = JSON.stringify({ name: 'tiny-lock', version, type: 'module', exports: './index.js' });
     this.write({ 'vendor/package/package.json': manifest, 'vendor/package/index.js': source });
     const packed = `vendor/tiny-lock-${version}.tgz`;
-    this.#run('tar', ['-czf', packed, '-C', 'vendor', 'package']);
+    this.run('tar', ['-czf', packed, '-C', 'vendor', 'package']);
     rmSync(join(this.folder, 'vendor', 'package'), { recursive: true });
-    this.#run('npm', ['install', '--offline', '--no-audit', '--no-fund', `./${packed}`]);
+    this.run('npm', ['install', '--offline', '--no-audit', '--no-fund', `./${packed}`]);
   }
 
   /** Commits the named change on a new branch, and leaves this branch checked out. */
@@ -86,10 +135,6 @@ export class App {
     this.git('checkout', '-b', name.replaceAll(' ', '-'), 'main');
     changes[name].make(this);
     this.commit(name);
-  }
-
-  #run(program: string, words: readonly string[]): string {
-    return execFileSync(program, words, { cwd: this.folder, encoding: 'utf8', stdio: 'pipe' });
   }
 }
 

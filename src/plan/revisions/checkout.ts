@@ -1,25 +1,56 @@
 /** Copies the user's app at a git revision, with its packages, into a temporary folder that is deleted on exit. */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
+import {
+  copyFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, delimiter, dirname, isAbsolute, join, relative } from 'node:path';
 import { hidePasswords } from '../../base/passwords.js';
+import { shellQuoted } from '../../base/shell-text.js';
 import { currentName, revisionPrefix, treeName } from '../../base/user-code/revision-folder.js';
-import { newTempFolder } from '../../base/temp-folder.js';
+import { newProcessFolder } from '../../base/temp-folder.js';
 import { printable } from '../../base/terminal-text.js';
 import { LockbenchError } from '../../contract/index.js';
-import { commitOf, copyCommit, isIgnored, repositoryOf } from './git.js';
-import { changedPackages, installationFor, linkPackages, type PackageChange, type Trees } from './packages.js';
+import { baseOf, findRevision } from './commits.js';
+import { isIgnored, repositoryOf, withoutRepository } from './git.js';
+import { isInside, placeInCopy, realPath, type Trees } from './links.js';
+import {
+  addPackages,
+  applyPatches,
+  changedPackages,
+  installationFor,
+  projectsIn,
+  type PackageChange,
+} from './packages.js';
+import { TempRepository } from './temp-repository.js';
 
 export interface Checkout extends Trees {
+  /** The revision as the user wrote it. */
+  readonly name: string;
+  /** The commit that was copied. */
   readonly commit: string;
+  /** The commit that `name` stands for. It can differ from `commit` with the option `isBase`. */
+  readonly tip: string;
   /** The folder in the temporary copy that corresponds to the user's working directory. */
   readonly current: string;
   readonly packages: readonly PackageChange[];
+  readonly repository: TempRepository;
 }
 
 export interface CheckoutOptions {
   /** A shell command that builds the app. Default: none */
   readonly build?: string | undefined;
+  /** If true and the revision is a branch, copies the commit of it that the work tree is built on. Default: false */
+  readonly isBase?: boolean;
+  /** True if a shell command from `commandIn` will run in the copy. Default: false */
+  readonly runsCommand?: boolean;
   /** Receives progress messages. Default: prints them to standard error */
   readonly onPhase?: (text: string) => void;
 }
@@ -38,56 +69,89 @@ export function removeCheckouts(): void {
 }
 
 /**
- * Copies the user's repository at a git revision into a temporary folder. Later calls with the same folder and revision
- * return the same copy, and ignore `options`.
+ * Copies the user's repository at a git revision into a temporary folder. Later calls with the same arguments return
+ * the same copy. So does a call with the hash of the copied commit and without options.
  * @param folder Absolute path of the folder that contains the user's lock
  */
-export function checkOut(folder: string, revision: string, options: CheckoutOptions = {}): Promise<Checkout> {
-  const key = JSON.stringify([folder, revision]);
+export async function checkOut(folder: string, revision: string, options: CheckoutOptions = {}): Promise<Checkout> {
+  const key = JSON.stringify([folder, revision, options]);
   if (!checkouts.has(key)) checkouts.set(key, copy(folder, revision, options));
-  return checkouts.get(key)!;
+  const checkout = await checkouts.get(key)!;
+  checkouts.set(JSON.stringify([folder, checkout.commit, {}]), Promise.resolve(checkout));
+  return checkout;
 }
 
-function realPath(path: string): string {
-  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
-}
-
-async function copy(folder: string, revision: string, options: CheckoutOptions): Promise<Checkout> {
-  const { build, onPhase = (text) => void process.stderr.write(`${printable(text)}\n`) } = options;
+async function copy(folder: string, name: string, options: CheckoutOptions): Promise<Checkout> {
+  const { build, isBase, runsCommand, onPhase = (text) => void process.stderr.write(`${printable(text)}\n`) } = options;
   const root = await repositoryOf(folder);
-  const commit = await commitOf(root, revision, onPhase);
   if (!process.listeners('exit').includes(removeCheckouts)) process.once('exit', removeCheckouts);
-  const top = newTempFolder(revisionPrefix);
+  const top = newProcessFolder(revisionPrefix);
   folders.push(top);
   const trees = { root, tree: join(top, treeName) };
-  const paths = await copyCommit(root, commit, trees.tree);
-  const inside = relative(root, realPath(process.cwd()));
-  const current = join(trees.tree, inside.startsWith('..') ? '' : inside);
+  const repository = await TempRepository.open(trees, onPhase);
+  const revision = await findRevision(repository, name);
+  const commit = isBase === true && revision.isBranch ? await baseOf(repository, revision) : revision.commit;
+  const projects = projectsIn(await repository.checkOut(commit));
+  const current = isInside(root, process.cwd()) ? placeInCopy(trees, process.cwd()) : trees.tree;
   mkdirSync(current, { recursive: true });
   symlinkSync(current, join(top, currentName));
-  // Links the user's .env files into the checkout. They are local settings that apply to every revision.
-  for (const name of readdirSync('.').filter((one) => /^\.env(\.|$)/.test(one) && !existsSync(join(current, one))))
-    symlinkSync(join(process.cwd(), name), join(current, name));
   const ofLock = relative(root, realPath(folder));
-  const installation = installationFor(trees, ofLock);
+  const installation = installationFor(trees, ofLock, projects);
   if (installation !== null) {
-    onPhase(`installing the packages of ${revision}, because they differ from yours`);
-    await run(
-      installation.command,
-      join(trees.tree, installation.folder),
-      `the packages of ${revision} could not be installed`,
-    );
+    onPhase(`installing the packages of ${name}, because they may differ from yours`);
+    const failure = `the packages of ${name} could not be installed`;
+    await run(installation.command, join(trees.tree, installation.folder), trees, failure);
   }
-  linkPackages(trees, paths, installation);
+  const isWritten = build !== undefined || runsCommand === true;
+  if (isWritten && installation === null) onPhase(`copying your packages for ${name}`);
+  await addPackages(trees, projects, installation, isWritten ? 'copy' : 'link');
+  if (installation !== null) await applyPatches(trees.tree, projects, installation);
+  // The user's .env files are local settings that apply to every revision. Some password managers make them pipes.
+  for (const file of readdirSync('.').filter((one) => /^\.env(\.|$)/.test(one) && !existsSync(join(current, one)))) {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats?.isFile() === true) copyFileSync(file, join(current, file));
+    if (stats?.isFIFO() === true) symlinkSync(realPath(file), join(current, file));
+  }
   if (build !== undefined) {
-    onPhase(`building ${revision}`);
-    await run(build, current, `${revision} could not be built`);
+    onPhase(`building ${name}`);
+    await run(build, current, trees, `${name} could not be built`);
   }
-  return { ...trees, commit, current, packages: installation === null ? [] : changedPackages(trees, ofLock) };
+  const packages = installation === null ? [] : changedPackages(trees, ofLock);
+  return { ...trees, name, commit, tip: revision.commit, current, packages, repository };
 }
 
-function run(command: string, cwd: string, failure: string): Promise<void> {
-  const child = spawn(command, { cwd, shell: true, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+/**
+ * Returns the environment variables that point to the user's files, changed so that they point to the copy. For example,
+ * npx puts the user's node_modules/.bin into PATH, and a generator from there would write next to its own files.
+ */
+function movedVariables(trees: Trees): Readonly<Record<string, string>> {
+  const moved = (path: string): string => {
+    if (!isAbsolute(path) || !existsSync(path)) return path;
+    const real = realPath(path);
+    const place = placeInCopy(trees, real);
+    return (isInside(trees.root, real) || path.includes('/node_modules')) && existsSync(place) ? place : path;
+  };
+  return Object.fromEntries(
+    Object.entries(withoutRepository())
+      .map(([name, value]) => [name, value!.split(delimiter).map(moved).join(delimiter)] as const)
+      .filter(([name, value]) => value !== process.env[name] && /^(?!HOME$)[a-z]\w*$/i.test(name)),
+  );
+}
+
+/** Returns a shell command that runs `command` in the copy. */
+export function commandIn(checkout: Checkout, command: string): string {
+  const script = join(dirname(checkout.tree), 'enter.sh');
+  const lines = Object.entries(movedVariables(checkout)).map(([name, value]) => `export ${name}=${shellQuoted(value)}`);
+  writeFileSync(script, [...lines, `cd ${shellQuoted(checkout.current)}\n`].join('\n'));
+  return `. ${shellQuoted(script)} && ${command}`;
+}
+
+/** Runs the command "$1". Kills its process group when standard input closes, which also happens after `kill -9`. */
+const guarded = 'exec 3<&0 </dev/null; (read _ <&3; kill -9 0) >/dev/null 2>&1 & exec /bin/sh -c "$1" 3<&-';
+
+function run(command: string, cwd: string, trees: Trees, failure: string): Promise<void> {
+  const env = { ...withoutRepository(), ...movedVariables(trees) };
+  const child = spawn('/bin/sh', ['-c', guarded, 'sh', command], { cwd, env, detached: true });
   if (child.pid !== undefined) running.add(child.pid);
   let output = '';
   for (const stream of [child.stdout, child.stderr])
@@ -106,13 +170,43 @@ function run(command: string, cwd: string, failure: string): Promise<void> {
   );
 }
 
-export const buildAdvice =
-  "If your app must be built first, compare it with --against REVISION --build 'npm run build'.";
+function buildAdvice(name: string): string {
+  return `If your app must be built first, compare it with --against ${shellQuoted(name)} --build 'npm run build'.`;
+}
 
-/** Returns the path of a user's file in the copy of a git revision. Null if the revision does not have the file. */
-export async function fileIn({ root, tree }: Checkout, file: string): Promise<string | null> {
-  const path = relative(root, realPath(file));
-  if (existsSync(join(tree, path))) return join(tree, path);
-  if (!(await isIgnored(root, path))) return null;
-  throw new LockbenchError('BAD_ARGUMENT', `${path} is in no git revision, because git ignores it`, buildAdvice);
+/**
+ * Returns the path of a user's file in the copy of a git revision, also if the file has been renamed since. Null if the
+ * revision does not have the file. Throws if the copy cannot tell.
+ */
+export async function fileIn(checkout: Checkout, file: string): Promise<string | null> {
+  const { root, tree, name, commit, repository } = checkout;
+  // If the file is a symbolic link, the revision may have another target for it, or only the target.
+  const paths = [join(realPath(dirname(file)), basename(file)), realPath(file)]
+    .filter((one) => isInside(root, one))
+    .map((one) => relative(root, one));
+  for (const path of paths) {
+    if (lstatSync(join(tree, path), { throwIfNoEntry: false }) !== undefined) {
+      const real = realPath(join(tree, path));
+      return isInside(tree, real) || !isInside(root, real) ? real : placeInCopy(checkout, real);
+    }
+    const gap = repository.gaps.find((one) => isInside(one.path, path));
+    if (gap !== undefined) throw new LockbenchError('UNREACHABLE', `the copy of ${name} lacks ${path}`, gap.advice);
+    if (await isIgnored(root, path))
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        `${path} is in no git revision, because git ignores it`,
+        buildAdvice(name),
+      );
+  }
+  const earlier = await repository.earlierName(commit, paths);
+  return earlier === null ? null : join(tree, earlier);
+}
+
+/** Explains an error of the lock in the copy. The same lock may work in a full clone of the revision. */
+export function errorInCopy({ name, tree, repository }: Checkout, error: LockbenchError): LockbenchError {
+  const enter = `. ${shellQuoted(join(dirname(tree), 'enter.sh'))} && `;
+  const message = error.message.replaceAll(enter, '').replaceAll(`${tree}/`, '').split('\nDid you mean')[0]!;
+  const isMissing = /cannot find|not found|no such file|could not open/i.test(message);
+  const hints = [...repository.gaps.map(({ advice }) => advice), isMissing ? buildAdvice(name) : error.hint];
+  return new LockbenchError(error.code, `in the copy of ${name}, ${message}`, hints.join(' ').trim(), { cause: error });
 }

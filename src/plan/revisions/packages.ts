@@ -1,27 +1,29 @@
 /**
- * Provides the npm packages for a temporary checkout of a git revision. If the lockfile is unchanged, the checkout
- * links to the user's installed packages. Otherwise, it needs its own installation.
+ * Provides the npm packages for a temporary checkout of a git revision. If the lockfile and the patches are unchanged,
+ * the checkout uses the user's installed packages. Otherwise, it needs its own installation.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
+import { LockbenchError } from '../../contract/index.js';
+import { git, reasonOf } from './git.js';
+import { cacheNames, copyWithoutLinksOut, isInside, upwards, type Trees } from './links.js';
 
-/** The install command for each lockfile. Install scripts are skipped. Users can run them with `--build`. */
+/**
+ * The install command for each lockfile. Install scripts are skipped. Users can run them with `--build`. Files are
+ * copied from the cache, because a hard link would be the same file as the one in the user's node_modules.
+ */
 const installers: Readonly<Record<string, string>> = {
-  'pnpm-lock.yaml': 'pnpm install --frozen-lockfile --ignore-scripts --prefer-offline',
+  'pnpm-lock.yaml':
+    'pnpm install --frozen-lockfile --ignore-scripts --prefer-offline --package-import-method=clone-or-copy',
   'yarn.lock': 'YARN_IGNORE_SCRIPTS=true yarn install --frozen-lockfile',
-  'bun.lock': 'bun install --frozen-lockfile --ignore-scripts',
+  'bun.lock': 'bun install --frozen-lockfile --ignore-scripts --backend=copyfile',
   'npm-shrinkwrap.json': 'npm ci --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline',
   'package-lock.json': 'npm ci --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline',
 };
-const newerYarn = 'yarn install --immutable --mode=skip-build';
+const newerYarn = 'YARN_NM_MODE=classic yarn install --immutable --mode=skip-build';
 const withoutLockfile = 'npm install --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline';
-
-export interface Trees {
-  /** The root folder of the user's repository. */
-  readonly root: string;
-  /** The root folder of the temporary copy of the git revision. */
-  readonly tree: string;
-}
+/** Matches a local folder that pnpm or Yarn copies into node_modules. The lockfile does not show changes of its files. */
+const copiedFolder = /\btype: directory\b|@file:(?!.*\.t(gz|ar))/;
 
 export interface Installation {
   /** The folder in which `command` runs, relative to the repository root. */
@@ -41,21 +43,56 @@ function manifestIn(folder: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Returns a relative path and all folders above it, the nearest one first. */
-function upwards(folder: string): readonly string[] {
-  return folder === '.' || folder === '' ? ['.'] : [folder, ...upwards(dirname(folder))];
+/** Returns the folders of a revision that can have a node_modules folder, relative to the repository root. */
+export function projectsIn(paths: readonly string[]): readonly string[] {
+  const manifests = paths.filter((path) => basename(path) === 'package.json' && !path.includes('node_modules/'));
+  return [...new Set(['.', ...manifests.map((path) => dirname(path))])];
+}
+
+/** Returns the files that patch-package applies to the packages of a project, in their order. */
+function patchesOf(project: string): readonly string[] {
+  const manifest = JSON.stringify(manifestIn(project));
+  const [, name = 'patches'] = /patch-package[^&;|]*?--patch-dir[= ]+[\\"']*([^\s\\"';&]+)/.exec(manifest) ?? [];
+  if (!manifest.includes('patch-package') || !existsSync(join(project, name))) return [];
+  return readdirSync(join(project, name), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.patch'))
+    .toSorted()
+    .map((file) => join(project, name, file));
+}
+
+/** Applies the patches of patch-package to a new installation, because the install scripts have not run. */
+export async function applyPatches(tree: string, projects: readonly string[], installed: Installation): Promise<void> {
+  for (const project of projects.filter((one) => upwards(one).includes(installed.folder)))
+    for (const patch of patchesOf(join(tree, project))) {
+      const [, name] = /^diff --git a\/((?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+)/m.exec(textOf(patch)!) ?? [];
+      if (name === undefined || !existsSync(join(tree, project, name))) continue;
+      // git does not follow symbolic links, and pnpm links every package.
+      const folder = relative(tree, realpathSync(join(tree, project, name)));
+      const words = ['apply', '--ignore-whitespace', `-p${name.split('/').length}`, `--directory=${folder}`, patch];
+      await git(tree, words).catch((cause: unknown) => {
+        const message = `${relative(tree, patch)} could not be applied in the copy of the revision: ${reasonOf(cause)}`;
+        throw new LockbenchError('SERVER_FAILED', message, 'Check the patch in a clone of that revision.', { cause });
+      });
+    }
 }
 
 /**
  * Returns the command that installs the packages of a git revision. Null if the work tree has the same packages.
  * @param folder The folder of the user's lock, relative to the repository root
  */
-export function installationFor({ root, tree }: Trees, folder: string): Installation | null {
+export function installationFor(
+  { root, tree }: Trees,
+  folder: string,
+  projects: readonly string[],
+): Installation | null {
+  const patches = (top: string): string =>
+    JSON.stringify(projects.flatMap((one) => patchesOf(join(top, one))).map(textOf));
+  const hasSamePatches = patches(tree) === patches(root);
   for (const above of upwards(folder))
     for (const [lockfile, command] of Object.entries(installers)) {
       const text = textOf(join(tree, above, lockfile));
       if (text === null) continue;
-      if (text === textOf(join(root, above, lockfile))) return null;
+      if (hasSamePatches && text === textOf(join(root, above, lockfile)) && !copiedFolder.test(text)) return null;
       return { folder: above, command: text.includes('\n__metadata:') ? newerYarn : command };
     }
   const wanted = (top: string, above: string): string => {
@@ -63,7 +100,8 @@ export function installationFor({ root, tree }: Trees, folder: string): Installa
     return JSON.stringify([dependencies, devDependencies]);
   };
   const changed = upwards(folder).findLast(
-    (above) => existsSync(join(tree, above, 'package.json')) && wanted(tree, above) !== wanted(root, above),
+    (above) =>
+      existsSync(join(tree, above, 'package.json')) && (!hasSamePatches || wanted(tree, above) !== wanted(root, above)),
   );
   return changed === undefined ? null : { folder: changed, command: withoutLockfile };
 }
@@ -77,27 +115,32 @@ function entriesOf(modules: string): readonly string[] {
 }
 
 /**
- * Links the user's installed npm packages into the temporary checkout. Skips folders with their own installation. In a
+ * Puts the user's installed npm packages into the temporary checkout. Skips folders with their own installation. In a
  * monorepo, links to workspace packages point to the checkout's version.
- * @param paths All files of the revision
+ * @param how Links are faster, but a command that writes through them changes the user's files
  */
-export function linkPackages({ root, tree }: Trees, paths: readonly string[], installed: Installation | null): void {
-  const manifests = paths.filter((path) => basename(path) === 'package.json' && !path.includes('node_modules/'));
-  for (const folder of new Set(['.', ...manifests.map((path) => dirname(path))])) {
-    const [from, to] = [root, tree].map((top) => join(top, folder, 'node_modules')) as [string, string];
-    if (existsSync(to) || (installed !== null && upwards(folder).includes(installed.folder))) continue;
-    for (const name of entriesOf(from).filter((one) => existsSync(join(from, one)))) {
-      const real = realpathSync(join(from, name));
-      const parts = relative(root, real).split(sep);
-      const isOwn = parts[0] !== '..' && !parts.includes('node_modules');
-      mkdirSync(dirname(join(to, name)), { recursive: true });
-      symlinkSync(isOwn ? join(tree, ...parts) : real, join(to, name));
-    }
-  }
+export async function addPackages(
+  trees: Trees,
+  projects: readonly string[],
+  installed: Installation | null,
+  how: 'link' | 'copy',
+): Promise<void> {
+  const { root, tree } = trees;
+  const folders = projects
+    .filter((folder) => installed === null || !upwards(folder).includes(installed.folder))
+    .map((folder) => [root, tree].map((top) => join(top, folder, 'node_modules')) as [string, string]);
   // The packages can also be installed above the repository.
-  const outer = upwards(relative(sep, dirname(root))).map((folder) => join(sep, folder, 'node_modules'));
-  const above = outer.find((modules) => existsSync(modules));
-  if (above !== undefined) symlinkSync(above, join(dirname(tree), 'node_modules'));
+  const above = upwards(dirname(root)).find((folder) => existsSync(join(folder, 'node_modules')));
+  if (above !== undefined) folders.push([join(above, 'node_modules'), join(dirname(tree), 'node_modules')]);
+  const missing = folders.filter(([from, to]) => existsSync(from) && !existsSync(to));
+  if (how === 'copy') return copyWithoutLinksOut(trees, missing);
+  for (const [from, to] of missing)
+    for (const name of entriesOf(from).filter((one) => !cacheNames.includes(one) && existsSync(join(from, one)))) {
+      const real = realpathSync(join(from, name));
+      const isOwn = isInside(root, real) && !relative(root, real).split(sep).includes('node_modules');
+      mkdirSync(dirname(join(to, name)), { recursive: true });
+      symlinkSync(isOwn ? join(tree, relative(root, real)) : real, join(to, name));
+    }
 }
 
 export interface PackageChange {

@@ -121,6 +121,11 @@ function answerOf(document: AgainstDocument): readonly string[] {
       ? [`${strategy} is less safe ${than}: two clients held the lock at the same time in real time`]
       : []),
     ...(exact.candidate.isDecided ? [] : [`${strategy}: ${untestedText(['faults'])}`]),
+    ...(exact.baselineFailure === undefined
+      ? []
+      : [`${strategy}: not decided, because ${whyNoBaseline}`, exact.baselineFailure.hint.replace(/\.$/, '')].filter(
+          Boolean,
+        )),
     ...costSentences(document),
     ...slowerInRealTime(document).map(
       (part) =>
@@ -140,7 +145,9 @@ function answerOf(document: AgainstDocument): readonly string[] {
   const fails = exitCode === exitCodes.threshold && found.length === 0;
   return [
     ...(found.length > 0 ? found : fails ? [] : [passedText(document)]),
-    ...(whyNoBaseline === null ? [] : [`Nothing was compared, because ${whyNoBaseline}`]),
+    ...(whyNoBaseline === null || exact.baselineFailure !== undefined
+      ? []
+      : [`Nothing was compared, because ${whyNoBaseline}`]),
     ...exact.oldMistakes.map((one) => `As on ${revision.name}, ${mistakeText(one)}`),
     ...undecided.map((text) => (document.inconclusiveFails ? text : `${text}. This does not fail the comparison`)),
     ...noteTexts({
@@ -268,6 +275,7 @@ function placeOf(change: CostChange, document: AgainstDocument): string {
 
 function versionSentences({ revision, workTree, packages }: AgainstDocument): readonly string[] {
   const now = `${workTree.commit?.slice(0, 8) ?? 'no commit'}${workTree.hasChanges ? ' with uncommitted changes' : ''}`;
+  const commit = revision.commit.slice(0, 8);
   // Lists updated packages before added and removed ones, because an update is more likely to explain a change.
   const isUpdated = ({ baseline, candidate }: (typeof packages)[number]): number =>
     Number(baseline !== null && candidate !== null);
@@ -276,7 +284,9 @@ function versionSentences({ revision, workTree, packages }: AgainstDocument): re
     .map(({ name, baseline, candidate }) => `${name} ${baseline ?? 'none'} → ${candidate ?? 'none'}`);
   const more = changes.length > shownPackages ? [`${changes.length - shownPackages} more`] : [];
   return [
-    `${revision.name} is ${revision.commit.slice(0, 8)}. Now is ${now}.`,
+    revision.tip === undefined
+      ? `${revision.name} is ${commit}. Now is ${now}.`
+      : `${revision.name} means ${commit} here, the commit that your change is built on. The branch is at ${revision.tip.slice(0, 8)}. Now is ${now}.`,
     ...(changes.length === 0
       ? []
       : [`Packages that differ: ${inWords([...changes.slice(0, shownPackages), ...more])}.`]),
@@ -336,6 +346,9 @@ function casesOf(document: AgainstDocument): readonly TestCase[] {
       outcome: exact.candidate.isDecided ? 'passed' : 'error',
       message: exact.candidate.isDecided ? '' : untestedText(['faults']),
     },
+    ...(exact.baselineFailure === undefined
+      ? []
+      : [{ name: 'baseline', group: 'validity', outcome: 'error', message: document.whyNoBaseline! } as const]),
     ...exact.newMistakes.map((one) => mistakeCase(one, true)),
     ...exact.oldMistakes.map((one) => mistakeCase(one, false)),
     ...(isLessSafe

@@ -1,0 +1,117 @@
+/** Copies packages into the copy of a revision so that no symbolic link leads out of it. A build can then write anywhere in it. */
+import {
+  constants,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  statSync,
+  symlinkSync,
+  unlinkSync,
+} from 'node:fs';
+import { copyFile } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { LockbenchError } from '../../contract/index.js';
+
+export interface Trees {
+  /** The root folder of the user's repository. */
+  readonly root: string;
+  /** The root folder of the temporary copy of the git revision. */
+  readonly tree: string;
+}
+
+/** Caches of build tools in node_modules. They describe the user's files, so a build in the copy must not see them. */
+export const cacheNames: readonly string[] = ['.cache', '.tmp', '.vite'];
+
+/** Returns true if `path` is `folder` or is below it. */
+export function isInside(folder: string, path: string): boolean {
+  return relative(folder, path).split(sep)[0] !== '..';
+}
+
+/** Returns a path and all folders above it, the nearest one first. */
+export function upwards(path: string): readonly string[] {
+  return path === '' ? ['.'] : dirname(path) === path ? [path] : [path, ...upwards(dirname(path))];
+}
+
+/** Resolves symbolic links. The path need not exist. */
+export function realPath(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
+}
+
+/** Returns where a file of this machine belongs in the copy. Files outside of the repository are put next to `tree`. */
+export function placeInCopy({ root, tree }: Trees, path: string): string {
+  if (isInside(dirname(tree), path)) return path;
+  return isInside(root, path) ? join(tree, relative(root, path)) : join(dirname(tree), 'outside', path);
+}
+
+/**
+ * Copies node_modules folders, and makes all symbolic links of the copy point into the copy. A link to the user's
+ * repository gets the revision's file as its target. A package elsewhere, as after `npm link`, is copied too.
+ */
+export async function copyWithoutLinksOut(
+  trees: Trees,
+  modules: readonly (readonly [from: string, to: string])[],
+): Promise<void> {
+  const { root, tree } = trees;
+  /** Files and folders to copy. The set grows while it is copied. */
+  const sources = new Set<string>();
+
+  function link(target: string, at: string): void {
+    const place = placeInCopy(trees, target);
+    const isOwn = isInside(root, target);
+    const folders = upwards(target).filter((one) => !isOwn || isInside(root, one));
+    const installed = folders.findLast((one) => basename(one) === 'node_modules');
+    if (place !== target && existsSync(target)) {
+      if (installed !== undefined) sources.add(installed);
+      else if (!isOwn && statSync(target).isFile()) sources.add(target);
+      else if (!isOwn && existsSync(join(target, 'package.json')))
+        for (const one of [target, ...folders.map((above) => join(above, 'node_modules'))].filter(existsSync))
+          sources.add(one);
+      // Other folders, such as one for logs, can be of any size.
+      else if (!isOwn) mkdirSync(place, { recursive: true });
+    }
+    if (place !== at) symlinkSync(relative(dirname(at), place) || '.', at);
+  }
+
+  const visited = new Set<string>();
+  /** Copies a folder. If `from` is in the copy already, only changes its links. */
+  async function visit(from: string): Promise<void> {
+    const to = placeInCopy(trees, from);
+    // A folder that the copy has installed itself is not mixed with the user's packages.
+    if (visited.has(from) || (from !== to && visited.has(to))) return;
+    visited.add(from);
+    mkdirSync(to, { recursive: true });
+    const isSkipped = (name: string): boolean =>
+      name === '.git' || (basename(from) === 'node_modules' && cacheNames.includes(name));
+    const entries = readdirSync(from, { withFileTypes: true }).filter(({ name }) => !isSkipped(name));
+    for (const { name } of entries.filter((one) => one.isSymbolicLink())) {
+      const target = realPath(resolve(from, readlinkSync(join(from, name))));
+      if (from === to && isInside(dirname(tree), target)) continue;
+      if (from === to) unlinkSync(join(to, name));
+      link(target, join(to, name));
+    }
+    const files = entries.filter((one) => one.isFile() && from !== to);
+    await Promise.all(files.map(({ name }) => copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)));
+    for (const { name } of entries.filter((one) => one.isDirectory()))
+      if (from === to || join(from, name) !== dirname(tree)) await visit(join(from, name));
+  }
+
+  try {
+    await visit(tree);
+    for (const [from, to] of modules) {
+      sources.add(realpathSync(from));
+      link(realpathSync(from), to);
+    }
+    for (const source of sources)
+      if (statSync(source).isDirectory()) await visit(realpathSync(source));
+      else {
+        mkdirSync(dirname(placeInCopy(trees, source)), { recursive: true });
+        await copyFile(source, placeInCopy(trees, source));
+      }
+  } catch (cause) {
+    const message = `your packages could not be copied: ${(cause as Error).message}`;
+    const hint = 'Check that you can read them, and that the folder in TMPDIR has room for them.';
+    throw new LockbenchError('NOT_WRITABLE', message, hint, { cause });
+  }
+}
