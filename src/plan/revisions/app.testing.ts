@@ -58,6 +58,13 @@ export class Repository {
     }
   }
 
+  replace(old: string | RegExp, text: string, path = 'src/lock.mjs'): void {
+    const before = readFileSync(join(this.folder, path), 'utf8');
+    const after = before.replace(old, text);
+    if (after === before) throw new Error(`${path} does not contain ${old}`);
+    this.write({ [path]: after });
+  }
+
   link(path: string, target: string): void {
     mkdirSync(dirname(join(this.folder, path)), { recursive: true });
     symlinkSync(target, join(this.folder, path));
@@ -111,13 +118,6 @@ export class App extends Repository {
     this.git('init', '--initial-branch=main');
     this.install('1.0.0', tinyLock(''));
     this.commit('A lock');
-  }
-
-  replace(old: string | RegExp, text: string, path = 'src/lock.mjs'): void {
-    const before = readFileSync(join(this.folder, path), 'utf8');
-    const after = before.replace(old, text);
-    if (after === before) throw new Error(`${path} does not contain ${old}`);
-    this.write({ [path]: after });
   }
 
   /** Installs a version of the package tiny-lock from a packed file, so that no registry is needed. */

@@ -16,6 +16,7 @@ import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { makeTempFolder, processesIn, processesLeftIn, removeTempFolders } from '../../cli/testing.js';
 import { App, checksums, Repository } from './app.testing.js';
 import { checkOut, commandIn, fileIn, removeCheckouts } from './checkout.js';
+import { copyWithoutLinksOut } from './links.js';
 
 afterAll(removeTempFolders);
 afterEach(() => {
@@ -308,6 +309,16 @@ describe('a command in the copy', { tags: ['slow'] }, () => {
       'old\nbuilt\nbuilt\n',
       'by the build',
     ]);
+  });
+
+  it('does not write through the hard links that pnpm installs', async () => {
+    const [app, copy] = [new Repository(makeTempFolder()), new Repository(join(makeTempFolder(), 'tree'))];
+    app.write({ 'node_modules/stored/index.js': 'stored' });
+    mkdirSync(join(copy.folder, 'node_modules'), { recursive: true });
+    copy.run('ln', [join(app.folder, 'node_modules/stored/index.js'), 'node_modules/index.js']);
+    await copyWithoutLinksOut({ root: app.folder, tree: copy.folder }, []);
+    copy.replace('stored', 'built', 'node_modules/index.js');
+    expect(textIn(app.folder, 'node_modules/stored/index.js')).toBe('stored');
   });
 
   it('ends with lockbench after kill -9, and the next run removes only that copy', async () => {

@@ -1,4 +1,4 @@
-/** Copies packages into the copy of a revision so that no symbolic link leads out of it. A build can then write anywhere in it. */
+/** Copies packages into the copy of a revision so that no link leads out of it. A build can then write anywhere in it. */
 import {
   constants,
   existsSync,
@@ -10,7 +10,7 @@ import {
   symlinkSync,
   unlinkSync,
 } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
+import { copyFile, rename } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
 
@@ -75,7 +75,7 @@ export async function copyWithoutLinksOut(
   }
 
   const visited = new Set<string>();
-  /** Copies a folder. If `from` is in the copy already, only changes its links. */
+  /** Copies a folder. If `from` is in the copy already, only replaces its links. */
   async function visit(from: string): Promise<void> {
     const to = placeInCopy(trees, from);
     // A folder that the copy has installed itself is not mixed with the user's packages.
@@ -91,8 +91,14 @@ export async function copyWithoutLinksOut(
       if (from === to) unlinkSync(join(to, name));
       link(target, join(to, name));
     }
-    const files = entries.filter((one) => one.isFile() && from !== to);
-    await Promise.all(files.map(({ name }) => copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)));
+    const copy = async (name: string): Promise<void> => {
+      if (from !== to) return copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE);
+      // pnpm and Bun install hard links to their cache, so the user's node_modules can have the same file.
+      if (statSync(join(to, name)).nlink === 1) return;
+      await copyFile(join(to, name), join(to, `${name}.lockbench`), constants.COPYFILE_FICLONE);
+      await rename(join(to, `${name}.lockbench`), join(to, name));
+    };
+    await Promise.all(entries.filter((one) => one.isFile()).map(({ name }) => copy(name)));
     for (const { name } of entries.filter((one) => one.isDirectory()))
       if (from === to || join(from, name) !== dirname(tree)) await visit(join(from, name));
   }

@@ -8,19 +8,15 @@ import { LockbenchError } from '../../contract/index.js';
 import { git, reasonOf } from './git.js';
 import { cacheNames, copyWithoutLinksOut, isInside, upwards, type Trees } from './links.js';
 
-/**
- * The install command for each lockfile. Install scripts are skipped. Users can run them with `--build`. Files are
- * copied from the cache, because a hard link would be the same file as the one in the user's node_modules.
- */
+/** The install command for each lockfile. Install scripts are skipped. Users can run them with `--build`. */
 const installers: Readonly<Record<string, string>> = {
-  'pnpm-lock.yaml':
-    'pnpm install --frozen-lockfile --ignore-scripts --prefer-offline --package-import-method=clone-or-copy',
+  'pnpm-lock.yaml': 'pnpm install --frozen-lockfile --ignore-scripts --prefer-offline',
   'yarn.lock': 'YARN_IGNORE_SCRIPTS=true yarn install --frozen-lockfile',
-  'bun.lock': 'bun install --frozen-lockfile --ignore-scripts --backend=copyfile',
+  'bun.lock': 'bun install --frozen-lockfile --ignore-scripts',
   'npm-shrinkwrap.json': 'npm ci --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline',
   'package-lock.json': 'npm ci --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline',
 };
-const newerYarn = 'YARN_NM_MODE=classic yarn install --immutable --mode=skip-build';
+const newerYarn = 'yarn install --immutable --mode=skip-build';
 const withoutLockfile = 'npm install --include=dev --ignore-scripts --no-audit --no-fund --prefer-offline';
 /** Matches a local folder that pnpm or Yarn copies into node_modules. The lockfile does not show changes of its files. */
 const copiedFolder = /\btype: directory\b|@file:(?!.*\.t(gz|ar))/;

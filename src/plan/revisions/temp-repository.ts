@@ -23,6 +23,8 @@ export class TempRepository {
 
   private constructor(
     readonly trees: Trees,
+    /** The folder with the objects of the user's repository. */
+    private readonly objects: string,
     /** The names of the user's remotes, with origin first. */
     readonly remotes: readonly string[],
     /** The user's settings for a fetch, in the format of `git -c`. Tokens stay out of files and command lines. */
@@ -48,7 +50,13 @@ export class TempRepository {
     const names = (await git(root, ['remote'])).split('\n').filter(Boolean);
     const remotes = names.toSorted((a, b) => Number(b === 'origin') - Number(a === 'origin'));
     const inherited = process.env['GIT_CONFIG_PARAMETERS'] ?? '';
-    return new TempRepository(trees, remotes, [inherited, ...settings].join(' ').trim(), onPhase);
+    return new TempRepository(
+      trees,
+      resolve(root, objects),
+      remotes,
+      [inherited, ...settings].join(' ').trim(),
+      onPhase,
+    );
   }
 
   /** Runs git in this repository. The working directory is the user's, because a remote can be a relative path. */
@@ -96,7 +104,11 @@ export class TempRepository {
       'maintenance.auto=false',
       `lfs.storage=${own}/lfs`,
     ];
-    const objects = { GIT_OBJECT_DIRECTORY: join(own, 'objects') };
+    // Git LFS finds the user's large files through the second variable.
+    const objects = {
+      GIT_OBJECT_DIRECTORY: join(own, 'objects'),
+      GIT_ALTERNATE_OBJECT_DIRECTORIES: JSON.stringify(this.objects),
+    };
     return git(this.trees.root, [...settings.flatMap((one) => ['-c', one]), ...words], { ...objects, ...env });
   }
 
