@@ -36,5 +36,6 @@ export const store = {
   extend: (name: string, owner: string, ttlMs: number) =>
     vote((server) => server.run(extendScript, name, owner, String(ttlMs))),
   release: (name: string, owner: string) => vote((server) => server.run(releaseScript, name, owner)),
+  isPermanent: (error: unknown) => /WRONGPASS|NOAUTH/.test(String(error)),
   close: () => Promise.all(servers.map(async (server) => server.close())),
 };

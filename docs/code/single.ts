@@ -8,5 +8,6 @@ export const store = {
   take: async (name: string, owner: string, ttlMs: number) => ((await redis.setIfFree(name, owner, ttlMs)) ? {} : null),
   extend: (name: string, owner: string, ttlMs: number) => redis.run(extendScript, name, owner, String(ttlMs)),
   release: (name: string, owner: string) => redis.run(releaseScript, name, owner),
+  isPermanent: (error: unknown) => /WRONGPASS|NOAUTH/.test(String(error)),
   close: () => redis.close(),
 };
