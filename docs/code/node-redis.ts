@@ -1,25 +1,18 @@
 import { createClient } from 'redis';
 
-/** Without a limit, a call never ends if Redis does not answer. */
-function inTime<T>(answer: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error('Redis did not answer within 500 ms')), 500);
-    void answer.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
-}
+/** Never connects. `createClient` builds a large class in each call, and `duplicate` does not. */
+const template = createClient({});
 
-export function connect(url: string) {
-  // node-redis builds a large class for each new address in `createClient`, but not for a duplicate.
-  const redis = createClient({}).duplicate({ url });
-  // The calls report the errors. The client connects again by itself.
-  redis.on('error', () => {});
-  redis.connect().catch(() => {});
-  const send = (...words: string[]) => inTime<unknown>(redis.sendCommand(words));
+/** Opens one connection, which never reconnects or sends a command twice. Add options such as `socket.ca` here. */
+export function connect(url: string, onError: (error: Error) => void) {
+  // Unlike `disconnect`, the signal also ends a socket that is still connecting.
+  const end = new AbortController();
+  const redis = template.duplicate({ url, socket: { reconnectStrategy: false, signal: end.signal } });
   return {
-    setIfFree: async (key: string, value: string, ttlMs: number) =>
-      (await send('SET', key, value, 'PX', String(ttlMs), 'NX')) === 'OK',
-    run: async (script: string, key: string, ...values: string[]) =>
-      (await send('EVAL', script, '1', key, ...values)) === 1,
-    close: () => redis.disconnect(),
+    ready: redis.on('error', onError).connect(),
+    setIfFree: (key: string, value: string, ttlMs: number) =>
+      redis.sendCommand(['SET', key, value, 'PX', String(ttlMs), 'NX']),
+    run: (script: string, key: string, ...values: string[]) => redis.sendCommand(['EVAL', script, '1', key, ...values]),
+    destroy: () => end.abort(),
   };
 }

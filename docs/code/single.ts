@@ -1,13 +1,25 @@
-// A lock on one Redis, for work that should not be done twice. It can be lost if Redis restarts or a replica takes over.
-import { connect } from './ioredis.js';
-import { extendScript, releaseScript } from './scripts.js';
+// A lock on one Redis (REDIS_URL, no Cluster), for work that should not be done twice. It has no fencing tokens.
+// Connections: 1 for each process, from the first call until `close()`. Jobs cannot use it. The app's own client is
+// not safe here: a blocking command would delay the renewal, and its queue would send old attempts after an outage.
+// Failover: it connects to the same address again. If Redis restarts or a replica takes over, a lock can be lost, and
+// two jobs run until the next renewal aborts the first. So it is with eviction: use `maxmemory-policy noeviction`.
+import { PermanentError, serverAt } from './redis-server.js';
 
-const redis = connect(process.env.REDIS_URL ?? 'redis://localhost:6379');
+let server: ReturnType<typeof serverAt> | undefined;
+let isClosed = false;
+
+function redis() {
+  if (isClosed) throw new PermanentError('the lock was used after close()');
+  return (server ??= serverAt(process.env['REDIS_URL']?.trim() ?? '', 'REDIS_URL'));
+}
 
 export const store = {
-  take: async (name: string, owner: string, ttlMs: number) => ((await redis.setIfFree(name, owner, ttlMs)) ? {} : null),
-  extend: (name: string, owner: string, ttlMs: number) => redis.run(extendScript, name, owner, String(ttlMs)),
-  release: (name: string, owner: string) => redis.run(releaseScript, name, owner),
-  isPermanent: (error: unknown) => /WRONGPASS|NOAUTH/.test(String(error)),
-  close: () => redis.close(),
+  take: async (name: string, owner: string, ttlMs: number) => ((await redis().take(name, owner, ttlMs)) ? {} : null),
+  extend: async (name: string, owner: string, ttlMs: number) => redis().extend(name, owner, ttlMs),
+  release: async (name: string, owner: string) => redis().release(name, owner),
+  isPermanent: (error: unknown) => error instanceof PermanentError,
+  close() {
+    isClosed = true;
+    server?.close();
+  },
 };

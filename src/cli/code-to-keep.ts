@@ -33,7 +33,7 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
   const [, title, main] = /^((?:\/\/.*\n)+)([^]*)$/.exec(read(design).replaceAll('\r\n', '\n'))!;
   const parts = [
     read(client === 'redis' ? 'node-redis' : client),
-    ...(isRedis ? [read('scripts')] : []),
+    ...(isRedis ? [read('redis-server')] : []),
     main!,
     ...(options === null ? [] : [read('with-lock')]),
   ];
@@ -44,13 +44,25 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
     .filter((line) => !isImport(line))
     .join('\n')
     // The parts are now one file, so their internal helpers no longer need `export`.
-    .replace(/^export (?=function connect|const (\w+Script|store|pool)\b)/gm, '');
+    .replace(/^export (?=function (connect|serverAt)|class PermanentError|const (store|pool)\b)/gm, '');
   return {
-    lock: `${title}${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),
-    test: testOf(file, options, installed.has('vitest')),
+    // The reference declares `cause` of errors for projects whose target is older than ES2022.
+    lock: `${title}/// <reference lib="es2022.error" />\n${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),
+    test: (isRedis ? redisTestOf : testOf)(file, options, installed.has('vitest')),
     packages: [client, ...(isRedis ? [] : ['@types/pg']), '@types/node', 'tsx'],
     options,
   };
+}
+
+function redisTestOf(file: string, options: Code['options'], hasVitest: boolean): string {
+  const fields = Object.entries(options!).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+  return read('redis-test')
+    .replace("{ after, test } from 'node:test'", hasVitest ? "{ afterAll as after, test } from 'vitest'" : '$&')
+    .replaceAll('REDIS_URL', options!.env)
+    .replace(/\{ env: .*? \}/, `{ ${fields.join(', ').replaceAll('"', "'")} }`)
+    .replace(/'\.\/with-lock\.([jt])s'/g, (_, letter) =>
+      JSON.stringify(letter === 't' ? file : `./${basename(file).replace(/ts$/, 'js')}`),
+    );
 }
 
 function testOf(file: string, options: Code['options'], hasVitest: boolean): string {
