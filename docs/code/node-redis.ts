@@ -7,7 +7,8 @@ const template = createClient({});
 export function connect(url: string, onError: (error: Error) => void) {
   // Unlike `disconnect`, the signal also ends a socket that is still connecting.
   const end = new AbortController();
-  const redis = template.duplicate({ url, socket: { reconnectStrategy: false, signal: end.signal } });
+  const socket = { reconnectStrategy: false, signal: end.signal } as const;
+  const redis = template.duplicate({ url, socket });
   return {
     ready: redis.on('error', onError).connect(),
     setIfFree: (key: string, value: string, ttlMs: number) =>

@@ -31,7 +31,7 @@ async function projectWith(design: string, client: string): Promise<string> {
 /** Resolves with the output of a program of this repository, also if it fails. */
 function run(cwd: string, command: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
   const [program, ...words] = command.split(' ');
-  const options = { cwd, env: { ...process.env, BENCH_STORIES: '', ...env } };
+  const options = { cwd, env: { ...process.env, BENCH_STORIES: '', REDIS_URL: '', REDIS_URLS: '', ...env } };
   return promisify(execFile)(join(root, 'node_modules', '.bin', program!), words, options).then(
     ({ stdout }) => stdout,
     (error: Error & { stdout: string }) => `${error.message}${error.stdout}`,
@@ -39,7 +39,7 @@ function run(cwd: string, command: string, env: NodeJS.ProcessEnv = {}): Promise
 }
 
 const compile = 'tsc --strict --noEmit --skipLibCheck --module nodenext --types node lock.ts lock.test.ts';
-const passes = /pass 1\n. fail 0/;
+const passes = /pass [1-9]\d*\n. fail 0/;
 
 eachCase(
   // The first three cases contain each design and each client.
@@ -79,6 +79,13 @@ it.skipIf(!runsPostgres)('a second payment and a late write are refused', { tags
   } finally {
     await close();
   }
+});
+
+it('imports ioredis 4 by its default export', { tags: ['slow'] }, async () => {
+  const room = makeTempFolder();
+  writeFileSync(join(room, 'package.json'), JSON.stringify({ dependencies: { ioredis: '^4.28.5' } }));
+  await bench(['init', 'lock.ts', '--like', 'single'], { room }).ended;
+  expect(readFileSync(join(room, 'lock.ts'), 'utf8')).toContain("import Redis from 'ioredis'");
 });
 
 it('keeps a test that exists', { tags: ['slow'] }, async () => {

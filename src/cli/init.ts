@@ -60,9 +60,12 @@ function writeCode(file: string, design: Design): string {
     );
   const testFile = file.replace(/\.m?ts$/, '.test$&');
   refuseExisting(file, testFile);
-  const installed = new Set(packagesAbove(dirname(resolve(file))));
+  const versions = packagesAbove(dirname(resolve(file)));
+  const installed = new Set(Object.keys(versions));
   const { lock, test, packages, options } = codeLike(design, pathOf(file), installed);
-  writeNewFile(file, lock);
+  // ioredis 4 has only a default export. In later versions, TypeScript refuses to construct it in an ES module.
+  const isIoredis4 = /^\D*4\b/.test(String(versions['ioredis']));
+  writeNewFile(file, isIoredis4 ? lock.replace('import { Redis }', 'import Redis') : lock);
   writeNewFile(testFile, test);
   const missing = packages.filter((name) => !installed.has(name));
   const words = Object.entries(options ?? {}).map(([name, value]) => `--${name} ${value}`);
@@ -80,13 +83,13 @@ function writeCode(file: string, design: Design): string {
   return `Wrote ${printable(file)}, which uses ${packages[0]}, and ${printable(testFile)}. Try them:\n\n${commands.map((line) => `  ${line}\n`).join('')}${note}`;
 }
 
-/** Returns the dependencies of the nearest package.json. */
-function packagesAbove(folder: string): readonly string[] {
+/** Returns the dependencies of the nearest package.json, with their versions. */
+function packagesAbove(folder: string): Readonly<Record<string, unknown>> {
   const path = join(folder, 'package.json');
-  if (!existsSync(path)) return dirname(folder) === folder ? [] : packagesAbove(dirname(folder));
+  if (!existsSync(path)) return dirname(folder) === folder ? {} : packagesAbove(dirname(folder));
   try {
     const { dependencies, devDependencies } = JSON.parse(readTextFile(path)) as Record<string, object | undefined>;
-    return Object.keys({ ...dependencies, ...devDependencies });
+    return { ...dependencies, ...devDependencies };
   } catch (cause) {
     const reason = `${path} cannot be read: ${(cause as Error).message}`;
     throw new LockbenchError('BAD_ARGUMENT', reason, 'Repair the file. It says which client your project has.', {
