@@ -51,7 +51,8 @@ async function startProxy(target: number) {
   const server = createServer((near) => {
     const far = connect(proxy.target, '127.0.0.1');
     pairs.push([near.on('error', () => {}), far.on('error', () => near.destroy())]);
-    far.pipe(near);
+    // `pipe` would stop reading when the client has gone.
+    far.on('data', (bytes) => near.write(bytes)).on('end', () => near.end());
     if (!isHolding) near.pipe(far);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
