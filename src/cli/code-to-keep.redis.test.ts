@@ -255,6 +255,16 @@ describe('the written Redis locks', { tags: ['slow'] }, () => {
 
     if (design === 'single') return;
 
+    it('waits for a frozen server in the first split vote, but not in the next', async () => {
+      const { lock, proxies } = await loadBehindProxies();
+      const name = randomUUID();
+      await admins[0].set(`lock:${name}`, 'rival');
+      proxies[2].freeze();
+      const attempt = () => errorOf(lock.withLock(name, longMs, done, 0));
+      expect((await attempt()).message).toContain('no answer within');
+      expect((await attempt()).message).toMatch(/1 yes, 1 no$/);
+    });
+
     it('serves rivals while one server is frozen', async () => {
       const name = randomUUID();
       const apps = await Promise.all([1, 2, 3, 4].map(loadBehindProxies));
