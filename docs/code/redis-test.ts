@@ -1,8 +1,8 @@
 import { strict as assert } from 'node:assert';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, test } from 'vitest';
 import { close, LockTimeout, withLock, type Lease } from './with-lock.js';
 
 // Starts its own Redis. Runs the lock in several processes, and tries each fault at each command: crashes, pauses,
@@ -16,7 +16,7 @@ test('the lock holds under faults', { timeout: 600_000 }, async () => {
 // The other tests use your Redis, with random lock names. They are skipped if REDIS_URL is not set.
 const onRedis = { skip: !process.env['REDIS_URL'], timeout: 30_000 };
 const tryOnce = (name: string) => withLock(name, 10_000, async () => 'free', 0);
-after(close);
+afterAll(close);
 
 test('jobs with the same name run one after the other', onRedis, async () => {
   const name = randomUUID();

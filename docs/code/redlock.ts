@@ -27,7 +27,7 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
     const minority = pending.size - majority;
     const errors: Error[] = [];
     let [yes, no] = [0, 0];
-    servers.forEach(async (server) => {
+    const count = async (server: Server) => {
       try {
         if (await ask(server)) yes += 1;
         else no += 1;
@@ -42,8 +42,10 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
       const isSplit = yes + no >= majority && [...pending].every((other) => failing.has(other));
       if (!isSplit && errors.length <= minority) return;
       const Failure = errors.filter(store.isPermanent).length > minority ? PermanentError : Error;
-      reject(new Failure([`no majority: ${yes} yes, ${no} no`, ...errors.map(({ message }) => message)].join('; ')));
-    });
+      const silent = [...pending].map(({ address }) => `no answer yet from ${address}`);
+      reject(new Failure([`no majority: ${yes} yes, ${no} no`, ...errors.map((e) => e.message), ...silent].join('; ')));
+    };
+    for (const server of servers) void count(server);
   });
 }
 

@@ -2,7 +2,7 @@
 // Connections: 1 for each process, from the first call until `close()`. Jobs cannot use it. The app's own client is
 // not safe here: a blocking command would delay the renewal, and its queue would send old attempts after an outage.
 // Failover: it connects to the same address again. If Redis restarts or a replica takes over, a lock can be lost, and
-// two jobs run until the next renewal aborts the first. So it is with eviction: use `maxmemory-policy noeviction`.
+// two jobs run until the next renewal aborts the first. Eviction does the same: use `maxmemory-policy noeviction`.
 import { PermanentError, serverAt } from './redis-server.js';
 
 let server: ReturnType<typeof serverAt> | undefined;

@@ -45,7 +45,8 @@ async function acquire(name: string, ttlMs: number, waitMs: number) {
       if (store.isPermanent(error)) throw error;
     }
     const leftMs = deadline - performance.now();
-    if (leftMs <= 0) throw new LockTimeout(`no lock ${name} within ${waitMs} ms: ${cause ?? 'it is taken'}`, { cause });
+    const why = cause === undefined ? 'it is taken' : (cause as Error).message;
+    if (leftMs <= 0) throw new LockTimeout(`no lock ${name} within ${waitMs} ms: ${why}`, { cause });
     const pauseMs = (cause === undefined ? retryMs : backoffMs) * (0.5 + Math.random());
     await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
   }
@@ -106,4 +107,4 @@ export async function withLock<T>(
 }
 
 /** Closes the connections for good. Call it after the last job has ended, because a running job loses its lock. */
-export const close = async () => void (await store.close());
+export const close = async () => store.close();

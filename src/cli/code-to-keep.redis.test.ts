@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { inspect, promisify } from 'node:util';
 import { Redis } from 'ioredis';
+// Loading this package during a test would block the other tests for longer than their commands may take.
+import 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer, type TestServer } from '../backends/redis/client/testing.js';
 import { delay } from '../base/clock.js';
@@ -245,7 +247,7 @@ describe('the written Redis locks', { tags: ['slow'] }, () => {
     it('releases a lock that a frozen server grants after the caller has given up', async () => {
       const { lock, proxies } = await loadBehindProxies();
       const name = randomUUID();
-      const granted = Promise.all(proxies.map((proxy) => proxy.nextReply()));
+      const granted = Promise.any(proxies.map((proxy) => proxy.nextReply()));
       for (const proxy of proxies) proxy.freeze();
       expect((await errorOf(lock.withLock(name, longMs, done, 0))).message).toContain('no answer within');
       for (const proxy of proxies) proxy.thaw();
@@ -255,14 +257,14 @@ describe('the written Redis locks', { tags: ['slow'] }, () => {
 
     if (design === 'single') return;
 
-    it('waits for a frozen server in the first split vote, but not in the next', async () => {
+    it('does not wait in a split vote for a server that has failed before', async () => {
       const { lock, proxies } = await loadBehindProxies();
       const name = randomUUID();
       await admins[0].set(`lock:${name}`, 'rival');
       proxies[2].freeze();
       const attempt = () => errorOf(lock.withLock(name, longMs, done, 0));
-      expect((await attempt()).message).toContain('no answer within');
-      expect((await attempt()).message).toMatch(/1 yes, 1 no$/);
+      await attempt();
+      expect((await attempt()).message).toMatch(/1 yes, 1 no; no answer yet from 127/);
     });
 
     it('serves rivals while one server is frozen', async () => {

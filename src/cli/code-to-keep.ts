@@ -57,7 +57,7 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
 function redisTestOf(file: string, options: Code['options'], hasVitest: boolean): string {
   const fields = Object.entries(options!).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   return read('redis-test')
-    .replace("{ after, test } from 'node:test'", hasVitest ? "{ afterAll as after, test } from 'vitest'" : '$&')
+    .replace("{ afterAll, test } from 'vitest'", hasVitest ? '$&' : "{ after as afterAll, test } from 'node:test'")
     .replaceAll('REDIS_URL', options!.env)
     .replace(/\{ env: .*? \}/, `{ ${fields.join(', ').replaceAll('"', "'")} }`)
     .replace(/'\.\/with-lock\.([jt])s'/g, (_, letter) =>
