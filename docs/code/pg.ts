@@ -1,10 +1,134 @@
-import pg from 'pg';
+import * as driver from 'pg';
 
-// Without the timeouts, a call never ends if PostgreSQL does not answer.
-export const pool = new pg.Pool({
-  connectionString: process.env.DATABASE_URL,
-  query_timeout: 1_000,
-  connectionTimeoutMillis: 1_000,
-});
-// Without a listener, a broken connection ends the program.
-pool.on('error', () => {});
+// Before version 8.15, pg has no named exports for ES modules.
+const pg = (driver as unknown as { default?: typeof driver }).default ?? driver;
+
+/** A connection counts as dead if an answer of the server is overdue by this time. */
+const answerMs = 5_000;
+const pools = new Map<string, driver.Pool>();
+let appPool: driver.Pool | undefined;
+let isClosed = false;
+
+type Work<T> = (client: driver.PoolClient) => Promise<T>;
+
+class ConfigError extends Error {}
+
+/** The COMMIT got no answer, so the work may be committed. After any other error, it is not committed. */
+export class CommitUnknown extends Error {
+  override name = 'CommitUnknown';
+}
+
+/** Runs the transactions on the app's own pool, which needs a `connectionTimeoutMillis`. `close()` leaves it open. */
+export const usePool = (pool: driver.Pool): void => void (appPool = pool);
+
+function poolFor(purpose: string, max: number, connectionTimeoutMillis = answerMs): driver.Pool {
+  if (isClosed) throw new ConfigError('PostgreSQL was used after close()');
+  const known = (purpose === 'transactions' && appPool) || pools.get(purpose);
+  if (known) return known;
+  const connectionString = process.env['DATABASE_URL']?.trim() ?? '';
+  if (!/^(postgres(ql)?|socket):/i.test(connectionString))
+    throw new ConfigError('set DATABASE_URL to an address such as postgres://user:password@host/database');
+  const pool = new pg.Pool({ connectionString, max, connectionTimeoutMillis, allowExitOnIdle: true });
+  // The pool replaces a broken idle connection. Without a listener, the error would end the process.
+  pool.on('error', () => {});
+  pools.set(purpose, pool);
+  return pool;
+}
+
+async function closePools(): Promise<void> {
+  isClosed = true;
+  const ended = Array.from(pools.values(), (pool) => pool.end());
+  pools.clear();
+  await Promise.all(ended);
+}
+
+/** Returns the SQLSTATE of an error that the server has sent. After other errors, the statement may have run. */
+const sqlState = (error: unknown) =>
+  error instanceof Object && 'severity' in error && 'code' in error ? String(error.code) : undefined;
+
+/** `query_timeout` ends only the wait, and not the statement. So the connection must be closed after it. */
+const inTime = (text: string) => ({ text, query_timeout: answerMs });
+
+/** Commits all that `work` writes, or nothing. The server rolls back if this process is silent for `idleMs`. */
+async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, signal?: AbortSignal): Promise<T> {
+  if (!(limitMs >= 1 && limitMs <= 86_400_000)) throw new RangeError(`limitMs must be 1 ms to 1 day, not ${limitMs}`);
+  const pool = poolFor('transactions', 24, 10_000);
+  const client = await pool.connect().catch((cause: Error) => {
+    if (!cause.message.startsWith('timeout exceeded')) throw cause;
+    throw new Error(`all ${pool.totalCount} connections to PostgreSQL stayed busy, so the job has not run`, { cause });
+  });
+  const { connection } = client as unknown as { connection: NodeJS.EventEmitter };
+  // Once `failure` is set, no further statement of the job is sent.
+  let failure: unknown, lastSqlError: unknown, limit: NodeJS.Timeout | undefined;
+  let [unanswered, hasBegun, isCommitting, isReleased] = [0, false, false, false];
+  const fail = (error: unknown) => void (failure ??= error);
+  const giveBack = (isBroken: boolean) => {
+    if (isReleased) return;
+    isReleased = true;
+    for (const timer of [limit, heartbeat, silence]) clearTimeout(timer);
+    connection.off('readyForQuery', onAnswer);
+    client.off('error', fail).release(isBroken);
+  };
+  const onJobError = (error: unknown) => {
+    // After an error in the client, the statement may have run. 25P02 only repeats that an earlier one has failed.
+    if (sqlState(error) === undefined) fail(error);
+    else if (sqlState(error) !== '25P02') lastSqlError = error;
+  };
+  const query = (...args: unknown[]): unknown => {
+    if (signal?.aborted) fail(signal.reason);
+    if (failure) return Promise.reject(failure);
+    const result: unknown = Reflect.apply(client.query, client, args);
+    if (result instanceof Promise) result.catch(onJobError);
+    unanswered += 1;
+    silence.refresh();
+    return result;
+  };
+  const onAnswer = ({ status }: { status: string }) => {
+    if (unanswered === 0) return;
+    unanswered -= 1;
+    // Status I means that no transaction is open. A statement that pg has queued would now commit by itself.
+    if (status === 'I') fail(new Error('the job must not send COMMIT or ROLLBACK. To roll back, throw an error'));
+    if (status === 'I' && unanswered > 0) giveBack(true);
+  };
+  const jobClient = new Proxy(client, {
+    get: (target, key) => (key === 'query' ? query : key === 'release' ? () => {} : Reflect.get(target, key)),
+  });
+  const heartbeat = setInterval(() => unanswered === 0 && void jobClient.query('').catch(() => {}), idleMs / 3);
+  const silence = setTimeout(() => giveBack(true), limitMs + answerMs);
+  client.on('error', fail);
+  connection.prependListener('readyForQuery', onAnswer);
+  try {
+    // COMMIT evaluates an open cursor WITH HOLD. This one then fails, so that a COMMIT of the job rolls back.
+    const begin = `BEGIN; SET LOCAL statement_timeout = ${Math.ceil(limitMs)};
+      SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(idleMs)};
+      DECLARE commit_guard CURSOR WITH HOLD FOR SELECT current_setting('the job must not send COMMIT')`;
+    await client.query(inTime(begin));
+    hasBegun = true;
+    const result = await new Promise<T>((resolve, reject) => {
+      limit = setTimeout(() => reject(new Error(`the transaction took more than ${limitMs} ms`)), limitMs);
+      Promise.resolve(work(jobClient)).then(resolve, reject);
+    });
+    if (failure) throw failure;
+    isCommitting = true;
+    fail(new Error('the client was used after its job had ended'));
+    silence.refresh();
+    await client.query('CLOSE commit_guard; COMMIT');
+    giveBack(false);
+    return result;
+  } catch (error) {
+    fail(new Error('the client was used after its job had failed', { cause: error }));
+    // The connection stays taken until its last statement has ended, so that statements cannot pile up on the server.
+    const isAlive = hasBegun && client.query('ROLLBACK').then(Boolean, () => false);
+    // After a failover, the connection can lead to a replica (25006).
+    void Promise.resolve(isAlive).then((isUsable) => giveBack(!isUsable || sqlState(lastSqlError) === '25006'));
+    if (isCommitting && !(sqlState(error) && (await isAlive)))
+      throw new CommitUnknown(`the COMMIT got no answer, so the work may be committed: ${error}`, { cause: error });
+    throw (sqlState(error) === '25P02' && lastSqlError) || error;
+  }
+}
+
+/** Without the lock, CREATE TABLE IF NOT EXISTS fails if two processes run it at once. */
+const createTable = (statement: string) =>
+  transaction((client) => client.query(`SELECT pg_advisory_xact_lock(hashtext('create table')); ${statement}`), 30_000);
+
+export { ConfigError, closePools, createTable, inTime, pg, poolFor, sqlState, transaction, type Work };

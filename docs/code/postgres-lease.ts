@@ -1,58 +1,82 @@
-// A lock in a PostgreSQL table, with fencing tokens, for data that two clients must never change. Write it with `fenced`.
-// It can be lost if a replica takes over that does not have all commits.
-import type { PoolClient } from 'pg';
-import { pool } from './pg.js';
+// A lock in a PostgreSQL table, with fencing tokens, for data that two clients must never change. Write it in `fenced`.
+// Needs at most 32 connections for each process to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer): 4 to take
+// locks, 4 to renew and release them, and one for each running `fenced`, up to 24. Only these 24 can be the app's own
+// (`usePool`), because a full pool would stop the renewal. Further calls of `fenced` wait up to 10 s, and then fail.
+// In `fenced`, a job must write through its `client`, and await each statement. It may use savepoints. It must not send
+// COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `fenced`. The client refuses statements after the job.
+// Failover: running transactions fail, and new calls connect again. After `CommitUnknown`, read the data before you
+// repeat a write. An asynchronous replica can lose the last commits: two jobs then run, and a token is given twice.
+import type { Work } from './pg.js';
+import { ConfigError, closePools, createTable, inTime, pg, poolFor, sqlState, transaction } from './pg.js';
 
-/** Creates the table. Copy the statement into a migration. Never delete a row, because its token would begin again. */
+/** Creates the table, or copy the statement into a migration. Never delete a row: its token would begin again. */
 export async function setup(): Promise<void> {
-  await pool.query(`CREATE TABLE IF NOT EXISTS leases (
+  await createTable(`CREATE TABLE IF NOT EXISTS leases (
     name text PRIMARY KEY, owner uuid NOT NULL, fence bigint NOT NULL, ends_at timestamptz NOT NULL)`);
 }
 
-const endOfLease = "clock_timestamp() + $3 * interval '1 millisecond'";
+/**
+ * Sends a statement and its time limits in one message, so that they also hold behind a pooler, and the server gives up
+ * before the client does. Such a message cannot have parameters, so the values are escaped.
+ */
+async function ask(purpose: 'take' | 'keep', statement: string, values: unknown[]) {
+  const text = statement.replace(/\$(\d)/g, (_, n) => pg.Client.prototype.escapeLiteral(String(values[n - 1])));
+  const limits = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    SET LOCAL lock_timeout = '1s'; SET LOCAL statement_timeout = '4s'`;
+  const results: unknown = await poolFor(purpose, 4).query(inTime(`${limits}; ${text}`));
+  return (results as { rows: { fence: string | null }[] }[]).pop()?.rows[0];
+}
+
+const endOfLease = "clock_timestamp() + $3::int * interval '1 millisecond'";
+const isHeld = 'name = $1 AND owner = $2 AND ends_at > clock_timestamp()';
 
 export const store = {
   async take(name: string, owner: string, ttlMs: number) {
-    const { rows } = await pool.query<{ fence: string }>(
-      `INSERT INTO leases VALUES ($1, $2, 1, ${endOfLease})
-       ON CONFLICT (name) DO UPDATE SET owner = $2, fence = leases.fence + 1, ends_at = ${endOfLease}
-       WHERE leases.ends_at < clock_timestamp() RETURNING fence`,
-      [name, owner, ttlMs],
-    );
-    return rows[0] === undefined ? null : { name, fence: BigInt(rows[0].fence) };
+    // The first WHERE keeps a waiter from locking the row of a holder, and from waiting for the row.
+    const take = `INSERT INTO leases SELECT $1, $2, 1, ${endOfLease} WHERE NOT EXISTS (SELECT FROM leases WHERE name = $1)
+        OR EXISTS (SELECT FROM leases WHERE name = $1 AND ends_at < clock_timestamp() FOR UPDATE SKIP LOCKED)
+      ON CONFLICT (name) DO UPDATE SET owner = $2, fence = leases.fence + 1, ends_at = ${endOfLease}
+      WHERE leases.ends_at < clock_timestamp() RETURNING fence::text`;
+    const row = await ask('take', take, [name, owner, ttlMs]);
+    return row?.fence ? { name, owner, ttlMs, fence: BigInt(row.fence) } : null;
   },
   async extend(name: string, owner: string, ttlMs: number) {
-    const update = `UPDATE leases SET ends_at = ${endOfLease} WHERE name = $1 AND owner = $2 AND ends_at > clock_timestamp()`;
-    return (await pool.query(update, [name, owner, ttlMs])).rowCount === 1;
+    const extend = `WITH renewed AS (UPDATE leases SET ends_at = ${endOfLease}
+        WHERE name = (SELECT name FROM leases WHERE ${isHeld} FOR UPDATE SKIP LOCKED) RETURNING fence)
+      SELECT (SELECT fence FROM renewed) FROM leases WHERE ${isHeld}`;
+    const row = await ask('keep', extend, [name, owner, ttlMs]);
+    if (row?.fence === null) throw new Error('another transaction, such as a slow COMMIT, has locked its row');
+    return row !== undefined;
   },
   release: (name: string, owner: string) =>
-    pool.query("UPDATE leases SET ends_at = '-infinity' WHERE name = $1 AND owner = $2", [name, owner]),
-  close: () => pool.end(),
+    ask('keep', "UPDATE leases SET ends_at = '-infinity' WHERE name = $1 AND owner = $2", [name, owner]),
+  /** True for a bad name (22, 54), login (28), database (3D), table or privilege (42). */
+  isPermanent: (error: unknown) =>
+    error instanceof ConfigError || /^(22|28|3D|42|54)/.test(sqlState(error) ?? '') || /password|SASL/.test(`${error}`),
+  close: closePools,
 };
 
-/** Runs `write` in a transaction, unless a newer holder has had the lock. Nobody gets the lock until the transaction ends. */
+/**
+ * Runs `write` in a transaction, which commits only if no newer holder has had the lock.
+ * @param limitMs The longest time for `write`, which is then rolled back
+ */
 export async function fenced<T>(
-  { name, fence }: { name: string; fence: bigint },
-  write: (client: PoolClient) => Promise<T>,
+  lease: { name: string; fence: bigint; owner?: string; ttlMs?: number; signal?: AbortSignal },
+  write: Work<T>,
+  limitMs = 30_000,
 ): Promise<T> {
-  const client = await pool.connect();
-  const ignore = () => {};
-  let isCommitted = false;
-  client.on('error', ignore);
-  try {
-    await client.query('BEGIN');
-    const { rowCount } = await client.query('SELECT FROM leases WHERE name = $1 AND fence = $2 FOR SHARE', [
-      name,
-      fence,
-    ]);
-    if (rowCount === 0) throw new Error(`another client has had the lock ${name} in the meantime`);
+  const isLatest = 'SELECT FROM leases WHERE name = $1 AND fence = $2 AND owner = coalesce($3, owner)';
+  const checkedWrite: Work<T> = async (client) => {
+    const check = async (statement: string) => {
+      const { rowCount } = await client.query(statement, [lease.name, lease.fence, lease.owner]);
+      if (rowCount === 0) throw new Error(`another client has had the lock ${lease.name} in the meantime`);
+    };
+    await check(isLatest);
     const result = await write(client);
-    const { command } = await client.query('COMMIT');
-    if (command !== 'COMMIT') throw new Error('a statement of the transaction has failed');
-    isCommitted = true;
+    // Nobody gets the lock from here until the COMMIT. Locking the row earlier would block the renewal.
+    await check(`${isLatest} FOR SHARE`);
     return result;
-  } finally {
-    // Closing the connection rolls the transaction back.
-    client.off('error', ignore).release(!isCommitted);
-  }
+  };
+  // If this machine vanishes, the server unlocks the rows of the job after the TTL.
+  return transaction(checkedWrite, limitMs, lease.ttlMs, lease.signal);
 }

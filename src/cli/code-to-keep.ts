@@ -41,7 +41,7 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
   const isImport = (line: string): boolean => line.startsWith('import ');
   const imports = lines.filter((line) => isImport(line) && !line.includes("'./"));
   const body = lines
-    .filter((line) => !isImport(line))
+    .filter((line) => !isImport(line) && !line.startsWith('export {'))
     .join('\n')
     // The parts are now one file, so their internal helpers no longer need `export`.
     .replace(/^export (?=function (connect|serverAt)|class PermanentError|const (store|pool)\b)/gm, '');
