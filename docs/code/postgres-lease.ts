@@ -29,15 +29,21 @@ async function ask(purpose: 'take' | 'keep', statement: string, values: unknown[
 
 const endOfLease = "clock_timestamp() + $3::int * interval '1 millisecond'";
 const isHeld = 'name = $1 AND owner = $2 AND ends_at > clock_timestamp()';
+/** The running attempts of this process. Waiters share them, so that a backlog does not overload the server. */
+const attempts = new Map<string, Promise<unknown>>();
 
 export const store = {
   async take(name: string, owner: string, ttlMs: number) {
+    const running = attempts.get(name);
+    if (running) return running.then(() => null);
     // The first WHERE keeps a waiter from locking the row of a holder, and from waiting for the row.
     const take = `INSERT INTO leases SELECT $1, $2, 1, ${endOfLease} WHERE NOT EXISTS (SELECT FROM leases WHERE name = $1)
         OR EXISTS (SELECT FROM leases WHERE name = $1 AND ends_at < clock_timestamp() FOR UPDATE SKIP LOCKED)
       ON CONFLICT (name) DO UPDATE SET owner = $2, fence = leases.fence + 1, ends_at = ${endOfLease}
       WHERE leases.ends_at < clock_timestamp() RETURNING fence::text`;
-    const row = await ask('take', take, [name, owner, ttlMs]);
+    const attempt = ask('take', take, [name, owner, ttlMs]).finally(() => attempts.delete(name));
+    attempts.set(name, attempt);
+    const row = await attempt;
     return row?.fence ? { name, owner, ttlMs, fence: BigInt(row.fence) } : null;
   },
   async extend(name: string, owner: string, ttlMs: number) {
