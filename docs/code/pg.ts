@@ -69,19 +69,19 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
     connection.off('readyForQuery', onAnswer);
     client.off('error', fail).release(isBroken);
   };
-  const onJobError = (error: unknown) => {
+  const onJobError = (error: unknown): never => {
     // After an error in the client, the statement may have run. 25P02 only repeats that an earlier one has failed.
     if (sqlState(error) === undefined) fail(error);
     else if (sqlState(error) !== '25P02') lastSqlError = error;
+    throw sqlState(error) === undefined ? failure : error;
   };
   const query = (...args: unknown[]): unknown => {
     if (signal?.aborted) fail(signal.reason);
     if (failure) return Promise.reject(failure);
     const result: unknown = Reflect.apply(client.query, client, args);
-    if (result instanceof Promise) result.catch(onJobError);
     unanswered += 1;
     silence.refresh();
-    return result;
+    return result instanceof Promise ? result.catch(onJobError) : result;
   };
   const onAnswer = ({ status }: { status: string }) => {
     if (unanswered === 0) return;
