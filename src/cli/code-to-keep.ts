@@ -66,30 +66,13 @@ function redisTestOf(file: string, options: Code['options'], hasVitest: boolean)
 }
 
 function testOf(file: string, options: Code['options'], hasVitest: boolean): string {
-  const head = `import assert from 'node:assert/strict';\nimport { test } from '${hasVitest ? 'vitest' : 'node:test'}';\n`;
-  if (options === null)
-    return `${head}import { randomUUID } from 'node:crypto';
-import { close, once, setup } from ${JSON.stringify(`./${basename(file).replace(/ts$/, 'js')}`)};
-
-// Needs the address of a database for tests in DATABASE_URL.
-test('work is done once, also after a failure', async () => {
-  try {
-    await setup();
-    const key = randomUUID();
-    await assert.rejects(once(key, () => Promise.reject(new Error('declined'))), /declined/);
-    const results = await Promise.all([1, 2, 3].map(() => once(key, (client) => client.query('SELECT pg_sleep(0.05)'))));
-    assert.equal(results.filter(Boolean).length, 1);
-  } finally {
-    await close();
-  }
-});
-`;
-  const fields = Object.entries(options).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
-  return `${head}import { simulate } from 'lockbench';
-
-test('the lock holds', { timeout: 600_000 }, async () => {
-  const { isBroken, message } = await simulate(${JSON.stringify(file)}, { ${fields.join(', ')} });
-  assert.equal(isBroken, false, message);
-});
-`;
+  const shared = read('transaction-test').replace(/^import .*\r?\n/gm, '');
+  const hooks = hasVitest ? "{ afterAll as after, beforeAll as before, test } from 'vitest'" : '$&';
+  return read(options === null ? 'unique-key-test' : 'postgres-lease-test')
+    .replace('// transaction-test.ts', () => shared.trim())
+    .replace(/^export |^\/\/ oxlint-.*\r?\n/gm, '')
+    .replace("{ after, before, test } from 'node:test'", hooks)
+    .replace(/'\.\/[a-z-]+\.([jt])s'/g, (_, letter) =>
+      JSON.stringify(letter === 't' ? file : `./${basename(file).replace(/ts$/, 'js')}`),
+    );
 }
