@@ -31,11 +31,13 @@ const endOfLease = "clock_timestamp() + $3::int * interval '1 millisecond'";
 const isHeld = 'name = $1 AND owner = $2 AND ends_at > clock_timestamp()';
 /** The running attempts of this process. Waiters share them, so that a backlog does not overload the server. */
 const attempts = new Map<string, Promise<unknown>>();
+/** Slows waiters down, because an attempt costs almost as much as a transaction. */
+const refused = () => new Promise<null>((resolve) => setTimeout(resolve, 50, null));
 
 export const store = {
   async take(name: string, owner: string, ttlMs: number) {
     const running = attempts.get(name);
-    if (running) return running.then(() => null);
+    if (running) return running.then(refused);
     // The first WHERE keeps a waiter from locking the row of a holder, and from waiting for the row.
     const take = `INSERT INTO leases SELECT $1, $2, 1, ${endOfLease} WHERE NOT EXISTS (SELECT FROM leases WHERE name = $1)
         OR EXISTS (SELECT FROM leases WHERE name = $1 AND ends_at < clock_timestamp() FOR UPDATE SKIP LOCKED)
@@ -44,7 +46,7 @@ export const store = {
     const attempt = ask('take', take, [name, owner, ttlMs]).finally(() => attempts.delete(name));
     attempts.set(name, attempt);
     const row = await attempt;
-    return row?.fence ? { name, owner, ttlMs, fence: BigInt(row.fence) } : null;
+    return row?.fence ? { name, owner, ttlMs, fence: BigInt(row.fence) } : refused();
   },
   async extend(name: string, owner: string, ttlMs: number) {
     const extend = `WITH renewed AS (UPDATE leases SET ends_at = ${endOfLease}
