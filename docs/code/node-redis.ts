@@ -8,12 +8,19 @@ export function connect(url: string, onError: (error: Error) => void) {
   // Unlike `disconnect`, the signal also ends a socket that is still connecting.
   const end = new AbortController();
   const socket = { reconnectStrategy: false, signal: end.signal } as const;
-  const redis = template.duplicate({ url, socket });
+  // With maintenance notifications, the client would open a second connection, whose failure nobody can catch.
+  const options = { url, socket, maintNotifications: 'disabled' } as const;
+  const redis = template.duplicate(options);
+  const disconnect = async () => redis.disconnect();
   return {
     ready: redis.on('error', onError).connect(),
     setIfFree: (key: string, value: string, ttlMs: number) =>
       redis.sendCommand(['SET', key, value, 'PX', String(ttlMs), 'NX']),
     run: (script: string, key: string, ...values: string[]) => redis.sendCommand(['EVAL', script, '1', key, ...values]),
-    destroy: () => end.abort(),
+    destroy() {
+      end.abort();
+      // Removes the client from the metrics of node-redis. Older versions throw if it is already closed.
+      disconnect().catch(() => {});
+    },
   };
 }

@@ -2,8 +2,10 @@
 // Needs at most 32 connections for each process to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer): 4 to take
 // locks, 4 to renew and release them, and one for each running `fenced`, up to 24. Only these 24 can be the app's own
 // (`usePool`), because a full pool would stop the renewal. Further calls of `fenced` wait up to 10 s, and then fail.
-// In `fenced`, a job must write through its `client`, and await each statement. It may use savepoints. It must not send
-// COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `fenced`. The client refuses statements after the job.
+// In `fenced`, a job must write through its `client`, and await each statement (no callbacks or cursors). It may use
+// savepoints. It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `fenced`. The client
+// refuses statements after the job.
+// It needs READ COMMITTED, the default. On a higher level, `fenced` fails with error 40001 after a renewal.
 // Failover: running transactions fail, and new calls connect again. After `CommitUnknown`, read the data before you
 // repeat a write. An asynchronous replica can lose the last commits: two jobs then run, and a token is given twice.
 import type { Work } from './pg.js';

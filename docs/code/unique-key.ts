@@ -2,8 +2,9 @@
 // same key. It does not put different keys in order: protect a balance with FOR UPDATE, or a conditional UPDATE.
 // Needs at most 24 connections for each process to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer), or `usePool`.
 // Each running job has one. Further jobs wait up to 10 s for a connection, and then fail without having run.
-// A job must write through its `client`, and await each statement. It may use savepoints. It must not send COMMIT,
-// ROLLBACK or a SET without LOCAL, or wait for another `once`. The client refuses statements after the job.
+// A job must write through its `client`, and await each statement (no callbacks or cursors). It may use savepoints.
+// It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `once`. The client refuses statements
+// after the job.
 // Failover: running jobs fail, and new ones connect again. After any error, also `CommitUnknown`, call `once` again
 // with the same key. An asynchronous replica can lose a key together with its writes, and the job then runs again.
 import { closePools, createTable, transaction, type Work } from './pg.js';
@@ -18,6 +19,7 @@ export async function setup(): Promise<void> {
 /**
  * Commits the key and everything that `work` writes with `client` together, or none of it. Returns false if the key was
  * there. While another call with this key runs, it waits. If that one fails, or its machine is silent for 10 s, it runs.
+ * All keys share one table, so say what the work is, such as `refund:42`.
  * A call to another service is not rolled back. Send the key along as its idempotency key.
  * @param limitMs The longest wait for another call, and the longest time for `work`, which is then rolled back
  */

@@ -77,9 +77,10 @@ function writeCode(file: string, design: Design): string {
     `${options === null ? 'DATABASE_URL=postgres://localhost/test ' : ''}npx ${installed.has('vitest') ? 'vitest run' : 'tsx --test'} ${shellQuoted(testFile)}`,
     ...(options === null ? [] : [commandLine(`--strategy ${shellQuoted(pathOf(file))} ${words.join(' ')}`)]),
   ];
-  const note = options?.env.startsWith('REDIS')
-    ? `\nThe test starts its own Redis for faults. To run its other cases too, set ${options.env} as for your app.\n`
-    : '';
+  const note =
+    options !== null
+      ? `\nThe test starts its own server for faults. To run its other cases too, set ${options.env} as for your app.\n`
+      : '';
   return `Wrote ${printable(file)}, which uses ${packages[0]}, and ${printable(testFile)}. Try them:\n\n${commands.map((line) => `  ${line}\n`).join('')}${note}`;
 }
 
