@@ -1,6 +1,6 @@
 import { createClient } from 'redis';
 
-/** Never connects. `createClient` builds a large class in each call, and `duplicate` does not. */
+/** Never connects. `createClient` can build a large class for each new address, and `duplicate` does not. */
 const template = createClient({});
 
 /** Opens one connection, which never reconnects or sends a command twice. Add options such as `socket.ca` here. */

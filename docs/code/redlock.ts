@@ -1,8 +1,9 @@
 // Redlock on 3 or 5 independent Redis servers (REDIS_URLS), for work that should not be done twice. No fencing tokens.
 // Connections: 1 to each server for each process, from the first call until `close()`. Jobs cannot use them. The app's
 // own clients are not safe here: a blocking command would delay the renewal, and their queues would send old attempts.
-// Failover: it goes on, without a message, while a minority is down. Two jobs can run at once if a server loses a key
-// (restart, eviction, a replica takes over) or its clock jumps. Keep such a server down for the longest TTL.
+// Failover: clients get the lock, without a message, while a minority is down. A job whose lock is on a bare majority
+// is aborted if one of these servers fails. Two jobs can run at once if a server loses a key (restart, eviction, a
+// replica takes over) or its clock jumps. Keep such a server down for the longest TTL.
 import { PermanentError, serverAt } from './redis-server.js';
 
 type Server = ReturnType<typeof serverAt>;
