@@ -15,7 +15,7 @@ import { planSimulation } from '../src/cli/simulate-options.js';
 import type { Simulation } from '../src/contract/index.js';
 import { VirtualRunner } from '../src/judge/virtual-time/virtual-runner.js';
 import { faultsFor } from '../src/judge/stories/enumerate.js';
-import type { Telling } from '../src/judge/stories/outcome.js';
+import type { Telling } from '../src/judge/findings/telling.js';
 import { randomStory } from '../src/judge/stories/plots.js';
 
 const { values, positionals } = parseArgs({ options: { against: { type: 'string' } }, allowPositionals: true });
@@ -37,7 +37,7 @@ async function play(lock: string): Promise<readonly Telling[]> {
   const random = seededRandom(0);
   const told: Telling[] = [];
   while (told.length < repeated)
-    told.push(await runner.tell(randomStory(runner.facts, faultsFor(runner.facts, {}), random), false));
+    told.push(await runner.tell(randomStory(runner.facts, faultsFor(runner.facts, {}), random), {}));
   await runner.close();
   return told;
 }

@@ -41,7 +41,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/measure/studies': ['src/servers', 'src/measure'],
   'src/measure/compare': ['src/servers', 'src/backends', 'src/plan/revisions', 'src/measure', 'src/judge'],
   'src/judge/checks': ['src/measure/record'],
-  'src/judge/stories': [],
+  'src/judge/stories': ['src/judge/findings'],
+  'src/judge/findings': ['src/judge/stories'],
   'src/judge/virtual-time': ['src/servers', 'src/backends', 'src/judge/stories'],
   'src/judge/real-time': [
     'src/servers',

@@ -74,6 +74,8 @@ export interface ChildOptions {
    * options disable Node's code cache. Default: false
    */
   readonly isBusy?: boolean;
+  /** Further flags for Node.js. Default: none */
+  readonly flags?: readonly string[];
 }
 
 /** Returns the Node.js flags that preload modules, such as `--import tsx`. The user's code may need them. */
@@ -95,11 +97,15 @@ export class Child<Sent, Received extends Message> {
   constructor(
     module: URL,
     onMessage: (message: Received) => void,
-    { env, extraEnv, quiet = false, isBusy = false }: ChildOptions = {},
+    { env, extraEnv, quiet = false, isBusy = false, flags = [] }: ChildOptions = {},
   ) {
     const child = fork(fileURLToPath(module), [], {
       serialization: 'advanced',
-      execArgv: [...loaderFlags(process.execArgv), ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : [])],
+      execArgv: [
+        ...loaderFlags(process.execArgv),
+        ...flags,
+        ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : []),
+      ],
       env: { ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))), ...extraEnv },
       stdio: ['ignore', ...(quiet ? (['ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
     });

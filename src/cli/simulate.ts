@@ -9,7 +9,7 @@ import { simulationPage } from '../reports/simulation/page.js';
 import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
-import { codeHint } from '../reports/shared/lock-findings.js';
+import { codeHint, firstWords } from '../reports/shared/lock-findings.js';
 
 export const prepareSimulation: PrepareCommand = async (args) => {
   const [, lock] = args._;
@@ -39,6 +39,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const simulation = await runSimulation({
         ...plan,
         signal: interruption.signal,
+        onMistake: (finding) => progress.note(`${strategy.label}: found ${firstWords(finding)}. The search goes on`),
         onProgress: (played, leftMs) =>
           show(
             () =>

@@ -4,7 +4,7 @@
 
 /**
  * Maps the name of each lock bug to the rule that the bug breaks. JSON results store the rule in `Story.mistake`.
- * docs/results.md explains the names.
+ * docs/findings.md explains the names.
  */
 export const mistakeRules = {
   overlap: 'overlap',
@@ -73,6 +73,31 @@ export const noteNames = [
   'other-servers',
   'unused-servers',
 ] as const;
+
+/** The rules that a story can break, the gravest first. Each has the sentence with which its finding begins. */
+export const ruleTexts = {
+  overlap: 'two clients worked at the same time',
+  'foreign-write': 'a client changed the lock of another client, whose lease was valid',
+  'late-write': 'a client wrote its result after the next client had got the lock. No lock can prevent this',
+  'granted-late': 'a client got the lock, although its lease had already ended',
+  'renewal-stops': 'a running job lost its lock, although the lock renews its lease',
+  'fence-not-growing': 'a fencing token was not larger than an earlier one',
+  'never-expires': 'the lock of a client that does not release it stays far longer than the TTL',
+  'renewal-goes-on': 'the lock is extended for ever, although nobody works',
+  'never-returns': 'a call never returns, although the server answers',
+  'locked-out': 'a client does not get the lock any more, although nobody works',
+  'works-after-disconnect':
+    'the lock ends with its connection. After a connection had broken, its job went on beside the next holder',
+  crashes: 'an error that nobody handles ends the program',
+  stuck: 'a call never ends if its connection dies, because it has no timeout',
+  'never-reconnects': 'after a connection has broken, its process never gets the lock again',
+  'kept-after-job': 'the lock stays after its job',
+  'blocks-itself': 'keys of refused attempts block the lock until they expire',
+  'lost-wake-up': 'a waiting client slept through the release of the lock',
+  'slow-recovery': 'after a fault, a client was refused although nobody had the lock',
+  'unusual-name': 'nobody gets a lock whose name is long and has blanks, quotes and line breaks',
+} as const;
+export type LockRule = keyof typeof ruleTexts;
 
 /** Name of a problem in a lock. `story` is a legacy name that occurs only in old result files. */
 export type LockFindingName = MistakeName | (typeof noteNames)[number] | 'story';

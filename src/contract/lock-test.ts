@@ -1,12 +1,27 @@
 /** Results of the correctness test, which searches for bugs in a lock by injecting faults into short test scenarios. */
 import type { Costs, Leak } from './costs.js';
-import type { LockFindingName } from './finding-names.js';
+import type { LockFindingName, LockRule } from './finding-names.js';
 import type { Story } from './simulation.js';
 
-export type { LockFindingName };
+export type { LockFindingName, LockRule };
 
 /** The parts of the correctness test. `LockTest.untested` lists the parts that were inconclusive. */
 export type LockTestPart = 'long-jobs' | 'late-release' | 'dead-client' | 'failed-jobs' | 'waiting' | 'faults';
+
+/** A change of one command with which all plots, and all stories that had failed, pass. */
+export interface LockCure {
+  /**
+   * - owner-check: the command takes effect only if its own call holds the lock
+   * - expiry: the command also sets the expiry of the key
+   */
+  readonly kind: 'owner-check' | 'expiry';
+  /** The line of the command, such as "lock.mjs:11". */
+  readonly place: string;
+  /** Number of stories that were played with the change. */
+  readonly stories: number;
+  /** False if the stories pass only together with the cure of another finding. */
+  readonly isAlone: boolean;
+}
 
 export interface LockFinding {
   readonly name: LockFindingName;
@@ -16,14 +31,20 @@ export interface LockFinding {
   readonly isMistake: boolean;
   /** True if the user has named this finding with `--accept`. Missing otherwise. */
   readonly isAccepted?: true;
+  /** The rule that the lock breaks. Missing for facts about the lock, and in results of older versions. */
+  readonly rule?: LockRule;
+  /** The kind of command that breaks the rule, such as "deleted releases". Comparisons use it. */
+  readonly kind?: string;
+  /** The finding in words, made from the recorded events. Missing if `rule` is missing. */
+  readonly text?: string;
+  /** Missing if no cure was proven. */
+  readonly cure?: LockCure;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */
   readonly ms?: number;
   /** The command that caused the problem, with its reply, such as "del the-lock → 1". Missing if there is none. */
   readonly command?: string;
   /** The line of the user's code that sent `command`, such as "lock.mjs:14". Missing if unknown. */
   readonly place?: string;
-  /** True if `command` has changed the valid lock of another client. Missing otherwise. */
-  readonly isForeignWrite?: true;
   /** Path of the source file that `place` names, relative to the working directory. */
   readonly file?: string;
   /** Details of the resource leak. Only set if `name` is `leak`. */

@@ -42,12 +42,17 @@ export async function importFile(file: string, isNew: boolean): Promise<UserModu
   }
 }
 
+/** Removes the user's own CommonJS files from the cache, so that they run again. */
+export function forgetOwnCommonJs(): void {
+  for (const path of Object.keys(cache)) if (!path.includes('/node_modules/')) delete cache[path];
+}
+
 function urlOf(file: string, isNew: boolean): string {
   const latest = latestUrls.get(file);
   if (latest !== undefined && !isNew) return latest;
   let { href } = pathToFileURL(file);
   if (latest !== undefined) {
-    for (const path of Object.keys(cache)) if (!path.includes('/node_modules/')) delete cache[path];
+    forgetOwnCommonJs();
     href += `?copy=${(copies += 1)}`;
   }
   latestUrls.set(file, href);

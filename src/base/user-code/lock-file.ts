@@ -49,6 +49,11 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
       cause instanceof SlowLoad ? { reason: cause.message, hint: slowLoadHint } : explainImportError(file, cause);
     throw new LockbenchError('BAD_PLUGIN', `the ${kind} ${file} cannot be loaded: ${reason}`, hint, { cause });
   }
+  return pluginIn(module, kind, file);
+}
+
+/** Returns the default export of an imported file, or the module itself if it has the methods of a lock. */
+export function pluginIn(module: UserModule, kind: string, file: string): unknown {
   const { default: exported } = module;
   // TypeScript can compile `export default` to the field `default` of a CommonJS module.
   if (isObject(exported) && exported['__esModule'] === true && 'default' in exported) return exported['default'];

@@ -80,6 +80,15 @@ export function packagesIn({ stack = '' }: Error): readonly string[] {
   return [...new Set(lines.flatMap((line) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(line)?.[1] ?? []))];
 }
 
+/** The fields are computed when they are read, because a search sees thousands of errors and shows only a few. */
 export function errorOf(error: unknown): LockError {
-  return { text: hideSecrets(error instanceof LockbenchError ? error.message : String(error)), place: placeIn(error) };
+  const text = error instanceof LockbenchError ? error.message : String(error);
+  return {
+    get text() {
+      return hideSecrets(text);
+    },
+    get place() {
+      return placeIn(error);
+    },
+  };
 }

@@ -90,7 +90,7 @@ export async function openStoredLocks({
 }
 
 type RealOptions = Partial<
-  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress'>
+  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'onMistake'>
 >;
 
 export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
@@ -115,6 +115,8 @@ export async function testInRealTime(
       ...(troubles === undefined ? {} : { troubles }),
       ...(kinds === undefined ? {} : { kinds }),
       isOnlyFaults: asked !== null,
+      accepted: strategy.accepted ?? [],
+      onMistake: (finding) => options.onMistake?.(finding),
       isOver: () => false,
       onProgress: (played) => onProgress?.(played, Infinity),
     });

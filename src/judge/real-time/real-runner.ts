@@ -3,12 +3,14 @@ import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import type { OtherServer } from '../../backends/other-servers.js';
 import type { LockbenchError } from '../../contract/index.js';
+import type { TellOptions } from '../findings/findings.js';
+import { tellingOf, type Telling } from '../findings/telling.js';
 import { Director, processesOf } from '../stories/director.js';
 import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
 import { faultKinds } from '../stories/faults.js';
 import type { History, LockFacts } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
-import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
+import { outcomeOf, type Outcome } from '../stories/outcome.js';
 import type { Runner } from '../stories/search.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import { ClientProcess, type ClientSetup } from './client-process.js';
@@ -151,11 +153,11 @@ export class RealRunner implements Runner {
     return outcomes;
   }
 
-  async tell(story: StoryPlan, isProof: boolean): Promise<Telling> {
+  async tell(story: StoryPlan, { isProof = false }: TellOptions): Promise<Telling> {
     const history =
       (isProof ? undefined : this.#histories.get(story)) ??
       (await this.#play(this.#fitted(story), this.facts, isProof ? 'new' : 'own'));
-    return tellingOf(story, history, this.strict, null);
+    return tellingOf(story, history, { strict: this.strict, lockFile: null });
   }
 
   async close(): Promise<void> {

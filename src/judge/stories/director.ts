@@ -25,7 +25,8 @@ import type { Stage, StageListener } from './stage.js';
 import type { ClientPlan, StoryPlan } from './story.js';
 
 interface Client {
-  readonly name: string;
+  /** A letter, given at the first call of the client. */
+  name: string | null;
   readonly role: 'planned' | 'rival' | 'last';
   plan: ClientPlan;
   /** `new`: the client's start time has not come yet. `idle`: a standby client that is not needed at the moment. */
@@ -89,6 +90,7 @@ export class Director implements StageListener {
       waiters: [],
       steps: [],
       agings: [],
+      leftKeys: [],
       faults: [],
     };
     this.history = {
@@ -102,7 +104,7 @@ export class Director implements StageListener {
     };
     const rivals = story.rivals.map((process) => ({ process, atMs: 0, jobMs: rivalJobMs }));
     this.#clients = [...story.clients, ...rivals].map((plan, at) =>
-      clientOf(String.fromCharCode(65 + at), at < story.clients.length ? 'planned' : 'rival', plan),
+      clientOf(at < story.clients.length ? 'planned' : 'rival', plan),
     );
     this.#hasLastClients = isProbe;
     this.#busyMs = startMs;
@@ -308,7 +310,8 @@ export class Director implements StageListener {
     if (client.state === 'done') return;
     if (!this.#hasCalled) this.#faults.beginAt('start');
     this.#hasCalled = true;
-    const { name, role, plan } = client;
+    const name = (client.name ??= String.fromCharCode(65 + this.#clients.filter((one) => one.name !== null).length));
+    const { role, plan } = client;
     const { process, lock = 0, jobMs, end } = plan;
     const { leaseMs } = this.history.facts;
     const call: Call = {
@@ -464,12 +467,7 @@ export class Director implements StageListener {
     const chosen = new Set(involved);
     for (const process of alive) if (chosen.size < 2) chosen.add(process);
     for (const [at, process] of [...chosen].entries()) {
-      const name = this.#clients.find(({ plan, state }) => plan.process === process && /done|idle/.test(state))?.name;
-      const client = clientOf(name ?? String.fromCharCode(65 + this.#clients.length), 'last', {
-        process,
-        atMs: 0,
-        jobMs: lastJobMs,
-      });
+      const client = clientOf('last', { process, atMs: 0, jobMs: lastJobMs });
       this.#clients.push(client);
       const askWhenFree = (): void => {
         const leftMs = this.#keys.freeMs(0) - this.stage.nowMs();
@@ -512,9 +510,9 @@ export class Director implements StageListener {
   }
 }
 
-function clientOf(name: string, role: Client['role'], plan: ClientPlan): Client {
+function clientOf(role: Client['role'], plan: ClientPlan): Client {
   const state = role === 'rival' ? 'idle' : 'new';
-  return { name, role, plan, state, call: null, sinceMs: Infinity, refusals: 0, jobs: 0, stopSleep() {} };
+  return { name: null, role, plan, state, call: null, sinceMs: Infinity, refusals: 0, jobs: 0, stopSleep() {} };
 }
 
 /** Returns the process numbers of a test scenario. Includes one spare process, in case all the others crash. */

@@ -87,10 +87,13 @@ export function singlesOf(
 
 /**
  * Returns smaller variants of a failed test scenario, to find a minimal example. Each variant removes one fault, one
- * client or one job failure.
+ * client or one job failure, or gives a client a process of its own.
  */
 export function shorterStories(story: StoryPlan): readonly StoryPlan[] {
   const { clients, rivals, faults } = story;
+  const processes = [...clients.map(({ process }) => process), ...rivals];
+  const unused = [1, 2, 3, 4, 5, 6, 7, 8].find((process) => !processes.includes(process)) ?? 0;
+  const isSecond = (process: number, at: number): boolean => unused > 0 && processes.indexOf(process) < at;
   const without = <T>(items: readonly T[]): (readonly T[])[] =>
     items.map((_, at) => items.toSpliced(at, 1)).toReversed();
   return [
@@ -99,6 +102,12 @@ export function shorterStories(story: StoryPlan): readonly StoryPlan[] {
     ...without(rivals).map((fewer) => ({ ...story, rivals: fewer })),
     ...clients.flatMap(({ end, ...client }, at) =>
       end === undefined ? [] : { ...story, clients: clients.with(at, client) },
+    ),
+    ...clients.flatMap((client, at) =>
+      isSecond(client.process, at) ? { ...story, clients: clients.with(at, { ...client, process: unused }) } : [],
+    ),
+    ...rivals.flatMap((process, at) =>
+      isSecond(process, clients.length + at) ? { ...story, rivals: rivals.with(at, unused) } : [],
     ),
   ];
 }

@@ -3,12 +3,21 @@
  * timing of all later test scenarios is based on these facts.
  */
 import { LockbenchError, type LockFinding, type LockTest } from '../../contract/index.js';
+import { keptText } from '../findings/describe.js';
 import { longMs } from './faults.js';
-import { latest, majorityOf, requestsOf, type History, type Job, type LockFacts, type Request } from './history.js';
+import {
+  latest,
+  majorityOf,
+  requestsOf,
+  type History,
+  type Job,
+  type LockFacts,
+  type Request,
+  type StoredKey,
+} from './history.js';
 import { leaseFromOutside } from './outside-lease.js';
 import { longTtlMs } from './plots.js';
 import { codeOf } from './recorder.js';
-import type { StoredKey } from './stage.js';
 import type { ClientPlan, StoryPlan } from './story.js';
 
 /** Result of a trial run that only observes how the lock works. */
@@ -118,13 +127,17 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
     ),
   });
   let facts = factsFor(lease);
+  const noteKept = (name: LockFinding['name'], history: History, ms: number): void => {
+    const text = keptText({ ...history, facts }, history.jobs[0]!, ms);
+    notes.push({ name, isMistake: false, rule: 'kept-after-job', ms: Math.round(ms), text });
+  };
   if (facts.keptMs > 0 && facts.keptMs < Infinity) {
     const isUntouched = Math.abs(facts.keptMs + probeJobMs - firstMs) < 30 && !(await renewsKeptLock(prober, facts));
-    note(isUntouched ? 'release-without-effect' : 'kept-after-job', facts.keptMs);
+    noteKept(isUntouched ? 'release-without-effect' : 'kept-after-job', first.history, facts.keptMs);
   }
   if (facts.keptMs === 0 && facts.showsLease && facts.runsJobs) {
-    const { left } = await prober.probe(probeStory(facts.ttlMs, { end: 'fails' }), facts);
-    if (left.flat().some(({ name }) => name === key)) note('kept-after-failure', facts.leaseMs);
+    const { left, history } = await prober.probe(probeStory(facts.ttlMs, { end: 'fails' }), facts);
+    if (left.flat().some(({ name }) => name === key)) noteKept('kept-after-failure', history, facts.leaseMs);
   }
   const isSkipped = !prober.isVirtual && (facts.leaseMs > longestRealLeaseMs || outside?.hasEnd === false);
   let renewal = isSkipped ? null : await renewalOf(prober, facts);

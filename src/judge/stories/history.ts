@@ -4,6 +4,12 @@
  */
 import type { LockError, Place } from '../../base/user-code/user-code.js';
 
+export interface StoredKey {
+  readonly name: string;
+  /** Null if the key never expires. */
+  readonly expiresInMs: number | null;
+}
+
 /** Properties of the lock under test, mostly measured in trial runs before faults are injected. */
 export interface LockFacts {
   /** The TTL that test clients request. One second, unless the lock enforces a longer lease. */
@@ -117,6 +123,8 @@ export interface KeyState {
    * that the key belonged to the sender of that write alone.
    */
   readonly takenBy: KeyState | null;
+  /** The arguments of `request` that the key now contains, and that are long enough to identify an owner. */
+  readonly tokens: readonly string[];
 }
 
 /** A period in which a client process could not work normally, for example because it was paused or disconnected. */
@@ -180,6 +188,8 @@ export interface History {
   readonly waiters: Waiter[];
   readonly steps: Step[];
   readonly agings: Aging[];
+  /** The keys on the first server at the end. Only listed for a story that is told. */
+  leftKeys: readonly StoredKey[];
   /** The injected faults. They are used to explain a failure, but never to decide whether the lock failed. */
   readonly faults: {
     readonly atMs: number;
@@ -257,6 +267,20 @@ export function requestsOf(
   untilMs: number,
 ): readonly Request[] {
   return requests.filter((one) => one.process === process && one.atMs >= fromMs && one.atMs <= untilMs);
+}
+
+/**
+ * Returns what the process of a request was doing. If it had several calls, a job that has ended counts first. A
+ * request that arrives after its call has returned belongs to that call.
+ */
+export function roleOf(history: History, { process, atMs }: Request): 'starts' | 'asks' | 'works' | 'releases' {
+  const calls = history.calls.filter((one) => one.process === process && one.calledMs <= atMs);
+  const open = calls.filter(({ returnedMs }) => returnedMs >= atMs);
+  const roles = (open.length > 0 ? open : calls.slice(-1)).map((call) => {
+    const job = history.jobs.findLast((one) => one.call === call && one.enteredMs < atMs);
+    return job === undefined ? 'asks' : job.leftMs <= atMs ? 'releases' : 'works';
+  });
+  return (['releases', 'works', 'asks'] as const).find((role) => roles.includes(role)) ?? 'starts';
 }
 
 export function hasError({ answers }: Request): boolean {

@@ -2,14 +2,13 @@
  * Checks the recorded events of one test run for lock bugs, such as two holders at the same time. The checks use only
  * what actually happened, and ignore the test plan. The liveness checks are in `progress.ts`.
  */
-import type { LockFindingName } from '../../contract/index.js';
-import { explainOverlap } from './explain.js';
-import type { Finding, Leases } from './finding.js';
-import { foreignWrites } from './foreign-writes.js';
+import type { LockFindingName, LockRule } from '../../contract/index.js';
+import { foreignWrites, overlaps } from './exclusion.js';
 import { impairmentsOf, knowsWriters, requestsOf, statesOn, type History, type Job } from './history.js';
-import { isValidAt, leaseOf, overlapOf } from './lease.js';
+import { isValidAt, leaseOf } from './lease.js';
 import { blockedForEver, endlessCalls, notesOf } from './progress.js';
 import { abortedWithoutFault, lostRenewal } from './renewal.js';
+import type { Leases, Violation } from './violation.js';
 
 /** Optional checks that most or all locks fail. They run only if the user asks for them. */
 export interface StrictRules {
@@ -24,7 +23,7 @@ export interface Verdict {
    * Contains the first bug, or all warnings if there is no bug. Later bugs are omitted, because the first may cause
    * them.
    */
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
   /** Pairs of an expired job and the next lock holder. A fencing token would block the write of the expired job. */
   readonly refusals: readonly (readonly [late: Job, newer: Job])[];
 }
@@ -36,7 +35,7 @@ export function judge(history: History, strict: StrictRules = {}): Verdict {
   const agedMs = history.agings[0]?.atMs ?? Infinity;
   const untouched =
     agedMs === Infinity ? history : { ...history, jobs: history.jobs.filter((job) => job.enteredMs < agedMs) };
-  const mistakes: readonly Finding[] = [
+  const mistakes: readonly Violation[] = [
     ...foreignWrites(untouched, leases),
     ...overlaps(untouched, leases),
     ...untouched.jobs.flatMap(
@@ -48,37 +47,31 @@ export function judge(history: History, strict: StrictRules = {}): Verdict {
     ...blockedForEver(history),
     ...endlessCalls(history),
     ...(strict.lateGrants === true ? lateGrants(history, leases) : []),
-    ...late.flatMap(([job]) => (job.fence === null ? about('late-write', job.leftMs, job) : [])),
+    ...late.flatMap(([job]) => (job.fence === null ? about('late-write', 'late-write', job.leftMs, job) : [])),
   ];
   const [first] = mistakes.toSorted((a, b) => a.atMs - b.atMs);
+  // A command that changes the lock of another client counts under the graver rule if two jobs then overlap.
+  const isConsequence = ({ rule, request }: Violation): boolean =>
+    rule === 'overlap' &&
+    request?.signature === first!.request!.signature &&
+    request.process === first!.request!.process;
+  const gravest = (first?.rule === 'foreign-write' ? mistakes.find(isConsequence) : undefined) ?? first;
   return {
-    findings: first === undefined ? notesOf(history, leases) : [first],
+    violations: gravest === undefined ? notesOf(history, leases) : [gravest],
     refusals: late.filter(([{ fence }]) => fence !== null),
   };
 }
 
-function about(name: LockFindingName, atMs: number, ...jobs: readonly Job[]): Finding {
-  return { name, atMs, clients: jobs.map(({ call }) => call.client) };
+function about(rule: LockRule, name: LockFindingName, atMs: number, ...jobs: readonly Job[]): Violation {
+  return { rule, name, atMs, clients: jobs.map(({ call }) => call.client), job: jobs[0] };
 }
 
 function earlierJobs({ jobs }: History, job: Job): readonly Job[] {
   return jobs.slice(0, jobs.indexOf(job)).filter(({ call }) => call.lock === job.call.lock);
 }
 
-/** Finds violations of mutual exclusion: two jobs with valid leases at once. A lease that ends too early counts too. */
-function overlaps(history: History, leases: Leases): readonly Finding[] {
-  return history.jobs.flatMap((job) =>
-    earlierJobs(history, job).flatMap((earlier) => {
-      const atMs = overlapOf(leases.get(earlier)!, leases.get(job)!);
-      return atMs === null
-        ? []
-        : { ...about('overlap', atMs, job, earlier), ...explainOverlap(history, leases, earlier, job, atMs) };
-    }),
-  );
-}
-
 /** Finds holders whose fencing token is not larger than the tokens of all earlier holders. */
-function fallingTokens(history: History, leases: Leases): readonly Finding[] {
+function fallingTokens(history: History, leases: Leases): readonly Violation[] {
   const isHolder = (job: Job): boolean => job.fence !== null && isValidAt(leases.get(job)!, job.enteredMs);
   return history.jobs.filter(isHolder).flatMap((job) => {
     const earlier = earlierJobs(history, job).filter(isHolder);
@@ -87,17 +80,21 @@ function fallingTokens(history: History, leases: Leases): readonly Finding[] {
     const idleMs = job.enteredMs - earlier.at(-1)!.enteredMs;
     const isAfterIdle =
       idleMs > 10 * history.facts.leaseMs && history.impairments.length === 0 && job.fence === earlier[0]!.fence;
-    return { ...about(isAfterIdle ? 'fence-expires' : 'fence-not-growing', job.enteredMs, job, higher), ms: idleMs };
+    return {
+      ...about('fence-not-growing', isAfterIdle ? 'fence-expires' : 'fence-not-growing', job.enteredMs, job, higher),
+      ms: idleMs,
+    };
   });
 }
 
 /** Finds leases that keep growing with each extension, and leases whose TTL in ms was treated as seconds. */
-function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Finding[] {
-  const found = (name: LockFindingName, { atMs, endMs, request }: History['keys'][number]): Finding => {
+function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Violation[] {
+  const found = (name: LockFindingName, { atMs, endMs, request }: History['keys'][number]): Violation => {
     const client = calls.findLast(
       ({ process, calledMs }) => process === (request?.process ?? process) && calledMs <= atMs,
     )?.client;
     return {
+      rule: 'never-expires',
       name,
       atMs: atMs + 10,
       clients: client === undefined ? [] : [client],
@@ -119,22 +116,24 @@ function unboundedLeases({ keys, ttlMs, facts, calls }: History): readonly Findi
 }
 
 /** Detects a database lock that treats its TTL as seconds instead of ms. Its stored lease is 1000 times too long. */
-function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Finding[] {
+function rowsInSeconds({ agings, jobs, ttlMs }: History): readonly Violation[] {
   return agings.flatMap(({ atMs, row }) => {
     const holder = jobs.findLast(({ enteredMs }) => enteredMs < atMs);
     if (row === null || holder === undefined || holder === jobs.at(-1)) return [];
     const ms = row.latestMs - holder.enteredMs;
-    return Math.abs(ms / (1000 * ttlMs) - 1) < 0.01 ? { ...about('wrong-unit', atMs, holder), ms } : [];
+    return Math.abs(ms / (1000 * ttlMs) - 1) < 0.01
+      ? { ...about('never-expires', 'wrong-unit', atMs, holder), ms }
+      : [];
   });
 }
 
-function lateGrants(history: History, leases: Leases): readonly Finding[] {
+function lateGrants(history: History, leases: Leases): readonly Violation[] {
   return history.jobs.flatMap((job) => {
     if (!knowsWriters(history, job.call.lock))
-      return wasPausedPastLease(history, job) ? about('granted-late', job.enteredMs, job) : [];
+      return wasPausedPastLease(history, job) ? about('granted-late', 'granted-late', job.enteredMs, job) : [];
     const takes = leases.get(job)!.takes.filter((take) => take !== null);
     const isLate = takes.length > 0 && takes.every(({ endMs }) => endMs < job.enteredMs);
-    return isLate && !isHandedOver(history, job) ? about('granted-late', job.enteredMs, job) : [];
+    return isLate && !isHandedOver(history, job) ? about('granted-late', 'granted-late', job.enteredMs, job) : [];
   });
 }
 

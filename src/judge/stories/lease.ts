@@ -29,7 +29,7 @@ export interface Lease {
 }
 
 /** Share of the TTL that a lock must guarantee. The rest allows for clock drift and network delay. */
-const promisedShare = 0.95;
+export const promisedShare = 0.95;
 /** Safety margin as a share of the TTL. It is subtracted when the start time of a lease must be estimated. */
 const unknownShare = 0.25;
 

@@ -1,5 +1,4 @@
 /** Converts the raw result of a bug search into the `LockTest` object that reports show. */
-import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import {
   troubles,
   type LockFinding,
@@ -51,15 +50,6 @@ const plotsOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = 
   waiting: ['waiter'],
 };
 
-/** Returns whether the finding may be caused by the user's wrapper code rather than by the lock itself. */
-function mayBeMisunderstood({ hints = [], answer }: Pick<LockFinding, 'hints' | 'answer'>): boolean {
-  return answer !== undefined || hints.includes('one-process');
-}
-
-function rankOf(finding: LockFinding): number {
-  return finding.isMistake ? 1 + Number(mayBeMisunderstood(finding)) : 0;
-}
-
 export function lockTestOf({ strategy, result, learned, usedServers, lockWords, asked }: Searched): LockTest {
   const { facts, notes, keyParts, standingSuffixes, handOverMs } = learned;
   const isOnOneServer =
@@ -77,27 +67,17 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     ...(story === undefined ? {} : { story: { ...story, number: numberOf(story.trouble, asked) } }),
     ...(story === undefined ? {} : { lockWords }),
   }));
-  const findings = [...told, ...notes.filter(({ name }) => !told.some((one) => one.name === name))].map(
+  // A trial run shows the same problem as a story with the same rule, and needs no fault.
+  const findings = [...told.filter(({ rule }) => !notes.some((note) => note.rule === rule)), ...notes].map(
     (finding): LockFinding =>
       strategy.accepted?.includes(finding.name) === true ? { ...finding, isMistake: false, isAccepted: true } : finding,
   );
-  // Drop a generic finding such as `overlap` if another finding names a specific cause for the same violation.
-  const isExplained = ({ name, ...rest }: LockFinding): boolean =>
-    !mayBeMisunderstood(rest) &&
-    findings.some(
-      (other) =>
-        other.isMistake &&
-        other.name !== name &&
-        isMistakeName(other.name) &&
-        mistakeRules[other.name] === name &&
-        /^(overlap|fence-not-growing)$/.test(name),
-    );
   const missing = Object.entries(plotsOfPart).filter(
     ([, plots]) => !plots.some((plot) => coverage.played[plot] !== undefined),
   );
   return {
     ttlMs: facts.ttlMs,
-    findings: findings.filter((one) => !isExplained(one)).toSorted((a, b) => rankOf(b) - rankOf(a)),
+    findings: findings.toSorted((a, b) => Number(b.isMistake) - Number(a.isMistake)),
     untested: [
       ...missing.map(([part]) => part as LockTestPart),
       ...(notes.some(({ name }) => name === 'long-lease') ? (['dead-client'] as const) : []),

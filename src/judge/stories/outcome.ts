@@ -1,13 +1,11 @@
-/** Summarises the record of a test run, either briefly for the search or in detail for the report. */
-import { relative } from 'node:path';
-import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
-import type { LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
-import { faultKinds, type KeyLife } from './faults.js';
-import type { Finding } from './finding.js';
-import { freeMsOf, majorityOf, statesOn, type History, type Job } from './history.js';
-import { judge, type StrictRules, type Verdict } from './judge.js';
-import { storyText, type StoryPlan } from './story.js';
-import { drawingOf, eventsOf, placeText, requestText } from './tell.js';
+/** Summarises the record of a test run for the search. */
+import { isMistakeName } from '../../contract/finding-names.js';
+import type { LockFindingName, LockRule } from '../../contract/index.js';
+import type { KeyLife } from './faults.js';
+import { freeMsOf, majorityOf, roleOf, statesOn, type History, type Job } from './history.js';
+import { judge, type StrictRules } from './judge.js';
+import type { StoryPlan } from './story.js';
+import type { Violation } from './violation.js';
 
 /** A command or job start at which the search can inject another fault. */
 export interface OpenStep extends KeyLife {
@@ -18,8 +16,18 @@ export interface OpenStep extends KeyLife {
   readonly kind: string;
 }
 
+/** A broken rule, reduced to what tells it from others without a look at the source lines. */
+export interface Suspect {
+  readonly rule: LockRule;
+  readonly name: LockFindingName;
+  /** The kind of command, by its effect and its moment, such as "deleted releases". Equal in all versions of a lock. */
+  readonly kind: string;
+  /** The signature of the request. Empty if there is none. */
+  readonly signature: string;
+}
+
 export interface Outcome {
-  readonly names: readonly LockFindingName[];
+  readonly suspects: readonly Suspect[];
   /** The distinct steps at which the search can add another fault. All of them come after the last injected fault. */
   readonly steps: readonly OpenStep[];
   readonly refusedWrites: number;
@@ -30,31 +38,40 @@ export interface Outcome {
   readonly work: number;
 }
 
-/** Returns whether this kind of bug takes a long wait to detect. Tests skip the wait once the bug is known. */
-export function needsLongWait(name: LockFindingName): boolean {
-  return (
-    isMistakeName(name) &&
-    /^(locked-out|never-returns|never-expires|lost-script|renewal-goes-on)$/.test(mistakeRules[name])
-  );
+export function hasMistake({ suspects }: Pick<Outcome, 'suspects'>): boolean {
+  return suspects.some(({ name }) => isMistakeName(name));
+}
+
+/** Returns whether a rule takes a long wait to detect. Tests skip the wait once it is known to be broken. */
+export function needsLongWait({ rule }: { readonly rule?: LockRule }): boolean {
+  return /^(locked-out|never-returns|never-expires|renewal-goes-on)$/.test(rule ?? '');
+}
+
+export function suspectOf(history: History, { rule, name, cause, request }: Violation): Suspect {
+  const kindOf = (): string => {
+    if (cause?.kind === 'changed') return `${cause.state.change} ${roleOf(history, request!)}`;
+    return cause?.kind === 'not-taken' ? name : (cause?.kind ?? rule);
+  };
+  return { rule, name, kind: kindOf(), signature: request?.signature ?? '' };
 }
 
 export function outcomeOf(story: StoryPlan, history: History, strict: StrictRules, work: number): Outcome {
-  const { findings, refusals } = judge(history, strict);
-  const names = new Set(findings.map(({ name }) => name));
-  const { jobs } = history;
-  if (story.clients[0]!.lock === 2 && !jobs.some(({ call }) => call.lock === 2)) names.add('unusual-name');
+  const { violations, refusals } = judge(history, strict);
+  const suspects = violations.map((one) => suspectOf(history, one));
+  if (story.clients[0]!.lock === 2 && !history.jobs.some(({ call }) => call.lock === 2))
+    suspects.push({ rule: 'unusual-name', name: 'unusual-name', kind: 'unusual-name', signature: '' });
   return {
-    names: [...names],
+    suspects,
     steps: stepsOf(history),
     refusedWrites: refusals.length,
     hasAllFaults: history.faults.length === story.faults.length,
-    isUndecided: findings.length === 0 && hasNoResult(history),
+    isUndecided: violations.length === 0 && hasNoResult(history),
     work,
   };
 }
 
 /** Returns whether a run has ended too early to tell that the lock goes on working. */
-function hasNoResult({ isCutShort, isVirtual, waiters, jobs, deaths }: History): boolean {
+export function hasNoResult({ isCutShort, isVirtual, waiters, jobs, deaths }: History): boolean {
   const isOpen = ({ call }: Job): boolean =>
     call.returnedMs === Infinity && !deaths.some(({ process }) => process === call.process);
   return isCutShort || (!isVirtual && (waiters.length > 0 || jobs.some(isOpen)));
@@ -91,82 +108,4 @@ function stepsOf(history: History): readonly OpenStep[] {
       afterMs,
     };
   });
-}
-
-/** The detailed account of one test run, for the report. */
-export interface Telling {
-  /** The problems found, each with the events that lead to it. The scenario numbers are filled in later. */
-  readonly findings: readonly LockFinding[];
-  /** The events of the run. If a fencing token blocked a write, the events end there. */
-  readonly story: Story;
-  readonly isUndecided: boolean;
-}
-
-export function troubleOf({ faults, clients }: StoryPlan, leaseMs: number): Trouble {
-  const fault = faults.at(-1);
-  if (fault !== undefined) return faultKinds[fault.kind]!.trouble;
-  if (clients.some(({ end }) => end !== undefined))
-    return clients.some(({ end }) => end === 'dies') ? 'dead-process' : 'failed-jobs';
-  return clients.some(({ jobMs }) => jobMs > leaseMs) ? 'long-jobs' : 'none';
-}
-
-const storyNotes = ['crashes', 'stuck', 'blocks-itself'] as const;
-
-export function tellingOf(plan: StoryPlan, history: History, strict: StrictRules, lockFile: string | null): Telling {
-  const verdict: Verdict = judge(history, strict);
-  const storyOf = (finding: Finding | null): Story => {
-    const events = eventsOf(history, finding, verdict, lockFile);
-    const name = finding?.name ?? 'story';
-    const cause = causeOf(name);
-    return {
-      number: 0,
-      text: storyText(plan),
-      trouble: troubleOf(plan, history.facts.leaseMs),
-      mistake: isMistakeName(name) ? mistakeRules[name] : (storyNotes.find((note) => note === name) ?? null),
-      ...(cause === null ? {} : { cause }),
-      ...(verdict.refusals.length === 0 ? {} : { refusedWrites: verdict.refusals.length }),
-      events,
-      drawing: drawingOf(history, history.startMs + (events.at(-1)?.atMs ?? 0)),
-    };
-  };
-  const findings = [...new Map(verdict.findings.toReversed().map((finding) => [finding.name, finding])).values()];
-  return {
-    story: storyOf(null),
-    isUndecided: findings.length === 0 && hasNoResult(history),
-    findings: findings.map((finding) => {
-      const { name, ms, request, error } = finding;
-      const place = request?.sender.place ?? error?.place ?? null;
-      return {
-        name,
-        isMistake: isMistakeName(name),
-        ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
-        ...(request === undefined ? {} : { command: requestText(request) }),
-        ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
-        ...(error == null ? {} : { error: error.text }),
-        ...(history.facts.serverName === undefined ? {} : { server: history.facts.serverName }),
-        ...(finding.isForeignWrite === true ? { isForeignWrite: true } : {}),
-        ...circumstancesOf(finding, history),
-        story: storyOf(finding),
-      };
-    }),
-  };
-}
-
-/** Returns troubleshooting hints for a finding in which two clients held the lock at once. */
-function circumstancesOf({ name, clients, atMs }: Finding, history: History): Pick<LockFinding, 'answer' | 'hints'> {
-  if (!['overlap', 'not-refused', 'no-command', 'shared-token'].includes(name)) return {};
-  const [second, first] = clients.map((client) =>
-    history.jobs.findLast(({ call, enteredMs }) => call.client === client && enteredMs <= atMs),
-  );
-  if (second === undefined || first === undefined) return {};
-  // Report a suspicious `acquire` result only if it differs from the result that the first holder got.
-  if (second.doubtful !== null && second.doubtful !== first.doubtful) return { answer: second.doubtful };
-  if (history.faults.length > 0 || atMs > first.enteredMs + history.ttlMs) return {};
-  if (first.call.process === second.call.process) return { hints: ['one-process'] };
-  return name === 'shared-token' ? {} : { hints: ['no-fault'] };
-}
-
-function causeOf(name: LockFindingName): NonNullable<Story['cause']> | null {
-  if (name === 'job-not-awaited' || name === 'released-early') return 'released-early';
-  return ['not-refused', 'no-command', 'fails-open', 'overwrites-lock'].includes(name) ? 'not-refused' : null;
 }

@@ -1,6 +1,6 @@
 /** Liveness checks for a test run: every client gets the lock eventually, and no client waits longer than necessary. */
-import type { LockFindingName } from '../../contract/index.js';
-import type { Finding, Leases } from './finding.js';
+import { isMistakeName } from '../../contract/finding-names.js';
+import type { LockFindingName, LockRule } from '../../contract/index.js';
 import {
   hasError,
   impairmentsOf,
@@ -16,6 +16,7 @@ import {
 } from './history.js';
 import { isValidAt } from './lease.js';
 import { connectionEndOf, keptBySession, misplacedUnlock } from './sessions.js';
+import type { Leases, Violation } from './violation.js';
 
 /**
  * Returns the idle timeout in ms. The test ends when clients have waited this long for an unused lock. In simulated
@@ -51,36 +52,38 @@ function isLong(history: History, ms: number): boolean {
 }
 
 /** Detects a lock that never becomes available again, for example because its renewal never stops. */
-export function blockedForEver(history: History): readonly Finding[] {
+export function blockedForEver(history: History): readonly Violation[] {
   const idleMs = history.endMs - busyUntilMs(history, history.endMs);
   if (!isLong(history, idleMs)) return [];
   const renewal = endlessRenewal(history, idleMs);
   if (renewal !== null) return [renewal];
   return history.waiters.flatMap((waiter) => {
     const found = whyWaiting(history, waiter, idleMs);
-    return found === null || found.name === 'stuck' || found.name === 'never-reconnects' ? [] : found;
+    return found !== null && isMistakeName(found.name) ? found : [];
   });
 }
 
 /** Detects a call that never returns after its job, although the server answers and every fault has ended. */
-export function endlessCalls(history: History): readonly Finding[] {
+export function endlessCalls(history: History): readonly Violation[] {
   const { jobs, deaths, endMs, isVirtual } = history;
   const ms = endMs - busyUntilMs(history, endMs);
   // In real time, the wait is too short to tell an endless call from one with many retries.
   if (!isVirtual || ms < 0.9 * patienceOf(history)) return [];
-  return jobs.flatMap(({ call: { process, client, returnedMs } }): Finding[] => {
+  return jobs.flatMap(({ call: { process, client, returnedMs } }): Violation[] => {
     if (returnedMs < Infinity || deaths.some((one) => one.process === process)) return [];
     if (isImpaired(history, process, endMs)) return [];
     const hasWaiter = history.waiters.some(({ call }) => call.process === process);
     const request = requestsOf(history, process, endMs - ms / 2, endMs).findLast((one) => one.executedMs < Infinity);
     if (request !== undefined && !hasWaiter)
-      return [{ name: 'never-returns', atMs: endMs, clients: [client], ms, request }];
+      return [{ rule: 'never-returns', name: 'never-returns', atMs: endMs, clients: [client], ms, request }];
     if (ms < 5 * patienceOf(history)) return [];
-    return hasLostConnection(history, process) ? [] : [{ name: 'never-returns', atMs: endMs, clients: [client], ms }];
+    return hasLostConnection(history, process)
+      ? []
+      : [{ rule: 'never-returns', name: 'never-returns', atMs: endMs, clients: [client], ms }];
   });
 }
 
-function endlessRenewal(history: History, idleMs: number): Finding | null {
+function endlessRenewal(history: History, idleMs: number): Violation | null {
   const { keys, endMs, facts, jobs, calls } = history;
   const last = keys.findLast(({ change }) => change === 'extended');
   if (last === undefined || last.atMs < endMs - Math.min(2 * facts.leaseMs, idleMs / 2)) return null;
@@ -99,6 +102,8 @@ function endlessRenewal(history: History, idleMs: number): Finding | null {
   const name = isAttempt ? 'extended-by-others' : job?.hasFailed === true ? 'never-released' : 'renewal-goes-on';
   const client = (isAttempt ? asks : (job?.call ?? asks))?.client;
   return {
+    rule: 'renewal-goes-on',
+    job,
     name,
     atMs: endMs,
     clients: client === undefined ? [] : [client],
@@ -125,7 +130,7 @@ function lastWrite({ requests }: History, atMs: number): Request | undefined {
 }
 
 /** Returns why a client never got the lock. Null if the recorded events prove nothing. */
-function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number): Finding | null {
+function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number): Violation | null {
   const { endMs, calls, deaths, facts } = history;
   const ms = Math.min(idleMs, endMs - sinceMs);
   // Do not blame the lock if a fault hit the process during startup, because such a process may never recover.
@@ -133,7 +138,8 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
   if (!isLong(history, ms) || (history.isVirtual && impairmentsOf(history, call.process, startMs, startMs).length > 0))
     return null;
   const requests = requestsOf(history, call.process, endMs - ms / 2, endMs);
-  const found = (name: LockFindingName): Finding => ({
+  const found = (name: LockFindingName, rule: LockRule = 'locked-out'): Violation => ({
+    rule,
     name,
     atMs: endMs,
     clients: [call.client],
@@ -142,7 +148,7 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
     error: call.error,
   });
   if (isImpaired(history, call.process, endMs))
-    return found(call.returnedMs === Infinity ? 'stuck' : 'never-reconnects');
+    return call.returnedMs === Infinity ? found('stuck', 'stuck') : found('never-reconnects', 'never-reconnects');
   const unlock = facts.endsWithConnection === true ? misplacedUnlock(history) : undefined;
   if (unlock !== undefined) return { ...found('unlock-on-other-connection'), request: unlock };
   const kept = facts.endsWithConnection === true ? keptBySession(history, endMs - ms / 2) : undefined;
@@ -150,13 +156,15 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
   const aging = history.agings.findLast(({ atMs }) => atMs > endMs - idleMs);
   if (aging?.row?.isOld === true && facts.endsWithConnection !== true && !hasLostConnection(history, call.process)) {
     const answered = requestsOf(history, call.process, aging.atMs, endMs).filter((one) => one.executedMs < Infinity);
-    if (answered.length >= leastRefusals && !answered.some(isOtherError)) return found('row-never-expires');
+    if (answered.length >= leastRefusals && !answered.some(isOtherError))
+      return found('row-never-expires', 'never-expires');
   }
   const span = takenSpans(history, call.lock).at(-1);
   const isRefused = requests.length >= 2;
   if (span?.untilMs === Infinity)
     return {
-      ...found('never-expires'),
+      ...found('never-expires', 'never-expires'),
+      ms: Infinity,
       request: history.keys.findLast(({ lock }) => lock === call.lock)?.request ?? lastWrite(history, span.fromMs),
     };
   // The key has an expiry, but the test ended before it. A long lease is not a bug.
@@ -170,7 +178,7 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
   }
   if (!history.isVirtual || ms < 5 * patienceOf(history)) return null;
   const isPending = calls.some(({ process, returnedMs }) => process === call.process && returnedMs === Infinity);
-  if (isPending && hasLostConnection(history, call.process)) return found('stuck');
+  if (isPending && hasLostConnection(history, call.process)) return found('stuck', 'stuck');
   if (isPending && requestsOf(history, call.process, sinceMs, endMs).length > 0) return found('never-granted');
   // After a simulated crash, the cause could be leftover state in an npm package. Simulated processes share packages.
   if (deaths.length > 0) return null;
@@ -181,14 +189,16 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
 const delayMs = 300;
 
 /** Returns minor problems that do not break mutual exclusion, such as needless delays and crashes. */
-export function notesOf(history: History, leases: Leases): readonly Finding[] {
+export function notesOf(history: History, leases: Leases): readonly Violation[] {
   const { deaths, calls, endMs } = history;
   const idleMs = endMs - busyUntilMs(history, endMs);
   return [
     // Report crashes only for processes that have called the lock. A failed startup is not the lock's fault.
-    ...deaths.flatMap(({ process, atMs, error }): Finding[] => {
+    ...deaths.flatMap(({ process, atMs, error }): Violation[] => {
       const call = calls.find((one) => one.process === process);
-      return error === null || call === undefined ? [] : [{ name: 'crashes', atMs, clients: [call.client], error }];
+      return error === null || call === undefined
+        ? []
+        : [{ rule: 'crashes', name: 'crashes', atMs, clients: [call.client], error }];
     }),
     ...history.waiters.flatMap((waiter) => whyWaiting(history, waiter, idleMs) ?? []),
     ...calls.flatMap((call) => withoutTimeout(history, call) ?? []),
@@ -200,7 +210,7 @@ export function notesOf(history: History, leases: Leases): readonly Finding[] {
 }
 
 /** Detects a job that keeps running after a disconnect, while another client already holds the lock. */
-function afterDisconnect(history: History, job: Job): Finding | null {
+function afterDisconnect(history: History, job: Job): Violation | null {
   if (history.facts.endsWithConnection !== true) return null;
   const lostMs = Math.max(job.enteredMs, connectionEndOf(history, job));
   const next = history.jobs.find(
@@ -209,11 +219,16 @@ function afterDisconnect(history: History, job: Job): Finding | null {
   );
   return next === undefined
     ? null
-    : { name: 'works-after-disconnect', atMs: next.enteredMs, clients: [next.call.client, job.call.client] };
+    : {
+        rule: 'works-after-disconnect',
+        name: 'works-after-disconnect',
+        atMs: next.enteredMs,
+        clients: [next.call.client, job.call.client],
+      };
 }
 
 /** Detects a missing timeout: a call that waited more than 10 s on an unresponsive connection without retrying. */
-function withoutTimeout(history: History, call: Call): Finding | null {
+function withoutTimeout(history: History, call: Call): Violation | null {
   const { process, calledMs, returnedMs, client } = call;
   const silence = history.impairments.find((one) => one.kind === 'silence' && one.process === process);
   if (silence === undefined) return null;
@@ -228,12 +243,13 @@ function withoutTimeout(history: History, call: Call): Finding | null {
     calledMs <= silence.fromMs && returnedMs >= untilMs && !history.deaths.some((one) => one.process === process);
   const isQuiet = requestsOf(history, process, silence.fromMs + 1000, untilMs - 1).length === 0;
   return hasWaited && isQuiet && untilMs - silence.fromMs > 10_000
-    ? { name: 'stuck', atMs: untilMs - 1, clients: [client], ms: untilMs - silence.fromMs }
+    ? { rule: 'stuck', name: 'stuck', atMs: untilMs - 1, clients: [client], ms: untilMs - silence.fromMs }
     : null;
 }
 
 /** Detects a lock that was not released after its job. Ignores cases that a fault can explain. */
-function keptAfter(history: History, { call, leftMs, hasFailed, enteredMs }: Job): Finding | null {
+function keptAfter(history: History, job: Job): Violation | null {
+  const { call, leftMs, hasFailed, enteredMs } = job;
   const atMs = leftMs + delayMs;
   const span = takenSpans(history, call.lock).find(({ fromMs, untilMs }) => fromMs <= leftMs && untilMs > atMs);
   const isUnchanged = !history.keys.some(
@@ -248,27 +264,29 @@ function keptAfter(history: History, { call, leftMs, hasFailed, enteredMs }: Job
     return null;
   const name = hasFailed ? 'kept-after-failure' : history.impairments.length > 0 ? 'release-fails' : 'kept-after-job';
   const request = requestsOf(history, call.process, leftMs, atMs).find(hasError);
-  return { name, atMs, clients: [call.client], ms: span.untilMs - leftMs, request };
+  return { rule: 'kept-after-job', name, atMs, job, clients: [call.client], ms: span.untilMs - leftMs, request };
 }
 
 /** Finds keys that failed acquire attempts left behind, and that block the lock although nobody holds it. */
-function blockedWithoutHolder(history: History): readonly Finding[] {
+function blockedWithoutHolder(history: History): readonly Violation[] {
   const { jobs, keys, facts } = history;
   if (history.impairments.length + history.deaths.length > 0 || facts.keptMs > 0 || !knowsWriters(history, 0))
     return [];
   const spans = takenSpans(history, 0);
-  return keys.flatMap(({ atMs: fromMs, change, lock, server, request }, at): Finding[] => {
+  return keys.flatMap(({ atMs: fromMs, change, lock, server, request }, at): Violation[] => {
     const atMs = fromMs + 2 * delayMs;
     if (change !== 'taken' || lock !== 0 || atMs > history.endMs) return [];
     if (jobs.some(({ enteredMs, leftMs }) => enteredMs <= atMs && leftMs >= fromMs - 10)) return [];
     const stays = !keys.slice(at + 1).some((one) => one.server === server && one.lock === 0 && one.atMs <= atMs);
     const isBlocked = spans.some((span) => span.fromMs <= fromMs && span.untilMs > atMs);
-    return stays && isBlocked ? [{ name: 'blocks-itself', atMs, clients: [], request: request ?? undefined }] : [];
+    return stays && isBlocked
+      ? [{ rule: 'blocks-itself', name: 'blocks-itself', atMs, clients: [], request: request ?? undefined }]
+      : [];
   });
 }
 
 /** Detects a waiting client that got the lock only long after it became free. */
-function lateStart(history: History, { call, enteredMs }: Job): Finding | null {
+function lateStart(history: History, { call, enteredMs }: Job): Violation | null {
   if (!knowsWriters(history, call.lock) || impairmentsOf(history, null, enteredMs, enteredMs).length > 0) return null;
   const before = takenSpans(history, call.lock).findLast(({ untilMs }) => untilMs <= enteredMs);
   const freeMs = Math.max(busyUntilMs(history, enteredMs), before?.untilMs ?? -Infinity);
@@ -280,7 +298,7 @@ function lateStart(history: History, { call, enteredMs }: Job): Finding | null {
       (one) => one.client === call.client && !one.hasJob && one.returnedMs >= atMs && one.calledMs <= atMs,
     ) || call.calledMs <= atMs;
   if (refused.length > 1 && isWaiting(refused.at(-1)!.atMs))
-    return { ...found, name: 'slow-recovery', request: refused.at(-1) };
+    return { ...found, rule: 'slow-recovery', name: 'slow-recovery', request: refused.at(-1) };
   const own = requestsOf(history, call.process, call.calledMs, enteredMs);
   const listens = own.some(({ signature }) => /SUBSCRIBE|\bB[LRZ]\w+|XREAD/.test(signature));
   const hasSlept = !own.some(({ atMs }) => atMs > freeMs + 50 && atMs < freeMs + 2 * delayMs);
@@ -294,6 +312,6 @@ function lateStart(history: History, { call, enteredMs }: Job): Finding | null {
     isReleased &&
     ms > 2 * delayMs &&
     !history.requests.some((one) => one.fate !== null && !one.fate.startsWith('hold'))
-    ? { ...found, name: 'lost-wake-up' }
+    ? { ...found, rule: 'lost-wake-up', name: 'lost-wake-up' }
     : null;
 }

@@ -44,8 +44,8 @@ function tokensOf({ commands }: Request, value: string): readonly string[] {
 interface LastSeen {
   state: KeyState | null;
   value: string | null;
-  /** The write that has taken the key, and its tokens. Null if the owner of the key is not certain. */
-  take: { readonly state: KeyState; readonly tokens: readonly string[] } | null;
+  /** The write that has taken the key. Null if the owner of the key is not certain. */
+  take: KeyState | null;
 }
 
 export class KeyRecorder {
@@ -102,19 +102,18 @@ export class KeyRecorder {
               ? 'extended'
               : 'shortened';
     const owner = change === 'taken' || change === 'overwritten' ? (request?.process ?? null) : before!.owner;
+    const tokens = request === null || value === null ? [] : tokensOf(request, value);
+    const hasToken = last.take?.tokens.some((token) => value?.includes(token)) === true;
     // A new value that keeps the owner's token, such as a hash with one more waiter, shows that others share the key.
-    const tokens = last.take?.tokens ?? [];
-    const isShared =
-      change === 'overwritten' && (tokens.length === 0 || tokens.some((token) => value!.includes(token)));
-    const takenBy = hasExisted && !isShared ? (last.take?.state ?? null) : null;
+    const isShared = change === 'overwritten' && (hasToken || !last.take?.tokens.length);
+    const takenBy = hasExisted && !isShared ? last.take : null;
     last.value = value;
-    last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner, takenBy };
+    last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner, takenBy, tokens };
     if (change !== 'extended' && change !== 'shortened') {
-      const own = request === null || value === null ? [] : tokensOf(request, value);
       // A hand-over writes the token of another client. On several servers, it can also create the key.
-      const isCertain = own.length > 0 ? !isShared : change === 'taken' && this.history.facts.servers === 1;
-      last.take = isCertain && request !== null ? { state: last.state, tokens: own } : null;
-    } else if (value !== oldValue && !tokens.some((token) => value!.includes(token))) last.take = null;
+      const isCertain = tokens.length > 0 ? !isShared : change === 'taken' && this.history.facts.servers === 1;
+      last.take = isCertain && request !== null ? last.state : null;
+    } else if (value !== oldValue && !hasToken) last.take = null;
     this.history.writes.push(last.state);
     if (!this.history.facts.showsLease) return null;
     this.history.keys.push(last.state);

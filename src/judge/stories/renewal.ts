@@ -1,6 +1,5 @@
 /** Checks locks that renew their own lease. As long as the server answers, a running job must keep its lock. */
-import { explainOverlap } from './explain.js';
-import type { Finding, Leases } from './finding.js';
+import { overlapAt } from './exclusion.js';
 import {
   hasError,
   hasFailed,
@@ -12,6 +11,7 @@ import {
   type Job,
 } from './history.js';
 import { isValidAt, type Lease } from './lease.js';
+import type { Leases, Violation } from './violation.js';
 
 /** If a lock sends no renewal for this many ms, its renewal has stopped. A shorter gap may be a retry delay. */
 const stoppedMs = 15_000;
@@ -39,16 +39,18 @@ function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }:
  * Detects a job that the lock has aborted, although nothing failed and the lock keeps other jobs running for longer.
  * Such a job can never finish. If it ignores the signal, it works without a lock.
  */
-export function abortedWithoutFault(history: History, { call, enteredMs, leftMs, isAborted }: Job): Finding | null {
+export function abortedWithoutFault(history: History, job: Job): Violation | null {
+  const { call, enteredMs, leftMs, isAborted } = job;
   const { facts, faults, impairments } = history;
   if (!isAborted || facts.renewal === null || faults.length + impairments.length > 0) return null;
   if (leftMs - call.calledMs > facts.renewal.lastsMs - facts.renewal.everyMs / 2) return null;
   const hasWaited = enteredMs - call.calledMs > facts.renewal.everyMs / 2;
-  return { name: hasWaited ? 'renewal-missing-after-wait' : 'renewal-stops', atMs: leftMs, clients: [call.client] };
+  const name = hasWaited ? 'renewal-missing-after-wait' : 'renewal-stops';
+  return { rule: 'renewal-stops', name, atMs: leftMs, clients: [call.client], job };
 }
 
 /** Detects a job that lost its lock because lease renewal stopped, came too late, or had no effect. */
-export function lostRenewal(history: History, job: Job, leases: Leases): Finding | null {
+export function lostRenewal(history: History, job: Job, leases: Leases): Violation | null {
   const { facts, isVirtual } = history;
   const { call, enteredMs } = job;
   if (facts.renewal === null) return null;
@@ -68,8 +70,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
   if (lostMs >= leftMs || (call.returnedMs <= lostMs && call.error !== null)) return null;
   if (facts.endsWithConnection === true && next !== undefined) {
     const isDisturbed = impairmentsOf(history, call.process, call.calledMs, lostMs).length > 0;
-    const clients = [next.call.client, call.client];
-    return isDisturbed ? null : { atMs: lostMs, clients, ...explainOverlap(history, leases, job, next, lostMs) };
+    return isDisturbed ? null : overlapAt(history, leases, job, next, lostMs);
   }
   const renewedMs = Math.min(...lease.lasts.flatMap((last) => last?.atMs ?? []));
   const isRenewed = renewedMs > enteredMs && renewedMs < Infinity;
@@ -100,13 +101,9 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Finding
       requests.every(({ fate }) => !/^(lose|go)-/.test(fate ?? ''));
     if (!hadChance || !(hasStopped || inVain !== undefined)) return null;
   }
-  if (lostMs < expiredMs && lease.lasts.length > 0)
-    return {
-      atMs: lostMs,
-      clients: [next!.call.client, call.client],
-      ...explainOverlap(history, leases, job, next!, lostMs),
-    };
-  const found = { atMs: Math.min(next?.enteredMs ?? lostMs, lostMs + facts.leaseMs), clients: [call.client] };
+  if (lostMs < expiredMs && lease.lasts.length > 0) return overlapAt(history, leases, job, next!, lostMs);
+  const atMs = Math.min(next?.enteredMs ?? lostMs, lostMs + facts.leaseMs);
+  const found = { rule: 'renewal-stops', atMs, clients: [call.client], job } as const;
   if (inVain !== undefined) return { ...found, name: 'renewal-without-effect', request: inVain };
   if (everyMs > 0.95 * facts.leaseMs && signatures.length > 0)
     return { ...found, name: 'renewal-too-rare', ms: everyMs };

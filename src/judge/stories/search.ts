@@ -4,55 +4,25 @@
  * processes reproduce it.
  */
 import { seededRandom, type Random } from '../../base/random.js';
-import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
-import {
-  LockbenchError,
-  type Coverage,
-  type LockFinding,
-  type LockFindingName,
-  type Story,
-  type Trouble,
-} from '../../contract/index.js';
-import {
-  faultsAt,
-  faultsFor,
-  shorterStories,
-  singlesOf,
-  withFault,
-  type Candidate,
-  type PlayedPlot,
-} from './enumerate.js';
-import type { LockFacts } from './history.js';
-import { needsLongWait, type Outcome, type Telling } from './outcome.js';
-import { plotsFor, randomStory } from './plots.js';
+import { LockbenchError, type Coverage, type LockFinding, type Story, type Trouble } from '../../contract/index.js';
+import { Findings, type FindingsOptions, type Suspicion, type Teller } from '../findings/findings.js';
+import { faultsAt, faultsFor, singlesOf, withFault, type Candidate, type PlayedPlot } from './enumerate.js';
+import { hasMistake, type Outcome } from './outcome.js';
+import { plotsFor, randomStory, type Plot } from './plots.js';
 import type { FaultPlan, StoryPlan } from './story.js';
 
 /** Runs test scenarios against a lock, in simulated or in real time. */
-export interface Runner {
-  readonly time: Coverage['time'];
-  readonly facts: LockFacts;
+export interface Runner extends Teller {
   /** Maximum number of scenarios to pass to one call of `play`. */
   readonly groupSize: number;
   canPlay(story: StoryPlan): boolean;
-  /**
-   * Runs the scenarios and returns a short result for each.
-   * @param isImpatient True to end a scenario early if its clients keep failing to get the lock.
-   */
-  play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<readonly Outcome[]>;
-  /**
-   * Runs one scenario and returns a detailed account for the report.
-   * @param isProof True to use fresh processes, so that no state from earlier scenarios can affect the result.
-   */
-  tell(story: StoryPlan, isProof: boolean): Promise<Telling>;
 }
 
-export interface SearchOptions {
+export interface SearchOptions extends FindingsOptions {
   /** The fault categories to inject. Default: the faults that every lock should tolerate */
   readonly troubles?: readonly Trouble[];
   /** Limits the faults of these categories to the ones with the given names. Default: no limit */
   readonly kinds?: readonly string[];
-  /** True to report only problems that the selected faults cause. Default: false */
-  readonly isOnlyFaults?: boolean;
   /** Number of test scenarios to run. By default, the search decides, within the `work` limit. */
   readonly stories?: number;
   readonly pairs?: number | 'all';
@@ -61,8 +31,8 @@ export interface SearchOptions {
   /** Limit for the total cost of the search, roughly in Redis commands. Default: no limit */
   readonly work?: number;
   readonly seed?: number;
-  /** Stops the search at the first bug, and spends less time on minimising the failing scenario. Default: false */
-  readonly isUnread?: boolean;
+  /** True to become a quick search, without pairs and random scenarios, once a mistake is found. Default: false */
+  readonly isBriefAfterMistake?: boolean;
   /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
   onProgress(played: number): void;
@@ -103,14 +73,11 @@ export const nothingPlayed: SearchResult = {
 type Phase = 'plots' | 'singles' | 'pairs' | 'random';
 
 const usualSample = 100;
-const shorteningWork = 20_000;
-/** The search gives up after this many suspected bugs that could not be reproduced. */
-const mostUnproven = 8;
+
+const hasCrash = ({ suspects }: Outcome): boolean => suspects.some(({ rule }) => rule === 'crashes');
 
 export class Search {
-  readonly #findings = new Map<LockFindingName, LockFinding>();
-  /** Number of attempts to confirm each kind of suspected bug. Used to limit these attempts. */
-  readonly #suspicions = new Map<LockFindingName, number>();
+  readonly #findings: Findings;
   readonly #played: Record<string, number> = {};
   readonly #counts = {
     plots: 0,
@@ -118,7 +85,6 @@ export class Search {
     pairs: 0,
     random: 0,
     undecided: 0,
-    unproven: 0,
     crashes: 0,
     refusedWrites: 0,
     work: 0,
@@ -147,6 +113,7 @@ export class Search {
       faults: [{ kind, process: 1, step: 1, forMs: 0 }],
     });
     this.#kinds = faultsFor(facts, options).filter((kind) => runner.canPlay(probe(kind)));
+    this.#findings = new Findings(runner, options);
     this.#random = seededRandom(options.seed ?? 0, 'search');
   }
 
@@ -157,22 +124,33 @@ export class Search {
 
   get #isOver(): boolean {
     const { stories = Infinity, work = Infinity, isUnread } = this.options;
-    const isEnough = isUnread === true && [...this.#findings.values()].some(({ isMistake }) => isMistake);
+    const isEnough = isUnread === true && this.#findings.hasMistake;
     return (
       isEnough ||
       this.#stories >= stories ||
       this.#counts.work >= work * this.#workShare ||
-      this.#counts.unproven >= mostUnproven ||
+      this.#findings.hasGivenUp ||
       (this.#stories > 0 && this.options.isOver())
     );
   }
 
+  get #isBrief(): boolean {
+    return this.options.isBrief === true || (this.options.isBriefAfterMistake === true && this.#findings.hasMistake);
+  }
+
+  get #allPlots(): readonly Plot[] {
+    return plotsFor(this.runner.facts).filter(({ story }) => this.runner.canPlay(story));
+  }
+
   async run(): Promise<void> {
+    await this.#search();
+    await this.#findings.proveCures(this.#allPlots.map(({ story }) => story));
+  }
+
+  async #search(): Promise<void> {
     const { runner, options } = this;
     const { facts } = runner;
-    const plots = plotsFor(facts).filter(
-      ({ story, targets }) => runner.canPlay(story) && (targets.length > 0 || options.isOnlyFaults !== true),
-    );
+    const plots = this.#allPlots.filter(({ targets }) => targets.length > 0 || options.isOnlyFaults !== true);
     // Postpone the slow base scenarios, so that even a short search has time to inject faults.
     const early =
       runner.time === 'real'
@@ -186,15 +164,14 @@ export class Search {
       runner.canPlay(story),
     );
     this.#allSingles = all.length;
-    const singles = all.filter(({ isFirstOfKind }) => options.isBrief !== true || isFirstOfKind);
     const playSingles = (some: readonly Candidate[]): Promise<void> =>
-      this.#play('singles', some, (candidate, { names, steps, hasAllFaults }) => {
-        if (hasAllFaults && !names.some(isMistakeName)) this.#firsts.push({ candidate, steps });
+      this.#play('singles', some, (candidate, outcome) => {
+        if (outcome.hasAllFaults && !hasMistake(outcome)) this.#firsts.push({ candidate, steps: outcome.steps });
       });
-    const first = runner.time === 'virtual' ? usualSample / 2 : singles.length;
-    await playSingles(singles.slice(0, first));
+    const first = runner.time === 'virtual' ? usualSample / 2 : all.length;
+    await playSingles(all.slice(0, first));
     await this.#playPlots(plots.slice(early));
-    await playSingles(singles.slice(first));
+    await playSingles(all.slice(first));
     if (runner.time === 'real' || this.#plots.length === 0) return;
     const { pairs = usualSample, stories } = options;
     this.#workShare = Math.max(0.85, this.#counts.work / (options.work ?? Infinity)) + 0.07;
@@ -215,25 +192,24 @@ export class Search {
         `--story: a fault of this story cannot be played with this lock in ${this.runner.time} time`,
         'See "In real time" in docs/simulate.md.',
       );
-    const { findings, story, isUndecided } = await this.runner.tell(plan, true);
+    const { story, isUndecided } = await this.#findings.tellOne(plan);
+    await this.#findings.proveCures(this.#allPlots.map((plot) => plot.story));
     this.#counts.undecided += Number(isUndecided);
-    for (const finding of findings) this.#findings.set(finding.name, finding);
     this.#counts.plots += 1;
     this.#counts.refusedWrites += story.refusedWrites ?? 0;
     if (story.refusedWrites !== undefined) this.#refusal = story;
   }
 
   result(): SearchResult {
-    const { singles, pairs, random, undecided, unproven, crashes, refusedWrites } = this.#counts;
+    const { singles, pairs, random, undecided, crashes, refusedWrites } = this.#counts;
     const { facts, time } = this.runner;
     const { troubles } = this.options;
     const names = [
       ...(troubles === undefined ? plotsFor(facts).map(({ name }) => name) : []),
       ...faultsFor(facts, this.options),
     ];
-    const findings = [...this.#findings.values()];
     return {
-      findings: [...findings.filter(({ isMistake }) => isMistake), ...findings.filter(({ isMistake }) => !isMistake)],
+      findings: this.#findings.all,
       stories: this.#stories,
       coverage: {
         time,
@@ -245,10 +221,10 @@ export class Search {
         randomStories: random,
         played: this.#played,
         leftOut: [...new Set(names)].filter((name) => this.#played[name] === undefined),
-        undecided: undecided + unproven,
+        undecided: undecided + this.#findings.unproven,
       },
       crashesEarly: this.#crashesEarly || (troubles === undefined && crashes > 0.75 * this.#stories),
-      isConclusive: unproven < mostUnproven && undecided < this.#stories,
+      isConclusive: !this.#findings.hasGivenUp && undecided < this.#stories,
       refusedWrites,
       refusal: this.#refusal,
     };
@@ -256,14 +232,14 @@ export class Search {
 
   #playPlots(plots: ReturnType<typeof plotsFor>): Promise<void> {
     const candidates = plots.map((plot) => ({ ...plot, plot: plot.name }));
-    return this.#play('plots', candidates, (plot, { names, steps }) => {
+    return this.#play('plots', candidates, (plot, outcome) => {
       const isCalm = plot.story.faults.length === 0 && plot.story.clients.every(({ end }) => end === undefined);
       // A lock may exit the process to stop a job whose lease has expired. Such an exit is not a bug.
       const isWithinLease =
         this.runner.facts.renewal !== null || plot.story.clients.every(({ jobMs }) => jobMs < plot.story.ttlMs);
-      if (names.includes('crashes') && isCalm && isWithinLease && plot.targets.length > 0) this.#crashesEarly = true;
+      if (hasCrash(outcome) && isCalm && isWithinLease && plot.targets.length > 0) this.#crashesEarly = true;
       // Inject no faults into a scenario that already fails, because every variant would show the same bug.
-      if (!names.some(isMistakeName)) this.#plots.push({ ...plot, steps });
+      if (!hasMistake(outcome)) this.#plots.push({ ...plot, steps: outcome.steps });
     });
   }
 
@@ -298,22 +274,23 @@ export class Search {
     const { runner, options } = this;
     const counts = this.#counts;
     const rest = candidates[Symbol.iterator]();
-    while (!this.#isOver) {
+    while (!this.#isOver && !(this.#isBrief && (phase === 'pairs' || phase === 'random'))) {
       const group: T[] = [];
       const size = Math.min(runner.groupSize, (options.stories ?? Infinity) - this.#stories);
-      for (let next; group.length < size && (next = rest.next()).done !== true;) group.push(next.value);
+      for (let next; group.length < size && (next = rest.next()).done !== true;)
+        if (!this.#isBrief || next.value.isFirstOfKind !== false) group.push(next.value);
       if (group.length === 0) return;
-      const isImpatient = [...this.#findings.keys()].some(needsLongWait);
       const outcomes = await runner.play(
         group.map(({ story }) => story),
-        isImpatient,
+        { isImpatient: this.#findings.needsLongWait },
       );
+      const suspects: Suspicion[] = [];
       for (const [at, outcome] of outcomes.entries()) {
         const candidate = group[at]!;
         counts[phase] += 1;
         counts.work += outcome.work;
         counts.undecided += Number(outcome.isUndecided);
-        counts.crashes += Number(outcome.names.includes('crashes'));
+        counts.crashes += Number(hasCrash(outcome));
         counts.refusedWrites += outcome.refusedWrites;
         const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
         for (const name of [candidate.plot ?? [], kinds].flat()) this.#played[name] = (this.#played[name] ?? 0) + 1;
@@ -321,65 +298,11 @@ export class Search {
         // With `isOnlyFaults`, report only problems that the selected faults cause. The first two scenarios are an
         // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
-        for (const name of outcome.names) await this.#followUp(name, candidate.story, phase);
-        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, false)).story;
+        for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isPlot: phase === 'plots' });
+        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, {})).story;
       }
+      await this.#findings.follow(suspects);
       options.onProgress(this.#stories);
     }
-  }
-
-  /** Shrinks the scenario that showed a new problem, and runs it again to confirm the problem. */
-  async #followUp(name: LockFindingName, story: StoryPlan, phase: Phase): Promise<void> {
-    const { runner, options } = this;
-    const isRandom = phase === 'random';
-    const suspicions = this.#suspicions.get(name) ?? 0;
-    // Always try to confirm a bug in a base scenario. A bug that was flaky so far may be reproducible in this one.
-    const hasGivenUp = phase !== 'plots' && this.#counts.unproven >= mostUnproven;
-    if (this.#findings.has(name) || suspicions >= 3 || hasGivenUp) return;
-    this.#suspicions.set(name, suspicions + 1);
-    if (name === 'unusual-name') return void this.#findings.set(name, { name, isMistake: false });
-    const isMistake = isMistakeName(name);
-    const isSame = (other: LockFindingName): boolean =>
-      isMistake ? isMistakeName(other) && mistakeRules[other] === mistakeRules[name] : other === name;
-    const isKept = !isRandom && (options.isUnread === true || !isMistake);
-    const shortest = isKept ? { story, name } : await this.#shorten(story, name, isSame);
-    if (
-      this.#findings.has(shortest.name) ||
-      (options.isOnlyFaults === true && isRandom && shortest.story.faults.length === 0)
-    )
-      return;
-    for (const plan of new Set([shortest.story, story])) {
-      const finding = (await runner.tell(plan, isMistake)).findings.find((one) => isSame(one.name));
-      if (finding === undefined) continue;
-      if (!this.#findings.has(finding.name)) this.#findings.set(finding.name, finding);
-      return;
-    }
-    if (!isMistake) return;
-    this.#counts.unproven += 1;
-    this.#suspicions.set(name, suspicions);
-  }
-
-  /** Shrinks a failing scenario by removing clients and faults for as long as the same problem still occurs. */
-  async #shorten(
-    story: StoryPlan,
-    name: LockFindingName,
-    isSame: (name: LockFindingName) => boolean,
-  ): Promise<{ story: StoryPlan; name: LockFindingName }> {
-    let shortest = { story, name };
-    let work = 0;
-    // A real-time run takes seconds, so shrink it only by removing faults. Irrelevant faults make the report
-    // misleading.
-    const shorterThan = (one: StoryPlan): StoryPlan[] =>
-      shorterStories(one).filter(({ faults }) => this.runner.time === 'virtual' || faults.length < one.faults.length);
-    for (let rest = shorterThan(story); rest.length > 0 && work < shorteningWork;) {
-      const shorter = rest.shift()!;
-      const [outcome] = await this.runner.play([shorter], false);
-      work += outcome!.work;
-      const found = outcome!.names.find(isSame);
-      if (found === undefined) continue;
-      shortest = { story: shorter, name: found };
-      rest = shorterThan(shorter);
-    }
-    return shortest;
   }
 }

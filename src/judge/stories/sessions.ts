@@ -1,6 +1,6 @@
 /** Analyses the recorded SQL of a lock to find out how it uses PostgreSQL sessions and transactions. */
-import type { LockFindingName } from '../../contract/index.js';
 import { hasError, hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
+import type { Violation } from './violation.js';
 
 const forSession = /\bpg_(try_)?advisory_lock\s*\(/i;
 const forTransaction = /\bpg_(try_)?advisory_xact_lock\s*\(|^\s*SELECT\b.*\bFOR (NO KEY )?UPDATE\b|^\s*LOCK\b/is;
@@ -57,11 +57,11 @@ export function connectionEndOf(history: History, { call, enteredMs, leftMs }: J
  * Explains why two clients held the same PostgreSQL lock. Either they shared a session, or the transaction had already
  * ended. Returns null for any other cause.
  */
-export function explainBySessions(
+export function causeInSessions(
   history: History,
   first: Job,
   second: Job,
-): { readonly name: LockFindingName; readonly request: Request } | null {
+): Pick<Violation, 'name' | 'cause' | 'request'> | null {
   const atMs = second.enteredMs;
   const [firsts, seconds] = [first, second].map((job) => takesOf(history, job, forSession));
   for (const request of seconds!) {
@@ -70,11 +70,14 @@ export function explainBySessions(
       take.commands.join() === request.commands.join() &&
       (take.sender.connection === request.sender.connection || history.facts.isBehindPooler === true) &&
       isStillHeld(history, take, atMs);
-    if (firsts!.some(isShared)) return { name: 'shared-session', request };
+    if (firsts!.some(isShared))
+      return { name: 'shared-session', cause: { kind: 'shared-session', job: second }, request };
   }
   const request = takesOf(history, first, forTransaction).at(-1);
   const hasEnded = request !== undefined && !holdsInSession(history, first);
-  return hasEnded && history.facts.endsWithConnection === true ? { name: 'no-transaction', request } : null;
+  return hasEnded && history.facts.endsWithConnection === true
+    ? { name: 'no-transaction', cause: { kind: 'no-transaction', job: first }, request }
+    : null;
 }
 
 /** Finds a `pg_advisory_unlock` call that failed because it was sent on a different connection than the lock call. */

@@ -3,12 +3,6 @@ import type { LockError } from '../../base/user-code/user-code.js';
 import type { CallEvent, CallOrder } from './call.js';
 import type { Fate, Request, Sender } from './history.js';
 
-export interface StoredKey {
-  readonly name: string;
-  /** Null if the key never expires. */
-  readonly expiresInMs: number | null;
-}
-
 /**
  * Controls the clock, the client processes and the servers of a test. Process numbers start at 1, server numbers at 0.
  */

@@ -1,8 +1,9 @@
 /**
  * Simulates the network between the clients and one Redis server, including delays, lost messages and server failures.
  */
+import type { Change } from '../findings/cure.js';
 import type { Fate, Sender } from '../stories/history.js';
-import type { StoredKey } from '../stories/stage.js';
+import type { StoredKey } from '../stories/history.js';
 import { isSetup, kindOf, timeoutIn } from './command-kinds.js';
 import { notSimulated } from './refusal.js';
 import { hasReply, readRequests, withoutPushes, type Commands } from './resp.js';
@@ -36,6 +37,8 @@ export interface Interference {
   readonly fate: Fate | null;
   /** Duration of the fault in ms, for example how long a reply is delayed. Default: 0 */
   readonly forMs?: number;
+  /** Called just before the server executes the request. Returns how to change it, or null. */
+  change?(): Change | null;
   executed?(answers: readonly string[]): void;
 }
 
@@ -264,11 +267,14 @@ export class Network implements SocketNetwork {
     const at = blockingAt(commands, socket.isInTransaction);
     if (at > 0) this.#execute(socket, commands.slice(0, at), null, interference);
     if (at >= 0) return this.#block(socket, commands[at]!, commands.slice(at + 1), interference);
+    const change = socket.isInTransaction ? null : interference.change?.();
     const adapted = commands.some((words) => kindOf(words).needsSimulation)
       ? commands.map((words) => this.#adapt(socket, words))
-      : null;
+      : change?.commands;
+    for (const words of change?.before ?? []) this.call(...words);
     this.#setServerTime();
     const answers = this.server.execute(socket.connection, adapted ?? commands, adapted ? null : bytes);
+    for (const words of change?.after ?? []) this.call(...words);
     this.#changes.push({ atMs: this.time.nowMs, clockMs: this.#clockMs(), socket, commands });
     this.#answer(socket, commands, answers, interference);
   }

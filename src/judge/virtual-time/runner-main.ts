@@ -5,7 +5,8 @@
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { answerRequests, failOnEndlessLoop } from '../../base/child-process.js';
-import { loadLockModule } from '../../base/user-code/lock-file.js';
+import { loadLockModule, lockModuleOf, pluginIn } from '../../base/user-code/lock-file.js';
+import { quickCopiesOf } from '../../base/user-code/quick-copies.js';
 import { folderInRevision } from '../../base/user-code/revision-folder.js';
 import type {
   Costs,
@@ -16,14 +17,17 @@ import type {
   PaymentStory,
   StrategyPlan,
 } from '../../contract/index.js';
+import type { PlayOptions, TellOptions } from '../findings/findings.js';
+import type { Telling } from '../findings/telling.js';
 import type { StrictRules } from '../stories/judge.js';
-import { needsLongWait, type Outcome, type Telling } from '../stories/outcome.js';
+import { needsLongWait, type Outcome } from '../stories/outcome.js';
 import type { StoryPlan } from '../stories/story.js';
 import { measureCosts } from './costs/costs.js';
 import { findLeaks } from './costs/leaks.js';
 import { playLoad } from './costs/load.js';
 import { moduleOfDesign } from './design-module.js';
 import { StoryRunner, type Knowledge } from './runner.js';
+import { clientFolders } from './senders.js';
 import { ServerLink } from './server-link.js';
 import type { VirtualServer } from './virtual-servers.js';
 
@@ -37,8 +41,8 @@ export interface RunnerSetup {
 
 export type RunnerRequest =
   | { readonly kind: 'open'; readonly setup: RunnerSetup }
-  | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly isImpatient: boolean }
-  | { readonly kind: 'tell'; readonly story: StoryPlan }
+  | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly options: PlayOptions }
+  | { readonly kind: 'tell'; readonly story: StoryPlan; readonly options: TellOptions }
   | { readonly kind: 'costs' | 'leaks' }
   | { readonly kind: 'load'; readonly trial: LoadTrial }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
@@ -62,7 +66,6 @@ interface PackageFile {
   readonly version: string;
 }
 
-const clientFolder = /^.*[\\/]node_modules[\\/](ioredis|@redis[\\/]client)(?=[\\/])/;
 /**
  * Restart the child process when its memory has grown by this many bytes. Node.js never frees imported modules, and the
  * lock's module is imported many times.
@@ -76,8 +79,6 @@ async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<
   const { file, env } = strategy;
   // Changes the working directory, because the user's code may read files, such as Lua scripts, by relative paths.
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
-  // Stack traces must be long enough to reach from a socket, through the Redis client, to the lock's code.
-  Error.stackTraceLimit = 40;
   if (file !== null) failOnEndlessLoop(file);
   runner = new StoryRunner({
     strategy,
@@ -86,6 +87,10 @@ async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<
     // Only a user's lock module has `env`. Every other lock is wrapped with `moduleOfDesign`.
     load: async () =>
       (file !== null && env !== undefined ? await loadLockModule(file, true) : null) ?? moduleOfDesign(strategy),
+    async quickLoad() {
+      const copy = file !== null && env !== undefined ? await quickCopiesOf(file) : null;
+      return copy && (async () => lockModuleOf(pluginIn(await copy(), 'strategy', file!), file!)!);
+    },
   });
   const opened = { kind: 'opened', known: await runner.prepare(known), clients: clientVersions() } as const;
   // Stops V8 from allocating objects directly in the old generation, because the objects of a simulation are
@@ -96,15 +101,15 @@ async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<
 
 function clientVersions(): Readonly<Record<string, string>> {
   const require = createRequire(import.meta.url);
-  const folders = Object.keys(require.cache).flatMap((path) => clientFolder.exec(path)?.[0] ?? []);
-  const packages = [...new Set(folders)].map((folder) => require(`${folder}/package.json`) as PackageFile);
+  const packages = clientFolders().map((folder) => require(`${folder}/package.json`) as PackageFile);
   return Object.fromEntries(packages.map(({ name, version }) => [name, version]));
 }
 
-async function play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<RunnerAnswer> {
+async function play(stories: readonly StoryPlan[], options: PlayOptions): Promise<RunnerAnswer> {
   const outcomes: Outcome[] = [];
   for (const story of stories) {
-    const outcome = await runner!.play(story, isImpatient || outcomes.some(({ names }) => names.some(needsLongWait)));
+    const isImpatient = options.isImpatient === true || outcomes.some(({ suspects }) => suspects.some(needsLongWait));
+    const outcome = await runner!.play(story, { ...options, isImpatient });
     if (outcome !== null) outcomes.push(outcome);
     const bytes = process.memoryUsage.rss();
     if (outcome === null || bytes > (firstBytes ??= bytes) + mostGrowth)
@@ -120,9 +125,9 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
     case 'open':
       return open(request.setup);
     case 'play':
-      return play(request.stories, request.isImpatient);
+      return play(request.stories, request.options);
     case 'tell':
-      return { kind: 'told', telling: await runner!.tell(request.story) };
+      return { kind: 'told', telling: await runner!.tell(request.story, request.options) };
     case 'costs':
       return { kind: 'costs', costs: await measureCosts(runner!.costSetup) };
     case 'leaks':

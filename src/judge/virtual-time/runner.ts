@@ -4,18 +4,21 @@
  */
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import { seededRandom } from '../../base/random.js';
-import { isMistakeName } from '../../contract/finding-names.js';
 import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../../contract/index.js';
+import { changeOf, type CurePlan } from '../findings/cure.js';
+import type { PlayOptions as Asked, TellOptions } from '../findings/findings.js';
+import { tellingOf, type Telling } from '../findings/telling.js';
 import { Director } from '../stories/director.js';
 import { firstGuess, learn, listedAfterMs, probeStory, type Learned, type Probe } from '../stories/facts.js';
 import { requestsOf, type History, type LockFacts, type Waiter } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
-import { outcomeOf, tellingOf, type Outcome, type Telling } from '../stories/outcome.js';
-import type { StoredKey } from '../stories/stage.js';
+import { hasMistake, outcomeOf, type Outcome } from '../stories/outcome.js';
+import type { StoredKey } from '../stories/history.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import type { CostSetup } from './costs/cost-stage.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
+import { clientFolders, watchClients } from './senders.js';
 import { mostConnections, type ServerLink } from './server-link.js';
 import { VirtualStage } from './virtual-stage.js';
 import { SimProcess, type TimedEvent } from './virtual-time.js';
@@ -27,6 +30,8 @@ export interface RunnerOptions {
   readonly strict: StrictRules;
   /** Loads a fresh copy of the lock's module, because simulated processes must not share module state. */
   load(): Promise<LockModule>;
+  /** Returns a faster function for `load`, whose stack traces can have wrong lines. Null if there is none. */
+  quickLoad?(): Promise<(() => Promise<LockModule>) | null>;
 }
 
 /** The detected behaviour of a lock. It is passed to later child processes, so that they can skip the detection. */
@@ -39,6 +44,10 @@ export interface Knowledge extends Learned {
   /** Number of the Redis database that the lock uses. */
   readonly database: string;
   readonly usedServers: readonly number[];
+  /** The folders of the Redis clients that the lock loads. */
+  readonly clientFolders: readonly string[];
+  /** True if `quickLoad` gives a lock that does the same as after a real import. */
+  readonly loadsQuickly: boolean;
 }
 
 /**
@@ -65,6 +74,7 @@ interface Played {
 interface PlayOptions {
   readonly isTold?: boolean;
   readonly isImpatient?: boolean;
+  readonly cures?: readonly CurePlan[] | undefined;
   /** Marks the run as a probe, which only detects how the lock behaves. Called just before the run starts. */
   readonly onProbe?: (director: Director) => void;
 }
@@ -76,6 +86,9 @@ export class StoryRunner {
    */
   readonly #modules = new Map<number, LockModule>();
   #isStateful = false;
+  /** Undefined until the module has been imported once. */
+  #quickLoad: (() => Promise<LockModule>) | null | undefined = null;
+  #hasImported = false;
   #facts!: LockFacts;
   /**
    * True if a simulation ended during a call to the lock. That call may have left state in an npm package, which can
@@ -98,6 +111,8 @@ export class StoryRunner {
    */
   async prepare(known: Knowledge | null): Promise<Knowledge> {
     const knowledge = known ?? (await this.#learn());
+    if (known !== null) watchClients(known.clientFolders);
+    if (known?.loadsQuickly === true) this.#quickLoad = undefined;
     this.#facts = knowledge.facts;
     this.#isStateful = knowledge.isStateful;
     for (const link of this.options.servers) link.watchedDatabase = knowledge.database;
@@ -116,6 +131,12 @@ export class StoryRunner {
     const isUsed = (played: Played): string => countsOf(played).replaceAll(/,[1-9]\d*/g, ',some');
     if (this.#isStateful && isUsed(await play()) !== isUsed(first))
       throw notSimulated('a lock that keeps its Redis client in a package');
+    const usual = countsOf(this.#isStateful ? await play() : first);
+    this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
+    this.#modules.clear();
+    if (this.#quickLoad !== null && countsOf(await play()) !== usual) this.#quickLoad = null;
+    this.#modules.clear();
+    watchClients(clientFolders());
     const lock = first.stage.lockOf(1);
     const usedServers = [...first.stage.used].toSorted((a, b) => a - b);
     const isQuorum = topology.kind === 'quorum' && usedServers.length === topology.nodes;
@@ -130,13 +151,22 @@ export class StoryRunner {
         canExtend: lock !== undefined && !('withLock' in lock) && lock.extend !== undefined,
       },
     );
-    return { ...learned, isStateful: this.#isStateful, database, usedServers };
+    return {
+      ...learned,
+      isStateful: this.#isStateful,
+      database,
+      usedServers,
+      clientFolders: clientFolders(),
+      loadsQuickly: this.#quickLoad !== null,
+    };
   }
 
   async #probe(story: StoryPlan, facts: LockFacts): Promise<Probe> {
     const world = this.#world;
     const keys: Record<'held' | 'left', readonly (readonly StoredKey[])[]> = { held: [], left: [] };
     const { history } = await this.#play(story, facts, {
+      // Notes about the end of a single short job name their lines.
+      isTold: story.clients.length === 1 && story.clients[0]!.jobMs < story.ttlMs,
       onProbe(director) {
         director.onFirstJob = (moment) =>
           void world.time.schedule(listedAfterMs[moment], null, () => {
@@ -151,24 +181,30 @@ export class StoryRunner {
    * Runs one test scenario. Returns null if state from an earlier scenario may have affected the result. The caller
    * must then repeat the scenario in a new process.
    */
-  async play(story: StoryPlan, isImpatient: boolean): Promise<Outcome | null> {
+  async play(story: StoryPlan, { isImpatient = false, cures }: Asked): Promise<Outcome | null> {
+    if (this.#quickLoad === undefined && this.#hasImported)
+      this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
     const hasLeftovers = this.#hasLeftovers;
     const play = async (): Promise<Outcome | null> => {
-      const { history, work } = await this.#play(story, this.#facts, { isImpatient });
+      const { history, work } = await this.#play(story, this.#facts, {
+        isImpatient,
+        cures,
+        isTold: cures !== undefined,
+      });
       const isMute = ({ call, sinceMs }: Waiter): boolean =>
         requestsOf(history, call.process, sinceMs, Infinity).length === 0;
       if (hasLeftovers && history.waiters.some(isMute)) return null;
       const outcome = outcomeOf(story, history, this.options.strict, work);
-      if (outcome.names.some(isMistakeName)) this.#modules.clear();
+      if (hasMistake(outcome)) this.#modules.clear();
       return outcome;
     };
-    const hasOldModules = !this.#isStateful && this.#modules.size > 0;
+    const hasOldModules = cures === undefined && !this.#isStateful && this.#modules.size > 0;
     const outcome = await play();
-    if (!hasOldModules || outcome?.names.some(isMistakeName) !== true) return outcome;
+    if (!hasOldModules || outcome === null || !hasMistake(outcome)) return outcome;
     // Repeats the scenario with freshly loaded modules, because state from an earlier scenario may have caused the
     // failure.
     const again = await play();
-    if (again?.names[0] !== outcome.names[0]) this.#isStateful = true;
+    if (again?.suspects[0]?.rule !== outcome.suspects[0]!.rule) this.#isStateful = true;
     return again;
   }
 
@@ -178,36 +214,53 @@ export class StoryRunner {
       if (this.#isStateful || !isClean) this.#modules.clear();
       this.#hasLeftovers ||= !isClean;
     };
-    forget(true);
+    this.#modules.clear();
+    Error.stackTraceLimit = 40;
     const load = async (process: SimProcess): Promise<LockModule> =>
       this.#modules.get(process.number) ?? this.#load(process);
     return { world: this.#world, facts: this.#facts, load, forget };
   }
 
-  async tell(story: StoryPlan): Promise<Telling> {
+  async tell(story: StoryPlan, { hasContrast }: TellOptions): Promise<Telling> {
+    const { strict, strategy } = this.options;
+    const play = async (one: StoryPlan): Promise<History> =>
+      (await this.#play(one, this.#facts, { isTold: true })).history;
+    const telling = await tellingOf(story, await play(story), {
+      strict,
+      lockFile: strategy.file,
+      ...(hasContrast && { play }),
+    });
     this.#modules.clear();
-    const { history } = await this.#play(story, this.#facts, { isTold: true });
-    this.#modules.clear();
-    return tellingOf(story, history, this.options.strict, this.options.strategy.file);
+    return telling;
   }
 
   async #play(
     story: StoryPlan,
     facts: LockFacts,
-    { isTold = false, isImpatient = false, onProbe }: PlayOptions,
+    { isTold = false, isImpatient = false, cures, onProbe }: PlayOptions,
   ): Promise<Played> {
     const world = this.#world;
     world.reset(seededRandom(story.seed, 'network'));
-    if (this.#isStateful) this.#modules.clear();
+    if (this.#isStateful || isTold) this.#modules.clear();
+    // To name a line, a stack trace must reach from a socket through the Redis client. Short ones are much faster.
+    Error.stackTraceLimit = isTold || onProbe !== undefined ? 40 : 6;
     let loads = 0;
     const load = async (process: SimProcess): Promise<LockModule> => {
       // Count the loading cost only for stateful modules, which are always reloaded. For cached modules, the cost would
       // depend on earlier scenarios.
       loads += Number(this.#isStateful);
-      return this.#modules.get(process.number) ?? this.#load(process);
+      return this.#modules.get(process.number) ?? this.#load(process, !isTold);
     };
-    const stage = new VirtualStage({ world, story, deciding: facts.servers, keys: facts.keys, isTold, load });
-    const director = new Director(story, facts, stage, onProbe !== undefined);
+    const stage: VirtualStage = new VirtualStage({
+      world,
+      story,
+      deciding: facts.servers,
+      keys: facts.keys,
+      isTold,
+      load,
+      ...(cures && { changeOf: (request) => changeOf(cures, director.history, request, world.time.nowMs) }),
+    });
+    const director: Director = new Director(story, facts, stage, onProbe !== undefined);
     const work = (): number => Math.round(world.time.steps / eventsPerCommand) + loads * workOfLoading;
     const limit = isImpatient ? mostWork.impatient : mostWork.usual;
     const isTooLong = (): boolean =>
@@ -223,6 +276,7 @@ export class StoryRunner {
     director.begin();
     await world.run(() => director.isOver || isTooLong() || isFull());
     director.end(true);
+    if (isTold) director.history.leftKeys = world.servers[0]!.keys();
     await world.end();
     const { history } = director;
     // Discards the module if a call is still pending, because the call can leave state behind, such as an entry in a
@@ -233,7 +287,7 @@ export class StoryRunner {
     return { history, stage, work: work() };
   }
 
-  async #load(process: SimProcess): Promise<LockModule> {
+  async #load(process: SimProcess, mayBeQuick = false): Promise<LockModule> {
     const { time, servers, globals } = this.#world;
     const hasSocket = (): boolean => servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
     // While the module loads, fire its timers immediately. Stop when it opens a connection. Loading must take no
@@ -246,7 +300,9 @@ export class StoryRunner {
       });
     let hurrying = hurry(1);
     globals.begin(process.number);
-    const module = await this.options.load().finally(() => (hurrying.isCancelled = true));
+    const loading = mayBeQuick && this.#quickLoad != null ? this.#quickLoad() : this.options.load();
+    const module = await loading.finally(() => (hurrying.isCancelled = true));
+    this.#hasImported = true;
     if (hasSocket() || time.hasEventsOf(process)) this.#isStateful = true;
     else this.#modules.set(process.number, module);
     return module;

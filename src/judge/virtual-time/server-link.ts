@@ -1,6 +1,6 @@
 /** Executes commands on a real Redis server, and makes key expiry follow the simulation's virtual time. */
 import { socketName } from '../../backends/redis/redis-process.js';
-import type { StoredKey } from '../stories/stage.js';
+import type { StoredKey } from '../stories/history.js';
 import { withRealIds, withShownIds } from './client-list.js';
 import { kindOf } from './command-kinds.js';
 import { KnownScripts } from './known-scripts.js';
@@ -56,7 +56,8 @@ export class ServerLink {
   /** Idle connections. They are reused after a `RESET`, because opening one takes real time. */
   readonly #spare: ServerConnection[] = [];
   #lastId = 0;
-  #hasFunctions = false;
+  /** True at the start, because an earlier process may have used the server. */
+  #hasFunctions = true;
   /** Connections that can receive data at any time: Pub/Sub or push messages, or the reply to a blocking command. */
   readonly #listening = new Map<ServerConnection, 'messages' | 'answer'>();
   readonly #time: ServerTime;

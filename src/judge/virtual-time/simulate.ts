@@ -20,14 +20,14 @@ import { faultKinds } from '../stories/faults.js';
 import type { StrictRules } from '../stories/judge.js';
 import { lockTestOf } from '../stories/lock-test.js';
 import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
-import { parseStory, type StoryPlan } from '../stories/story.js';
+import type { StoryPlan } from '../stories/story.js';
 import { lockWords, realTimeHint, withWayOut } from './refusal.js';
 import { wantsPreloadedClock } from './server-time/server-time.js';
-import { VirtualRunner } from './virtual-runner.js';
+import { VirtualRunner, type VirtualSetup } from './virtual-runner.js';
 
 export interface SimulationRequest extends Pick<
   SearchOptions,
-  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread'
+  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread' | 'onMistake'
 > {
   readonly strategy: StrategyPlan;
   /** The fault categories from `--fault`. If set, failures with other causes are not reported. Default: null */
@@ -63,6 +63,8 @@ function noteOf(leak: Leak): LockFinding {
 
 /** Default budget for the bug search, measured roughly in Redis commands. */
 const usualWork = 150_000;
+/** Number of processes of the default search. It is the same on every machine, so that the results are too. */
+const usualCores = 2;
 
 export async function simulate(request: SimulationRequest): Promise<Simulated> {
   checkSimulation(request.strategy, request.troubles ?? []);
@@ -76,6 +78,15 @@ export async function simulate(request: SimulationRequest): Promise<Simulated> {
   }
 }
 
+/** Calls `use` with a runner for the lock, and closes it afterwards. */
+export async function withRunner(setup: VirtualSetup, use: (runner: VirtualRunner) => Promise<void>): Promise<void> {
+  const runner = await VirtualRunner.open(setup).catch((error: unknown) => {
+    if (!wantsPreloadedClock(error)) throw error;
+    return VirtualRunner.open({ ...setup, hasPreloadedClock: true });
+  });
+  await use(runner).finally(() => runner.close());
+}
+
 /** Returns the optional rules that the chosen faults, or the faults of the chosen story, ask for. */
 export function strictRulesOf({ troubles = [], story }: Pick<SimulationRequest, 'troubles' | 'story'>): StrictRules {
   const has = (name: Trouble): boolean =>
@@ -86,7 +97,9 @@ export function strictRulesOf({ troubles = [], story }: Pick<SimulationRequest, 
 async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean): Promise<Simulated> {
   const { strategy, signal, forMs, pairs } = request;
   const strict = strictRulesOf(request);
-  const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : 1;
+  // A short search does not pay for a second process. In a comparison, the other version has the second core.
+  const isShort = request.story !== undefined || (request.stories ?? Infinity) < 100 || request.hasCosts === true;
+  const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : isShort ? 1 : usualCores;
   let runner: VirtualRunner | null = null;
   let search: Search | null = null;
   const extras: Extras = { costs: null, leaks: [] };
@@ -110,24 +123,17 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
   return simulatedOf(request, runner, search?.result() ?? nothingPlayed, extras);
 }
 
-/** Replays a test scenario in which another lock failed. Returns whether this lock fails in the same way. */
-export async function hasMistakeIn(
-  strategy: StrategyPlan,
-  { text, mistake }: NonNullable<LockFinding['story']>,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const { simulation } = await simulate({ strategy, signal, story: parseStory(text!, Object.keys(faultKinds)) });
-  return simulation.findings.some((one) => one.isMistake && one.story?.mistake === mistake);
-}
-
 function optionsOf(request: SimulationRequest): SearchOptions {
   const { forMs, stories, pairs } = request;
   const untilMs = nowMs() + (forMs ?? Infinity);
   return {
     ...request,
     isOnlyFaults: request.asked != null,
+    accepted: request.strategy.accepted ?? [],
     ...(forMs === undefined ? {} : { stories: Infinity }),
-    ...((forMs ?? stories ?? pairs) === undefined ? { work: usualWork } : {}),
+    ...((forMs ?? stories ?? pairs) === undefined
+      ? { work: usualWork, isBriefAfterMistake: request.hasCosts !== true }
+      : {}),
     isOver: () => nowMs() > untilMs,
     onProgress: (played) => request.onProgress?.(played, untilMs - nowMs()),
   };

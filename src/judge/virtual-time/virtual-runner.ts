@@ -11,9 +11,11 @@ import type {
   PaymentStory,
   StrategyPlan,
 } from '../../contract/index.js';
+import type { PlayOptions, TellOptions } from '../findings/findings.js';
+import type { Telling } from '../findings/telling.js';
 import type { LockFacts } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
-import type { Outcome, Telling } from '../stories/outcome.js';
+import type { Outcome } from '../stories/outcome.js';
 import type { Runner } from '../stories/search.js';
 import type { StoryPlan } from '../stories/story.js';
 import type { Knowledge } from './runner.js';
@@ -27,6 +29,7 @@ import { virtualUrls } from './world.js';
  * because its number of events is limited.
  */
 const limitMs = (): number => 180_000 + loadLimitMs();
+/** The search looks at the results after this many stories for each process, or for two if there is only one. */
 const storiesPerGroup = 25;
 
 export interface VirtualSetup {
@@ -40,66 +43,91 @@ export interface VirtualSetup {
   readonly hasPreloadedClock?: boolean;
 }
 
+type RunnerChild = RequestChild<RunnerRequest, RunnerAnswer>;
+
 /** One child process that runs simulations, together with its Redis servers. */
 class Seat {
   known: Knowledge | null = null;
   clients: Readonly<Record<string, string>> = {};
-  #child: RequestChild<RunnerRequest, RunnerAnswer> | null = null;
+  #child: Promise<RunnerChild> | null = null;
+  /** A process that has started, but has not loaded the lock yet. */
+  #spare: RunnerChild | null = null;
+  readonly #children = new Set<RunnerChild>();
   #freeCore: () => void = () => {};
 
   constructor(
     private readonly setup: VirtualSetup,
-    readonly running: VirtualServers,
+    readonly running: Promise<VirtualServers>,
   ) {}
 
-  /** Returns the child process, and starts it if necessary. */
-  async process(strategy = this.setup.strategy): Promise<RequestChild<RunnerRequest, RunnerAnswer>> {
-    const { signal, strict = {} } = this.setup;
-    signal.throwIfAborted();
-    if (this.#child !== null) return this.#child;
-    const { servers, pids } = this.running;
-    const variables = serverVariables(strategy.env ?? [], strategy.topology, virtualUrls(servers.length));
+  /** Starts a process for later use, because its start takes a while. */
+  startSpare(): void {
+    const { strategy, signal } = this.setup;
+    if (this.#spare !== null || signal.aborted) return;
+    const { nodes, replicas } = strategy.topology;
+    const variables = serverVariables(strategy.env ?? [], strategy.topology, virtualUrls(nodes + replicas));
     // Clears NODE_EXTRA_CA_CERTS, because loading certificates slows down the start and simulations do not use TLS.
     const env = { ...process.env, ...variables, TZ: 'UTC', NODE_EXTRA_CA_CERTS: '' };
     const main = new URL('./runner-main.js', import.meta.url);
-    const child = (this.#child = new RequestChild<RunnerRequest, RunnerAnswer>('the simulation', main, {
-      env,
-      quiet: true,
-    }));
-    const opened = await child.ask(
-      {
-        kind: 'open',
-        setup: { strategy, servers, strict, known: this.known },
-      },
-      limitMs(),
-      'opened',
-    );
+    this.#spare = new RequestChild('the simulation', main, { env, quiet: true, flags: ['--experimental-vm-modules'] });
+    this.#children.add(this.#spare);
+  }
+
+  async #open(strategy: StrategyPlan): Promise<RunnerChild> {
+    const { signal, strict = {} } = this.setup;
+    signal.throwIfAborted();
+    this.startSpare();
+    const child = this.#spare!;
+    this.#spare = null;
+    const { servers } = await this.running;
+    const setup = { strategy, servers, strict, known: this.known };
+    const opened = await child.ask({ kind: 'open', setup }, limitMs(), 'opened');
     if (this.known === null) ({ known: this.known, clients: this.clients } = opened);
-    this.#freeCore = await shareCore([child.pid, ...pids]);
     return child;
   }
 
-  async play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<readonly Outcome[]> {
-    if (stories.length === 0) return [];
-    const { outcomes, isFull } = await (
-      await this.process()
-    ).ask({ kind: 'play', stories, isImpatient }, limitMs(), 'played');
-    if (isFull) await this.endProcess();
-    return [...outcomes, ...(await this.play(stories.slice(outcomes.length), isImpatient))];
+  /** Returns the child process, and starts it if necessary. */
+  process(): Promise<RunnerChild> {
+    return (this.#child ??= this.#open(this.setup.strategy).then(async (child) => {
+      this.#freeCore = await shareCore([child.pid, ...(await this.running).pids]);
+      return child;
+    }));
   }
 
-  async endProcess(): Promise<void> {
-    const child = this.#child;
-    this.#child = null;
+  /** Calls `use` with a new process, which no earlier simulation can have affected. The usual process must be idle. */
+  async inNewProcess<T>(use: (child: RunnerChild) => Promise<T>, strategy = this.setup.strategy): Promise<T> {
+    const child = await this.#open(strategy);
+    return use(child).finally(() => this.#end(child));
+  }
+
+  async play(stories: readonly StoryPlan[], options: PlayOptions): Promise<readonly Outcome[]> {
+    if (stories.length === 0) return [];
+    const child = await this.process();
+    const { outcomes, isFull } = await child.ask({ kind: 'play', stories, options }, limitMs(), 'played');
+    if (isFull) {
+      this.#child = null;
+      this.#freeCore();
+      await this.#end(child);
+    }
+    return [...outcomes, ...(await this.play(stories.slice(outcomes.length), options))];
+  }
+
+  async #end(child: RunnerChild): Promise<void> {
+    await child.kill();
+    this.#children.delete(child);
+  }
+
+  async endProcesses(): Promise<void> {
     this.#freeCore();
     this.#freeCore = () => {};
-    await child?.kill();
+    await Promise.all([...this.#children].map((child) => this.#end(child)));
   }
 }
 
 export class VirtualRunner implements Runner {
   readonly time = 'virtual';
-  readonly #stop = (): void => this.seats.forEach((seat) => void seat.endProcess());
+  #redisVersion = '';
+  readonly #stop = (): void => this.seats.forEach((seat) => void seat.endProcesses());
 
   private constructor(
     private readonly seats: Seat[],
@@ -116,7 +144,13 @@ export class VirtualRunner implements Runner {
     const runner = new VirtualRunner([], setup.signal, setup.strategy);
     try {
       for (let count = setup.cores ?? 1; count > 0; count -= 1)
-        runner.seats.push(new Seat(setup, await startVirtualServers(nodes + replicas, setup.hasPreloadedClock)));
+        runner.seats.push(new Seat(setup, startVirtualServers(nodes + replicas, setup.hasPreloadedClock)));
+      for (const seat of runner.seats) seat.startSpare();
+      const [{ redisVersion }] = await Promise.all([
+        runner.#first.running,
+        ...runner.seats.map((seat) => seat.running),
+      ]);
+      runner.#redisVersion = redisVersion;
       await runner.#first.process();
       for (const seat of runner.seats) seat.known = runner.known;
       return runner;
@@ -139,53 +173,57 @@ export class VirtualRunner implements Runner {
   }
 
   get groupSize(): number {
-    return storiesPerGroup * this.seats.length;
+    return storiesPerGroup * Math.max(2, this.seats.length);
   }
 
   /** Versions of the Redis clients and of the server. */
   get versions(): Readonly<Record<string, string>> {
-    return { ...this.#first.clients, redis: this.#first.running.redisVersion };
+    return { ...this.#first.clients, redis: this.#redisVersion };
   }
 
   canPlay(): boolean {
     return true;
   }
 
-  async play(stories: readonly StoryPlan[], isImpatient: boolean): Promise<readonly Outcome[]> {
-    const size = Math.ceil(stories.length / this.seats.length);
-    return (
-      await Promise.all(this.seats.map((seat, at) => seat.play(stories.slice(at * size, (at + 1) * size), isImpatient)))
-    ).flat();
+  /** The processes get the stories by turns, because neighbours take about the same time. */
+  async play(stories: readonly StoryPlan[], options: PlayOptions): Promise<readonly Outcome[]> {
+    const { length } = this.seats;
+    const played = await Promise.all(
+      this.seats.map((seat, turn) =>
+        seat.play(
+          stories.filter((_, at) => at % length === turn),
+          options,
+        ),
+      ),
+    );
+    return stories.map((_, at) => played[at % length]![Math.floor(at / length)]!);
   }
 
-  async tell(story: StoryPlan, isProof: boolean): Promise<Telling> {
-    if (isProof) await this.#first.endProcess();
-    return (await (await this.#first.process()).ask({ kind: 'tell', story }, limitMs(), 'told')).telling;
+  expectProof(): void {
+    this.#first.startSpare();
   }
 
-  /**
-   * Measures the lock's round trips, commands and waiting times. Uses a new child process, so that earlier simulations
-   * cannot affect the result.
-   */
-  async costs(): Promise<Costs> {
-    await this.#first.endProcess();
-    const child = await this.#first.process();
-    const { costs } = await child.ask({ kind: 'costs' }, limitMs(), 'costs');
-    await this.#first.endProcess();
-    return costs;
+  async tell(story: StoryPlan, options: TellOptions): Promise<Telling> {
+    const tell = async (child: RunnerChild): Promise<Telling> =>
+      (await child.ask({ kind: 'tell', story, options }, limitMs(), 'told')).telling;
+    return options.isProof === true ? this.#first.inNewProcess(tell) : tell(await this.#first.process());
+  }
+
+  /** Measures the lock's round trips, commands and waiting times. */
+  costs(): Promise<Costs> {
+    return this.#first.inNewProcess(async (child) => (await child.ask({ kind: 'costs' }, limitMs(), 'costs')).costs);
   }
 
   /**
    * Simulates a workload. Returns the measurements, or an error message if the jobs did not finish. Starts a new child
    * process, because the retry delay can only be set at startup.
    */
-  async load(trial: LoadTrial): Promise<LoadFigures | string> {
+  load(trial: LoadTrial): Promise<LoadFigures | string> {
     const retry = { kind: 'uniform', minMs: trial.retryMs / 2, maxMs: 1.5 * trial.retryMs, limit: null } as const;
-    await this.#first.endProcess();
-    const child = await this.#first.process({ ...this.strategy, retry });
-    const { figures } = await child.ask({ kind: 'load', trial }, limitMs(), 'loaded');
-    await this.#first.endProcess();
-    return figures;
+    return this.#first.inNewProcess(
+      async (child) => (await child.ask({ kind: 'load', trial }, limitMs(), 'loaded')).figures,
+      { ...this.strategy, retry },
+    );
   }
 
   /** Returns the lock's resource leaks. Returns an empty list if the leak test did not finish. */
@@ -201,6 +239,15 @@ export class VirtualRunner implements Runner {
 
   async close(): Promise<void> {
     this.signal.removeEventListener('abort', this.#stop);
-    await Promise.all(this.seats.map((seat) => seat.endProcess().then(() => seat.running.close())));
+    await Promise.all(
+      this.seats.map((seat) =>
+        seat.endProcesses().then(() =>
+          seat.running.then(
+            (servers) => servers.close(),
+            () => {},
+          ),
+        ),
+      ),
+    );
   }
 }

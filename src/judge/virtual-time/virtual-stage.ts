@@ -7,12 +7,14 @@ import { whyNoLock } from '../../base/user-code/lock-file.js';
 import { seededRandom } from '../../base/random.js';
 import { errorOf, placeIn } from '../../base/user-code/user-code.js';
 import type { LockModule, ModuleLock } from '../../contract/index.js';
+import type { Change } from '../findings/cure.js';
 import { runCall } from '../stories/call.js';
-import type { Request } from '../stories/history.js';
+import type { Request, Sender } from '../stories/history.js';
 import type { ServerFaults, Stage, StageListener } from '../stories/stage.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import { isGreeting } from './command-kinds.js';
 import type { Network } from './network.js';
+import { Senders } from './senders.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
 
@@ -25,6 +27,8 @@ export interface StageSetup {
   readonly keys: readonly (string | null)[];
   /** Whether to record which client and which source line sends each command. This is slow. */
   readonly isTold: boolean;
+  /** Returns how a request is changed to try a cure. Default: no request is changed */
+  readonly changeOf?: (request: Request) => Change | null;
   /** Loads the lock's module for a simulated process. */
   load(process: SimProcess): Promise<LockModule>;
 }
@@ -76,7 +80,9 @@ export class VirtualStage implements Stage {
   }
 
   listen(listener: StageListener): void {
-    const { world, isTold } = this.setup;
+    const { world, isTold, changeOf } = this.setup;
+    Senders.stop();
+    const senders = isTold ? this.#findSenders() : null;
     this.#listener = listener;
     world.onCrash = ({ number }, error) => listener.crashed(number, errorOf(error));
     for (const [server, network] of this.#networks.entries()) {
@@ -87,28 +93,34 @@ export class VirtualStage implements Stage {
           number,
           server,
           commands,
-          sender,
+          senders?.of(number, commands.at(-1)!, sender) ?? sender,
           isSwallowed ? 'go-silent' : undefined,
         );
         const executed = (answers: readonly string[]): void => {
           Object.assign(request, { answers, executedMs: world.time.nowMs });
           this.#look(server, request);
         };
-        return { fate: request.fate, forMs, executed };
+        return { fate: request.fate, forMs, executed, change: () => changeOf?.(request) ?? null };
       };
       network.server.watch(this.#keys);
     }
-    if (isTold) this.#findSenders();
   }
 
   get #keys(): readonly string[] {
     return this.#watched.map((lock) => this.setup.keys[lock]!);
   }
 
-  #findSenders(): void {
-    const place = this.setup.world.time.throughImmediates(() => placeIn(new Error()));
-    for (const network of this.#networks)
-      network.senderOf = () => ({ client: place() === null ? null : (running.getStore() ?? null), place: place() });
+  #findSenders(): Senders {
+    const { time } = this.setup.world;
+    const senderAt = (place: Sender['place']): Sender => ({ client: place && (running.getStore() ?? null), place });
+    const place = time.throughImmediates(() => placeIn(new Error()));
+    const atSocket = (): Sender => {
+      const own = placeIn(new Error());
+      // A line from before a `setImmediate` belongs to the first command of a batch, so its client is not certain.
+      return own === null ? { client: null, place: place() } : senderAt(own);
+    };
+    for (const network of this.#networks) network.senderOf = atSocket;
+    return new Senders(() => [time.current?.number ?? 0, senderAt(place())]);
   }
 
   #look(server: number, request: Request | null): void {

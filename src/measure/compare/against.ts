@@ -18,7 +18,7 @@ import {
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../judge/own-lock/lock-test.js';
 import { RunStore } from '../record/run-folder.js';
-import { hasMistakeIn } from '../../judge/virtual-time/simulate.js';
+import { oldMistakesOf } from '../../judge/virtual-time/old-mistakes.js';
 import {
   againstFile,
   exitCodeAgainst,
@@ -111,12 +111,11 @@ async function exactPart(
   const [before, now] = [old.status === 'fulfilled' ? old.value : null, current.value];
   const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
   const mistakes = now.findings.filter(({ isMistake }) => isMistake);
-  const oldMistakes: LockFinding[] = [];
-  // The search may have missed the bug in the old version. Before reporting the bug as new, replay the failing scenario
-  // on the old version.
-  const isInStory = async ({ story }: LockFinding): Promise<boolean> =>
-    before?.costs !== undefined && now.costs !== undefined && hasMistakeIn(baseline!, story!, signal);
-  for (const mistake of mistakes) if (isKnown(mistake) || (await isInStory(mistake))) oldMistakes.push(mistake);
+  // Stories in real time cannot be repeated exactly, so there the kind of command decides alone.
+  const oldMistakes =
+    before?.costs !== undefined && now.costs !== undefined
+      ? await oldMistakesOf({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal)
+      : mistakes.filter(({ kind }) => before?.findings.some((one) => one.kind === kind));
   return {
     whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
     exact: {

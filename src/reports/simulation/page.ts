@@ -9,7 +9,14 @@ import {
   type StoryEvent,
 } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
-import { coverageText, eventText, lockFindingText, noteTexts, untestedText } from '../shared/lock-findings.js';
+import {
+  coverageText,
+  eventText,
+  lockFindingText,
+  namesHint,
+  noteTexts,
+  untestedText,
+} from '../shared/lock-findings.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { backends } from '../../backends/registry.js';
@@ -98,7 +105,7 @@ export function simulationPage(
   return {
     title: 'Simulation',
     outcome: outcomeOf(exitCode, exitCode === exitCodes.ok),
-    answer: [...answerOf(simulation, command), ...(first === undefined ? [] : wayOut)],
+    answer: [...answerOf(simulation, command), ...(first === undefined ? [] : [namesHint(mistakes), ...wayOut])],
     intro: [
       `Played in ${coverage.time} time (${list.join(', ')}).`,
       ...(first === undefined || coverage.steps === 0 ? [] : [`${strategy}: ${coverageText(coverage, true)}.`]),

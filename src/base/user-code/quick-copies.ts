@@ -1,0 +1,90 @@
+/**
+ * Makes new copies of a user's ES modules from their cached source. This is many times faster than an import, which
+ * asks the thread of the module hooks for each file. Stack traces of these copies ignore source maps. Node.js needs the
+ * flag `--experimental-vm-modules`.
+ */
+import { register } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import vm from 'node:vm';
+import { forgetOwnCommonJs, type UserModule } from './import-file.js';
+
+/** The module that the hook returns in place of a file with this query. */
+interface Source {
+  readonly format: string;
+  readonly text: string;
+  readonly meta: ImportMeta;
+}
+
+interface OwnModule extends Source {
+  /** The imports of the module: another file of the user by its URL, or a package that all copies share. */
+  readonly imports: Map<string, string | vm.Module>;
+}
+
+const query = '?lockbench-source';
+/** The hook is registered last, so it sees the source after other hooks, such as tsx, have compiled it. */
+const hook = `export async function load(url, context, next) {
+  if (!url.endsWith('${query}')) return next(url, context);
+  const { format, source } = await next(url, context);
+  const text = typeof source === 'string' ? source : new TextDecoder().decode(source ?? undefined);
+  const fields = 'format = ' + JSON.stringify(format) + ', text = ' + JSON.stringify(text) + ', meta = import.meta';
+  return { format: 'module', source: 'export const ' + fields, shortCircuit: true };
+}`;
+let isHookRegistered = false;
+
+/**
+ * Returns a function that makes a new copy of a file that was imported before. Returns null if the file or one of its
+ * own imports is no plain ES module, or imports dynamically.
+ */
+export async function quickCopiesOf(file: string): Promise<(() => Promise<UserModule>) | null> {
+  if (typeof vm.SourceTextModule !== 'function') return null;
+  if (!isHookRegistered) register(`data:text/javascript,${encodeURIComponent(hook)}`);
+  isHookRegistered = true;
+  const modules = new Map<string, OwnModule>();
+  const { href } = pathToFileURL(file);
+  try {
+    await collect(href, modules);
+  } catch {
+    return null;
+  }
+  return () => copy(href, modules);
+}
+
+async function collect(url: string, modules: Map<string, OwnModule>): Promise<void> {
+  const source = (await import(url + query)) as Source;
+  if (source.format !== 'module' || /\bimport\s*\(/.test(source.text)) throw new Error(`${url} needs a real import`);
+  const imports: OwnModule['imports'] = new Map();
+  modules.set(url, { ...source, imports });
+  for (const name of new vm.SourceTextModule(source.text).dependencySpecifiers) {
+    const target = source.meta.resolve(name);
+    const isOwn = name !== 'lockbench' && /^file:[^?]*$/.test(target) && !target.includes('/node_modules/');
+    if (isOwn && !modules.has(target)) await collect(target, modules);
+    imports.set(name, isOwn ? target : await sharedModule(target));
+  }
+}
+
+async function sharedModule(url: string): Promise<vm.Module> {
+  const exported = (await import(url)) as UserModule;
+  const module = new vm.SyntheticModule(Object.keys(exported), () => {
+    for (const [name, value] of Object.entries(exported)) module.setExport(name, value);
+  });
+  await module.link(() => module);
+  await module.evaluate();
+  return module;
+}
+
+async function copy(main: string, modules: ReadonlyMap<string, OwnModule>): Promise<UserModule> {
+  forgetOwnCommonJs();
+  const copies = new Map(
+    [...modules].map(([url, { text, meta }]) => {
+      const initializeImportMeta = (own: ImportMeta): void => void Object.assign(own, meta, { url });
+      return [url, new vm.SourceTextModule(text, { identifier: url, initializeImportMeta })];
+    }),
+  );
+  const module = copies.get(main)!;
+  await module.link((name, { identifier }) => {
+    const target = modules.get(identifier)!.imports.get(name)!;
+    return typeof target === 'string' ? copies.get(target)! : target;
+  });
+  await module.evaluate();
+  return module.namespace as UserModule;
+}

@@ -1,0 +1,66 @@
+/** Chooses a change of one command that may repair a lock, and makes this change while a story is played. */
+import type { Place } from '../../base/user-code/user-code.js';
+import type { LockCure } from '../../contract/index.js';
+import { knowsWriters, roleOf, type History, type Request } from '../stories/history.js';
+import type { Violation } from '../stories/violation.js';
+
+export interface CurePlan {
+  readonly kind: LockCure['kind'];
+  /** The signature and the source line of the command that is changed. */
+  readonly signature: string;
+  readonly place: Place;
+}
+
+export function cureFor(history: History, { rule, cause, request, ms }: Violation): CurePlan | null {
+  const place = request?.sender.place;
+  // Commands of a pipeline share one request, so a change would hit all of them.
+  if (place == null || request!.commands.length > 1 || !knowsWriters(history, 0)) return null;
+  const { signature } = request!;
+  if (rule === 'never-expires' && ms === Infinity) return { kind: 'expiry', signature, place };
+  const isForeign = cause?.kind === 'changed' && request!.sender.client !== cause.job.call.client;
+  // A client that asks for the lock is not its owner yet, so an owner check makes no sense there.
+  const isOfHolder = /works|releases/.test(roleOf(history, request!));
+  return (isForeign || cause?.kind === 'not-extended') && isOfHolder ? { kind: 'owner-check', signature, place } : null;
+}
+
+/** The change of one request. */
+export interface Change {
+  readonly commands: Request['commands'];
+  /** Commands of lockbench that run just before and just after the request, at the same virtual time. */
+  readonly before: Request['commands'];
+  readonly after: Request['commands'];
+}
+
+/** A key that no lock uses. A command for this key has no effect on the lock, and answers as if the lock were gone. */
+const otherKey = 'lockbench:cure';
+const expireIfEndless = "if redis.call('pttl', KEYS[1]) == -1 then redis.call('pexpire', KEYS[1], ARGV[1]) end";
+
+/** Returns how the cures change a request that the server is about to execute at `nowMs`. Null if they do not. */
+export function changeOf(cures: readonly CurePlan[], history: History, request: Request, nowMs: number): Change | null {
+  const { commands, signature, sender, process, server } = request;
+  const lock = history.facts.keys.findIndex((key) => commands.some((words) => words.includes(key!)));
+  const key = history.facts.keys[lock];
+  if (key == null) return null;
+  const isAt = ({ place }: CurePlan): boolean => sender.place?.file === place.file && sender.place.line === place.line;
+  const kind = cures.find((cure) => cure.signature === signature && isAt(cure))?.kind;
+  const elsewhere = {
+    commands: commands.map((words) => words.map((word) => (word === key ? otherKey : word))),
+    before: [],
+    after: [['DEL', otherKey]],
+  };
+  if (kind === 'expiry')
+    return { commands, before: [], after: [['EVAL', expireIfEndless, '1', key, `${history.ttlMs}`]] };
+  if (kind === 'owner-check') {
+    const states = history.writes.filter((state) => state.lock === lock && state.server === server);
+    const take = states.findLast(({ change }) => change === 'taken' || change === 'overwritten')?.request;
+    const isOwner =
+      (states.at(-1)?.endMs ?? 0) > nowMs &&
+      take?.process === process &&
+      (sender.client ?? take.sender.client) === (take.sender.client ?? sender.client);
+    return isOwner ? null : elsewhere;
+  }
+  // The expiry has moved into the command that takes the lock, so a separate one before the job is left out.
+  const isMoved =
+    /^P?EXPIRE$/.test(signature) && cures.some((cure) => cure.kind === 'expiry') && roleOf(history, request) === 'asks';
+  return isMoved ? { ...elsewhere, before: [['SET', otherKey, '1']] } : null;
+}

@@ -1,0 +1,259 @@
+/** Makes the sentences of a finding from recorded facts: who sent what, from which line, and what it did to whose lock. */
+import { formatMs } from '../../base/units.js';
+import { ruleTexts } from '../../contract/finding-names.js';
+import { firstSendOf } from '../stories/exclusion.js';
+import { hasFailed, requestsOf, type History, type Job, type Request } from '../stories/history.js';
+import { leaseOf } from '../stories/lease.js';
+import { lockNames, type StoryPlan } from '../stories/story.js';
+import type { Cause, Violation } from '../stories/violation.js';
+import { effects, faultText, placeText, senderOf, sentText, shortTokens, whoIn } from './words.js';
+
+type Sentence = string | false | undefined;
+
+const joined = (sentences: readonly Sentence[]): string =>
+  sentences
+    .filter((one) => typeof one === 'string')
+    .map((one, at) => (at === 0 ? one : one[0]!.toUpperCase() + one.slice(1)))
+    .join('. ');
+
+/** @param contrast The sentence about the nearest story that passes, if there is one. */
+export function describe(plan: StoryPlan, history: History, violation: Violation, contrast?: string): string {
+  const { rule, job, ms, error } = violation;
+  const thrown = rule === 'crashes' ? error?.text : undefined;
+  const opening =
+    rule === 'kept-after-job'
+      ? keptText(history, job!, ms!)
+      : thrown?.startsWith('the lock ')
+        ? false
+        : ruleTexts[rule];
+  return joined([opening, ...factsOf(history, violation), contrast, conditionOf(plan, history, violation)]);
+}
+
+/** Returns whether the facts of a violation name no command that has caused it. */
+export function needsContrast({ rule, cause, request, name }: Violation): boolean {
+  if (rule === 'overlap') return cause === undefined || cause.kind === 'released-beside';
+  if (rule === 'renewal-stops') return request === undefined && name !== 'renewal-too-rare';
+  return /^(kept-after-job|renewal-goes-on|never-returns|locked-out)$/.test(rule);
+}
+
+function sent(history: History, request: Request): string {
+  return `${senderOf(history, request)} sent ${sentText(request)}`;
+}
+
+function factsOf(history: History, violation: Violation): readonly Sentence[] {
+  const { rule, clients, request, job, ms, error } = violation;
+  const [client = 'A client', other] = clients;
+  const time = formatMs(ms ?? 0);
+  const last = request && `The last command: ${sent(history, request)}`;
+  switch (rule) {
+    case 'overlap':
+    case 'foreign-write':
+      return exclusionFacts(history, violation);
+    case 'renewal-stops':
+      return renewalFacts(history, job!, violation);
+    case 'fence-not-growing': {
+      const earlier = history.jobs.findLast((one) => one.enteredMs < job!.enteredMs && one.fence! >= job!.fence!)!;
+      const source = requestsOf(history, job!.call.process, job!.call.calledMs, job!.enteredMs).findLast(
+        ({ answers }) => answers.some((answer) => new RegExp(`(^|\n|:)${job!.fence}\r`).test(answer)),
+      );
+      return [
+        `${client} got the token ${job!.fence}, ${formatMs(job!.enteredMs - earlier.enteredMs)} after ${other} had got ${earlier.fence}`,
+        source === undefined ? 'No answer of the server contains this token' : sent(history, source),
+      ];
+    }
+    case 'never-expires':
+      if (history.agings.some(({ row }) => row?.isOld) && job === undefined && ms !== Infinity)
+        return [`${client} was refused also after lockbench had made the row four years old`, last];
+      if (ms === Infinity) return [request && `${sent(history, request)}, and this left the key without an expiry`];
+      return [
+        `${request === undefined ? 'The lease was' : `${sent(history, request)}, and the key then expired only after`} ${time}, although the TTL is ${formatMs(history.ttlMs)}`,
+      ];
+    case 'renewal-goes-on':
+      return [
+        `${time} after the last job, ${request ? `${sent(history, request)}, and this extended it` : 'it was still extended'}`,
+      ];
+    case 'never-returns':
+      return [
+        `${time} after the job of ${client}, ${request ? `${sent(history, request)}, as it had done before` : 'its process sent nothing'}`,
+      ];
+    case 'locked-out':
+      return [
+        `${client} waited for ${time}`,
+        request === undefined ? 'It sent no command any more' : lockedOutBy(history, request),
+        leftKeys(history),
+      ];
+    case 'crashes':
+      return [`${error!.text}${error!.place === null ? '' : ` (${placeText(error!.place)})`}`];
+    case 'slow-recovery':
+    case 'lost-wake-up':
+      return [`${client} got the lock only ${time} after it was free`, last];
+    case 'blocks-itself':
+      return [request && sent(history, request)];
+    default:
+      return [];
+  }
+}
+
+function exclusionFacts(history: History, violation: Violation): readonly Sentence[] {
+  const { cause, request, job, ms, clients } = violation;
+  const holders = clients.map((client) =>
+    history.jobs.findLast((one) => one.call.client === client && one.enteredMs <= violation.atMs),
+  );
+  const isDoubtful = job?.doubtful != null && holders.some((one) => one?.doubtful !== job.doubtful);
+  const answer =
+    isDoubtful && `The function acquire returned ${job.doubtful}, and every truthy result counts as the lock`;
+  if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), answer];
+  return [
+    ms !== undefined && `The call of ${clients[1]} returned after ${formatMs(ms)}, while its job still ran`,
+    answer,
+  ];
+}
+
+function causeText(history: History, cause: Cause, request: Request | undefined, ms: number): string {
+  const { client } = cause.job.call;
+  const { facts, ttlMs } = history;
+  const from = request === undefined ? '' : `: ${sentText(request)}`;
+  switch (cause.kind) {
+    case 'changed':
+      return changeText(history, cause, request!, ms);
+    case 'not-taken': {
+      const began = `${client} began its job${ms > ttlMs / 2 ? ` after ${formatMs(ms)}` : ''}`;
+      if (cause.servers > 0) return `${began} with the lock on only ${cause.servers} of ${facts.servers} servers`;
+      if (request === undefined)
+        return `${began}, although no command of it had reached ${facts.serverName ?? 'Redis'}`;
+      const token =
+        cause.sharedToken === null ? '' : `. The key had the same token already: ${shortTokens(cause.sharedToken)}`;
+      return `${began}, although its last command had not taken the lock${from}${token}`;
+    }
+    case 'expired':
+      return `The key of ${client} lived for only ${formatMs(ms)}, although the TTL is ${formatMs(ttlMs)}${from}`;
+    case 'not-extended':
+      return `The function extend told ${client} that it had the lock for another TTL, but it did not${from}`;
+    case 'server-lost':
+      return `A server lost the lock of ${client} before its lease had ended`;
+    case 'released-beside':
+      return `While ${client} held the lock, ${request === undefined ? 'an earlier job ended' : `${sent(history, request)} after its own job`}`;
+    case 'shared-session':
+      return `${client} took the advisory lock again in the PostgreSQL session that had it already${from}`;
+    case 'no-transaction':
+      return `The lock of ${client} lasts until the end of its transaction, and no transaction was open during its job${from}`;
+  }
+}
+
+function changeText(
+  history: History,
+  { state, job }: Cause & { kind: 'changed' },
+  request: Request,
+  ms: number,
+): string {
+  const { client } = job.call;
+  const verb = effects[state.change][1];
+  const shortened = state.change === 'shortened' ? ` to ${formatMs(Math.max(1, ms))}` : '';
+  if (senderOf(history, request) === client) {
+    const when =
+      state.atMs < job.enteredMs
+        ? 'before its job began'
+        : `${formatMs(state.atMs - job.enteredMs)} after its job had begun`;
+    return `${sent(history, request)} ${when}, and this ${verb} its own lock${shortened}`;
+  }
+  const own = history.jobs.findLast(
+    ({ call, enteredMs }) => call.client === request.sender.client && enteredMs < state.atMs,
+  );
+  const isLate =
+    own !== undefined && leaseOf(history, own).lasts.some((last) => last !== null && last.endMs < state.atMs);
+  const when =
+    firstSendOf(history, request) !== request ? ' a second time' : isLate ? ' after its own lease had ended' : '';
+  const isShared = state.change === 'overwritten' && state.takenBy === null;
+  return `${sent(history, request)}${when}, and this ${isShared ? `wrote to the key while ${client} had the lock` : `${verb} the lock of ${client}${shortened}`}`;
+}
+
+function renewalFacts(history: History, job: Job, { request, ms }: Violation): readonly Sentence[] {
+  const { call, enteredMs, leftMs } = job;
+  const waitedMs = enteredMs - call.calledMs;
+  const waited = waitedMs > history.ttlMs / 4 && `${call.client} had waited for ${formatMs(waitedMs)}`;
+  if (job.isAborted && history.impairments.length === 0)
+    return [waited, `The lock aborted the signal of ${call.client} after ${formatMs(leftMs - enteredMs)}`];
+  if (ms !== undefined)
+    return [`The renewal comes every ${formatMs(ms)}, but the lease lasts ${formatMs(history.facts.leaseMs)}`];
+  if (request === undefined) return [waited];
+  return [
+    `${sent(history, request)}, ${hasFailed(request) ? 'and no later renewal came in time' : 'and this did not extend the key'}`,
+  ];
+}
+
+function lockedOutBy(history: History, request: Request): string {
+  const isOfWaiter = history.waiters.some(
+    ({ call }) => call.process === request.process && call.calledMs <= request.atMs,
+  );
+  return isOfWaiter || history.facts.endsWithConnection !== true
+    ? sent(history, request)
+    : `${sent(history, request)}, and its session kept the lock`;
+}
+
+function leftKeys({ leftKeys: keys }: History): Sentence {
+  const names = keys.filter(({ expiresInMs }) => expiresInMs === null).map(({ name }) => shortTokens(name));
+  return names.length > 0 && `These keys were still there, without an expiry: ${names.slice(0, 3).join(', ')}`;
+}
+
+/** Describes a lock that stays after its job, with the commands that its process sent in that time. */
+export function keptText(history: History, job: Job, ms: number): string {
+  const { call, leftMs, hasFailed: isFailure } = job;
+  const [key] = history.facts.keys;
+  const all = requestsOf(history, call.process, leftMs, leftMs + ms);
+  const request = all.findLast(
+    ({ sender, atMs }) => (sender.client ?? call.client) === call.client && atMs <= call.returnedMs,
+  );
+  const opening = `after a job ${isFailure ? 'has failed' : 'has ended'}, its lock stays for ${formatMs(ms)}`;
+  if (request === undefined) {
+    const beside = all.filter(({ sender }) => sender.client !== null && sender.client !== call.client);
+    return joined([
+      opening,
+      history.requests.length > 0 &&
+        `Its client sends no command ${call.returnedMs > leftMs + ms / 2 ? 'in this time' : 'before the call returns'}`,
+      beside.length > 1 && `Another client of the same process sends ${sentText(beside[0]!)} ${beside.length} times`,
+    ]);
+  }
+  const words = request.commands.flat();
+  const other = words.find((word) => word.includes(lockNames[0]) && !word.includes(' '));
+  const take = requestsOf(history, call.process, call.calledMs, job.enteredMs).findLast((one) =>
+    one.commands.flat().includes(key!),
+  );
+  return joined([
+    opening,
+    `After the job, its client sends ${sentText(request)}`,
+    key != null &&
+      other !== undefined &&
+      !words.includes(key) &&
+      take !== undefined &&
+      `This command has the key ${other}, but the lock has the key ${key}: ${sentText(take)}`,
+  ]);
+}
+
+function conditionOf({ clients }: StoryPlan, history: History, { rule, atMs, cause, request }: Violation): Sentence {
+  if (/^(stuck|never-reconnects|works-after-disconnect)$/.test(rule)) return false;
+  const faults = history.faults.filter((fault) => fault.atMs <= atMs).map((fault) => faultText(history, fault));
+  const deaths = history.deaths
+    .filter(
+      ({ process, atMs: diedMs, error }) =>
+        error === null && diedMs <= atMs && clients.some((one) => one.process === process && one.end === 'dies'),
+    )
+    .map(({ process }) => `the process of ${whoIn(history, process)} dies`);
+  if (faults.length + deaths.length > 0) return `The fault in this story: ${[...faults, ...deaths].join('; ')}`;
+  if (rule === 'kept-after-job') return false;
+  const jobs = history.jobs.filter(({ enteredMs }) => enteredMs <= atMs);
+  const isLong = jobs.some(({ enteredMs, leftMs }) => Math.min(leftMs, atMs) - enteredMs >= history.facts.leaseMs);
+  const only = jobs.some((job) => job.hasFailed && job.leftMs <= atMs)
+    ? ', only a job that fails'
+    : isLong
+      ? ', only a job that takes longer than the TTL'
+      : '';
+  if (rule !== 'overlap' || only !== '') return `This needs no fault${only}`;
+  const [second, first] = jobs.slice(-2).toReversed();
+  if (first?.call.process === second?.call.process)
+    return 'This needs no fault, only two callers in one process (to test a leader election, see docs/recipes.md)';
+  const usesOtherKey =
+    cause?.kind === 'not-taken' && request?.commands.flat().includes(history.facts.keys[0]!) === false;
+  const mayBeIntended =
+    cause === undefined || usesOtherKey || (cause.kind === 'changed' && cause.state.takenBy === null);
+  return `This needs no fault${mayBeIntended ? ' (lockbench tests locks with one holder, and no semaphores or shared locks)' : ''}`;
+}

@@ -1,0 +1,258 @@
+/** Turns the record of a test run into a short list of sentences. */
+import { basename } from 'node:path';
+import { hideSecrets } from '../../base/passwords.js';
+import { formatMs } from '../../base/units.js';
+import type { Place } from '../../base/user-code/user-code.js';
+import type { StoryEvent } from '../../contract/index.js';
+import { faultKinds, serversText } from '../stories/faults.js';
+import { hasFailed, takenSpans, type History, type Job, type KeyState, type Request } from '../stories/history.js';
+import type { Verdict } from '../stories/judge.js';
+import { leaseOf } from '../stories/lease.js';
+import type { Violation } from '../stories/violation.js';
+import { effects, faultText, namesIn, requestText, senderOf, whoIn } from './words.js';
+
+const mostEvents = 16;
+
+interface Told extends Omit<StoryEvent, 'line' | 'file'> {
+  readonly place?: Place | null;
+  /** True if the event must be kept when a long list of events is shortened. */
+  readonly isKey?: boolean;
+  /** Key for merging repeats. Consecutive events with the same key are shown once, with a count. */
+  readonly sameAs?: string;
+}
+
+/**
+ * Returns the main events of a test run as sentences, in time order.
+ * @param lockFile The user's lock file. Source locations in this file are shown without the file name.
+ */
+export function eventsOf(
+  history: History,
+  violation: Violation | null,
+  { refusals }: Verdict,
+  lockFile: string | null,
+): readonly StoryEvent[] {
+  const untilMs = violation?.atMs ?? refusals[0]?.[0].leftMs ?? history.endMs;
+  const changes = new Map(history.writes.map((state) => [state.request, state]));
+  const all: readonly Told[] = [
+    ...faultEvents(history),
+    ...history.requests.flatMap((request) => requestEvents(history, request, changes, violation)),
+    ...history.jobs.flatMap((job) => jobEvents(history, job, violation)),
+    ...otherEvents(history),
+    ...(history.isVirtual ? expiryEvents(history) : []),
+    ...refusals.map(([late, newer]): Told => {
+      const text = `The storage refuses the write of ${late.call.client}, because token ${late.fence} is older than token ${newer.fence}`;
+      return { kind: 'refusal', atMs: late.leftMs, text, isKey: true };
+    }),
+  ];
+  const events = withoutRepeats(all.filter(({ atMs }) => atMs <= untilMs).toSorted((a, b) => a.atMs - b.atMs));
+  const optional = events.filter(({ isKey }) => isKey !== true);
+  const leftOut = new Set(optional.slice(0, Math.max(0, events.length + 1 - mostEvents)));
+  const last: readonly Told[] =
+    violation === null ? [] : [{ kind: 'client', atMs: untilMs, text: conclusionOf(violation) }];
+  return [...sharedProcesses(history, untilMs), ...events.filter((one) => !leftOut.has(one)), ...last].map(
+    ({ kind, atMs, text, place }) => ({
+      kind,
+      atMs: Math.round((atMs - history.startMs) * 10) / 10,
+      text: hideSecrets(text),
+      line: place?.line ?? null,
+      ...(place == null || place.file === lockFile ? {} : { file: basename(place.file) }),
+    }),
+  );
+}
+
+/** Merges each run of repeated events into one event with a count, such as "(3 times)". */
+function withoutRepeats(events: readonly Told[]): readonly Told[] {
+  const kept: Told[] = [];
+  let row = new Map<string, { readonly at: number; count: number }>();
+  for (const event of events) {
+    const seen = event.sameAs === undefined ? undefined : row.get(event.sameAs);
+    if (event.sameAs === undefined) row = new Map();
+    else if (seen === undefined) row.set(event.sameAs, { at: kept.length, count: 1 });
+    if (seen === undefined) kept.push(event);
+    else
+      kept[seen.at] = {
+        ...kept[seen.at]!,
+        text: `${event.text} (${(seen.count += 1)} times)`,
+        isKey: event.isKey === true || kept[seen.at]!.isKey === true,
+      };
+  }
+  return kept;
+}
+
+function sharedProcesses(history: History, untilMs: number): readonly Told[] {
+  const groups = [...new Set(history.calls.map(({ process }) => process))].map((process) =>
+    namesIn(history, process, untilMs),
+  );
+  return groups
+    .filter(({ length }) => length > 1)
+    .map((names) => ({
+      kind: 'client',
+      atMs: history.startMs,
+      text: `${names.slice(0, -1).join(', ')} and ${names.at(-1)} are in the same process`,
+    }));
+}
+
+function faultEvents(history: History): readonly Told[] {
+  return history.faults.flatMap((fault) => {
+    const atMs = fault.atMs + (faultKinds[fault.kind]!.followsCommand === true ? 1e-6 : 0);
+    return fault.kind === 'crash-holder' ? [] : { kind: 'trouble', atMs, text: faultText(history, fault), isKey: true };
+  });
+}
+
+function expiryEvents(history: History): readonly Told[] {
+  return takenSpans(history, 0).flatMap(({ untilMs, endedBy }) =>
+    endedBy === null ? { kind: 'client', atMs: untilMs, text: 'The key of the lock expires' } : [],
+  );
+}
+
+function otherEvents(history: History): readonly Told[] {
+  const { deaths, calls } = history;
+  return [
+    ...deaths.map(({ process, atMs, error }): Told => {
+      const how = error === null ? 'dies' : `ends, because nobody handles an error: ${error.text}`;
+      return {
+        kind: 'trouble',
+        atMs: atMs + 1e-6,
+        text: `the process of ${whoIn(history, process)} ${how}`,
+        place: error?.place ?? null,
+        isKey: true,
+      };
+    }),
+    ...history.agings.flatMap(({ atMs, row }): Told[] => {
+      const text = `lockbench makes the row of the lock in the table ${row?.table} four years old`;
+      return row === null ? [] : [{ kind: 'trouble', atMs, text, isKey: true }];
+    }),
+    ...calls.flatMap(({ client, error, returnedMs }): Told[] => {
+      const text = `${client} gets an error: ${error?.text}`;
+      return error === null ? [] : [{ kind: 'client', atMs: returnedMs, text, sameAs: text }];
+    }),
+  ];
+}
+
+function requestEvents(
+  history: History,
+  request: Request,
+  changes: ReadonlyMap<Request | null, KeyState>,
+  violation: Violation | null,
+): readonly Told[] {
+  const { sender, executedMs, atMs, server } = request;
+  const change = changes.get(request);
+  const isCause = request === violation?.request;
+  // With several servers, the client sends each command to all of them. Show only the request that caused the bug.
+  const isSeveral = history.facts.servers > 1;
+  if (isSeveral && !isCause) return [];
+  const who = senderOf(history, request);
+  const text = `${who} ${request.fate === 'hold-command' ? 'has sent' : 'sends'} ${requestText(request)}${isSeveral ? ` on server ${server + 1}` : ''}`;
+  const isUsual =
+    (change === undefined && !hasFailed(request)) ||
+    change?.change === 'extended' ||
+    request.answers.length === 0 ||
+    request.answers[0]!.startsWith('-');
+  const sent: Told = {
+    kind: 'command',
+    atMs: executedMs === Infinity ? atMs + 2e-6 : executedMs,
+    text,
+    place: sender.place,
+    isKey: isCause,
+    ...(isUsual ? { sameAs: `${who} ${request.signature} ${request.answers[0]?.[0]} ${change?.change}` } : {}),
+  };
+  const cause = violation?.cause;
+  if (cause?.kind !== 'changed' || cause.state.request !== request) return [sent];
+  const effect = `This ${effects[cause.state.change][0]} the lock of ${cause.job.call.client}`;
+  return [sent, { kind: 'client', atMs: sent.atMs, text: effect, isKey: true }];
+}
+
+function jobEvents(history: History, job: Job, violation: Violation | null): readonly Told[] {
+  const { call, enteredMs, leftMs, fence } = job;
+  const { client } = call;
+  const { takes, spans } = leaseOf(history, job);
+  const servers = takes.flatMap((take, at) => (take === null ? [] : at + 1));
+  const places = takes.length > 1 && servers.length > 0 ? ` on ${serversText(servers)}` : '';
+  const isBlamed =
+    violation?.cause?.kind === 'not-taken' && violation.cause.job === job && violation.cause.servers === 0;
+  const hasKey = !isBlamed && (takes.length === 0 || servers.length > 0);
+  const lock = call.lock === 0 ? 'the lock' : 'a lock with another name';
+  const isKey =
+    violation === null ||
+    job === violation.job ||
+    violation.request?.sender.client === client ||
+    (violation.clients.includes(client) && leftMs >= violation.atMs);
+  const next = history.jobs.find(
+    (one) => one.call.lock === call.lock && one.enteredMs > enteredMs && one.enteredMs < leftMs,
+  );
+  const isLate =
+    next !== undefined && spans.every(({ untilMs }) => untilMs < next.enteredMs) && next.enteredMs !== violation?.atMs;
+  const hasDied = history.deaths.some(({ process, atMs }) => process === call.process && atMs === leftMs);
+  const events: readonly (Told | false)[] = [
+    {
+      kind: 'client',
+      atMs: enteredMs,
+      isKey,
+      text: hasKey
+        ? `${client} gets ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
+        : `${client} begins its job without having taken the lock`,
+    },
+    ...job.extensions.map(({ returnedMs }): Told => ({
+      kind: 'client',
+      atMs: returnedMs,
+      text: `extend tells ${client} that it still has the lock`,
+      sameAs: `extend ${client}`,
+    })),
+    job.isAborted && { kind: 'client', atMs: leftMs, text: `The lock aborts the signal of ${client}`, isKey },
+    isLate && {
+      kind: 'client',
+      atMs: next.enteredMs + 1e-6,
+      text: `${client} still works, although its lease has ended`,
+    },
+    !hasDied &&
+      !job.isAborted && {
+        kind: job.hasFailed ? 'trouble' : 'client',
+        atMs: leftMs,
+        text: `${client} has finished its job${job.hasFailed ? ' with an error' : ''}`,
+      },
+  ];
+  return events.filter((one) => one !== false);
+}
+
+function conclusionOf({ rule, clients: [first = 'Nobody', second], ms = 0, job }: Violation): string {
+  const time = formatMs(ms);
+  switch (rule) {
+    case 'overlap':
+      return `${first === second ? `Two jobs of ${first}` : `${second} and ${first}`} work at the same time`;
+    case 'foreign-write':
+      return `${first} still works, and its lease is valid`;
+    case 'granted-late':
+      return `The lease of ${first} has already ended`;
+    case 'late-write':
+      return `${first} writes its result, although its lease has ended`;
+    case 'renewal-stops':
+      return job?.isAborted === true
+        ? `${first} cannot finish its job, although nothing has failed`
+        : `${first} still works, but its lease was not extended`;
+    case 'fence-not-growing':
+      return `The token of ${first} is not larger than that of ${second === first ? 'its earlier job' : second}`;
+    case 'never-expires':
+      return ms === Infinity
+        ? 'Nobody has the lock, but it stays taken for ever'
+        : `The lock stays taken for at least ${time}`;
+    case 'never-returns':
+      return `The call of ${first} has not returned for ${time}`;
+    case 'renewal-goes-on':
+      return `Nobody has worked for ${time}, but the lock is extended again and again`;
+    case 'works-after-disconnect':
+      return `${second} still works, although its lock has ended with its connection`;
+    case 'crashes':
+      return 'In production, the program would have to be started again';
+    case 'blocks-itself':
+      return 'Nobody works, but the keys of refused attempts block the lock';
+    case 'kept-after-job':
+      return `The lock of ${first} stays for ${time} after its job`;
+    case 'slow-recovery':
+    case 'lost-wake-up':
+      return `The lock has been free for ${time}`;
+    case 'stuck':
+      return `${first} has waited for ${time}, and no timeout ends this`;
+    default:
+      return `${first} has not got the lock for ${time}, although nobody works`;
+  }
+}

@@ -1,0 +1,130 @@
+/** Turns the record of a test run into findings with their stories. */
+import { relative } from 'node:path';
+import { hideSecrets } from '../../base/passwords.js';
+import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
+import type { LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
+import { faultKinds } from '../stories/faults.js';
+import type { History } from '../stories/history.js';
+import { judge, type StrictRules } from '../stories/judge.js';
+import { hasNoResult, suspectOf, type Suspect } from '../stories/outcome.js';
+import { storyText, type StoryPlan } from '../stories/story.js';
+import type { Violation } from '../stories/violation.js';
+import { contrastOf, nearStories } from './contrast.js';
+import { cureFor, type CurePlan } from './cure.js';
+import { describe, needsContrast } from './describe.js';
+import { drawingOf } from './drawing.js';
+import { eventsOf } from './tell.js';
+import { placeText, requestText } from './words.js';
+
+export interface ToldFinding extends Suspect {
+  readonly finding: LockFinding;
+  /** The kind of cause, such as `changed`. Null if the rule has no such causes. */
+  readonly cause: string | null;
+  /** The change of a command that may repair the lock. Null if there is none to try. */
+  readonly cure: CurePlan | null;
+}
+
+/** The detailed account of one test run, for the report. */
+export interface Telling {
+  /** The problems found, each with the events that lead to it. The scenario numbers are filled in later. */
+  readonly findings: readonly ToldFinding[];
+  /** The events of the run. If a fencing token blocked a write, the events end there. */
+  readonly story: Story;
+  readonly isUndecided: boolean;
+}
+
+export interface TellingSetup {
+  readonly strict: StrictRules;
+  /** The user's lock file. Source locations in this file are shown without the file name. */
+  readonly lockFile: string | null;
+  /** Plays another story for a comparison. Default: no comparison */
+  readonly play?: (story: StoryPlan) => Promise<History>;
+}
+
+export function troubleOf({ faults, clients }: StoryPlan, leaseMs: number): Trouble {
+  const fault = faults.at(-1);
+  if (fault !== undefined) return faultKinds[fault.kind]!.trouble;
+  if (clients.some(({ end }) => end !== undefined))
+    return clients.some(({ end }) => end === 'dies') ? 'dead-process' : 'failed-jobs';
+  return clients.some(({ jobMs }) => jobMs > leaseMs) ? 'long-jobs' : 'none';
+}
+
+const storyNotes = ['crashes', 'stuck', 'blocks-itself'] as const;
+
+export async function tellingOf(plan: StoryPlan, history: History, setup: TellingSetup): Promise<Telling> {
+  const verdict = judge(history, setup.strict);
+  const storyOf = (violation: Violation | null): Story => {
+    const events = eventsOf(history, violation, verdict, setup.lockFile);
+    const name = violation?.name ?? 'story';
+    const cause = overlapCauseOf(name);
+    return {
+      number: 0,
+      text: storyText(plan),
+      trouble: troubleOf(plan, history.facts.leaseMs),
+      mistake: isMistakeName(name) ? mistakeRules[name] : (storyNotes.find((note) => note === name) ?? null),
+      ...(cause === null ? {} : { cause }),
+      ...(verdict.refusals.length === 0 ? {} : { refusedWrites: verdict.refusals.length }),
+      events,
+      drawing: drawingOf(history, history.startMs + (events.at(-1)?.atMs ?? 0)),
+    };
+  };
+  const findings: ToldFinding[] = [];
+  for (const violation of verdict.violations) {
+    const { rule, name, ms, request, error, cause } = violation;
+    if (findings.some((one) => one.rule === rule)) continue;
+    const place = request?.sender.place ?? error?.place ?? null;
+    const suspect = suspectOf(history, violation);
+    const finding: LockFinding = {
+      name,
+      isMistake: isMistakeName(name),
+      rule,
+      kind: suspect.kind,
+      text: hideSecrets(describe(plan, history, violation, await contrastFor(plan, history, violation, setup))),
+      ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
+      ...(request === undefined ? {} : { command: requestText(request) }),
+      ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
+      ...(error == null ? {} : { error: error.text }),
+      ...(history.facts.serverName === undefined ? {} : { server: history.facts.serverName }),
+      ...circumstancesOf(violation, history),
+      story: storyOf(violation),
+    };
+    findings.push({ ...suspect, finding, cause: cause?.kind ?? null, cure: cureFor(history, violation) });
+  }
+  return { story: storyOf(null), findings, isUndecided: findings.length === 0 && hasNoResult(history) };
+}
+
+async function contrastFor(
+  plan: StoryPlan,
+  history: History,
+  violation: Violation,
+  { play, strict }: TellingSetup,
+): Promise<string | undefined> {
+  if (play === undefined || !needsContrast(violation)) return undefined;
+  for (const { story, without } of nearStories(plan)) {
+    const other = await play(story);
+    const passes = !judge(other, strict).violations.some(
+      ({ rule, name }) => rule === violation.rule || isMistakeName(name),
+    );
+    const text = passes ? contrastOf(history, other, violation.atMs, without) : undefined;
+    if (text !== undefined) return text;
+  }
+  return undefined;
+}
+
+/** Returns the JSON fields `answer` and `hints` of a finding in which two clients held the lock at once. */
+function circumstancesOf({ name, clients, atMs }: Violation, history: History): Pick<LockFinding, 'answer' | 'hints'> {
+  if (!['overlap', 'not-refused', 'no-command', 'shared-token'].includes(name)) return {};
+  const [second, first] = clients.map((client) =>
+    history.jobs.findLast(({ call, enteredMs }) => call.client === client && enteredMs <= atMs),
+  );
+  if (second === undefined || first === undefined) return {};
+  if (second.doubtful !== null && second.doubtful !== first.doubtful) return { answer: second.doubtful };
+  if (history.faults.length > 0 || atMs > first.enteredMs + history.ttlMs) return {};
+  if (first.call.process === second.call.process) return { hints: ['one-process'] };
+  return name === 'shared-token' ? {} : { hints: ['no-fault'] };
+}
+
+function overlapCauseOf(name: LockFindingName): NonNullable<Story['cause']> | null {
+  if (name === 'job-not-awaited' || name === 'released-early') return 'released-early';
+  return ['not-refused', 'no-command', 'fails-open', 'overwrites-lock'].includes(name) ? 'not-refused' : null;
+}

@@ -1,0 +1,93 @@
+/** Formats the requests, clients and faults of a test run. */
+import { basename } from 'node:path';
+import { hideSecrets } from '../../base/passwords.js';
+import { formatMs } from '../../base/units.js';
+import type { Place } from '../../base/user-code/user-code.js';
+import { faultKinds } from '../stories/faults.js';
+import type { History, Request } from '../stories/history.js';
+
+const maxCommandLength = 80;
+const maxStatementLength = 110;
+
+export function placeText(place: Place): string {
+  return `${basename(place.file)}:${place.line}`;
+}
+
+/** Formats a request and its reply, for example as "del the-lock → 1". */
+export function requestText({ commands, answers, fate }: Request): string {
+  const text = shortTokens(commands.map(commandText).join('; ')).replaceAll(/\s+/g, ' ').trimEnd();
+  const answer =
+    fate === 'refuse' ? 'an error' : answerText(answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '');
+  return hideSecrets(
+    `${shortened(text, /\s/.test(commands[0]?.[0] ?? '') ? maxStatementLength : maxCommandLength)} → ${answer}`,
+  );
+}
+
+function shortened(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text;
+}
+
+function commandText(words: readonly string[]): string {
+  const [name = '', second = '', ...rest] = words.map((word) => Buffer.from(word, 'latin1').toString());
+  // For SQL, the first element is the whole statement, and the other elements are its parameters.
+  if (/\s/.test(name.trim()))
+    return words.length === 1
+      ? name
+      : `${shortened(name.trim().replaceAll(/\s+/g, ' '), 60)} with ${[second, ...rest].join(', ')}`;
+  // Omit the script text of EVAL, because it is long and the arguments are more informative.
+  return (/^EVAL/i.test(name) ? [name, '…', ...rest] : [name, second, ...rest]).join(' ').trimEnd();
+}
+
+function answerText(answer: string): string {
+  const [first = '', second = ''] = Buffer.from(answer, 'latin1').toString().split('\r\n');
+  if (first === '') return 'no answer';
+  if (first === '$-1' || first === '*-1' || first === '_') return 'nil';
+  if (/^[*>]/.test(first)) return `a list of ${first.slice(1)}`;
+  return (first.startsWith('$') ? shortTokens(second) : first.slice(1)).slice(0, maxCommandLength);
+}
+
+/** Shortens long hex tokens to the form "1a2b…3c4d". Keeps the last digits, because they may be a counter. */
+export function shortTokens(text: string): string {
+  return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{4})[\da-f-]{16,}([\da-f-]{4})/g, '$1…$2');
+}
+
+/** Formats a request with its source line, for example as "del the-lock → 1 (lock.mjs:11)". */
+export function sentText(request: Request): string {
+  const { place } = request.sender;
+  return `${requestText(request)}${place === null ? '' : ` (${placeText(place)})`}`;
+}
+
+/** Returns the clients of a process that have asked for the lock by `untilMs`. */
+export function namesIn({ calls }: History, process: number, untilMs = Infinity): readonly string[] {
+  return [
+    ...new Set(calls.filter((one) => one.process === process && one.calledMs <= untilMs).map(({ client }) => client)),
+  ];
+}
+
+/** Returns the first client of a process, which stands for the process in sentences. */
+export function whoIn(history: History, process: number): string {
+  return namesIn(history, process)[0] ?? 'another client';
+}
+
+export function senderOf(history: History, { process, sender, atMs }: Request): string {
+  const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
+  // In virtual time, a known line without a client is a line that runs outside of the calls, such as a timer.
+  const client = sender.client ?? (open.length === 1 && sender.place === null ? open[0]!.client : null);
+  const [first] = namesIn(history, process, atMs);
+  return client ?? (first === undefined ? 'a new process' : `the process of ${first}`);
+}
+
+export function faultText(history: History, { kind, process, server, forMs }: History['faults'][number]): string {
+  const { facts } = history;
+  const name = facts.servers === 1 ? 'the server' : `server ${server + 1}`;
+  return faultKinds[kind]!.text(whoIn(history, process), name, formatMs(forMs), { process, server, forMs, facts });
+}
+
+/** Describes what each change does to a lock, in the present and in the past. */
+export const effects = {
+  taken: ['takes', 'took'],
+  deleted: ['deletes', 'deleted'],
+  overwritten: ['overwrites', 'overwrote'],
+  extended: ['extends', 'extended'],
+  shortened: ['shortens', 'shortened'],
+} as const;

@@ -1,0 +1,70 @@
+/** Decides which mistakes of a lock an older version has too. */
+import type { LockFinding, StrategyPlan } from '../../contract/index.js';
+import { faultKinds } from '../stories/faults.js';
+import type { Outcome } from '../stories/outcome.js';
+import { parseStory, type StoryPlan } from '../stories/story.js';
+import { withRunner } from './simulate.js';
+import type { VirtualRunner } from './virtual-runner.js';
+
+export interface Version {
+  readonly strategy: StrategyPlan;
+  readonly findings: readonly LockFinding[];
+}
+
+/** The delays of the network decide some races, so a story without a fault is tried with several seeds. */
+const seeds = 6;
+/** Limit for the stories that one mistake gets. Only stories with several faults reach it. */
+const mostStories = 400;
+
+const planOf = ({ story }: LockFinding): StoryPlan => parseStory(story!.text!, Object.keys(faultKinds));
+
+/**
+ * Returns the mistakes of `now` that `before` has too: the same kind of command breaks a rule in the same plot, with
+ * the same faults at any step. Lines and step numbers of the two versions are never compared.
+ */
+export async function oldMistakesOf(
+  before: Version,
+  now: Version,
+  signal: AbortSignal,
+): Promise<readonly LockFinding[]> {
+  const mistakes = now.findings.filter(({ isMistake }) => isMistake);
+  const alike = ({ kind }: LockFinding): readonly LockFinding[] =>
+    before.findings.filter((one) => one.kind === kind && one.story !== undefined);
+  const old = new Set(mistakes.filter((one) => alike(one).some(({ story }) => story!.text === one.story!.text)));
+  const open = (): readonly LockFinding[] => mistakes.filter((one) => !old.has(one));
+  if (open().length > 0)
+    await withRunner({ strategy: before.strategy, signal }, async (runner) => {
+      for (const mistake of open()) if (await breaksAtAnyStep(runner, planOf(mistake), mistake.kind!)) old.add(mistake);
+    });
+  // A short story can depend on the timing of one version. So the story of the old version is tried on the new one too.
+  if (open().some((one) => alike(one).length > 0))
+    await withRunner({ strategy: now.strategy, signal }, async (runner) => {
+      for (const mistake of open())
+        for (const other of alike(mistake)) {
+          const [told] = (await runner.tell(planOf(other), {})).findings;
+          if (told?.kind === mistake.kind && told?.finding.place === mistake.place) old.add(mistake);
+        }
+    });
+  return mistakes.filter((one) => old.has(one));
+}
+
+async function breaksAtAnyStep(runner: VirtualRunner, story: StoryPlan, kind: string): Promise<boolean> {
+  const breaks = ({ suspects }: Outcome): boolean => suspects.some((one) => one.kind === kind);
+  const variants = Array.from({ length: story.faults.length === 0 ? seeds : 0 }, (_, seed) => ({ ...story, seed }));
+  let stories = [{ ...story, faults: [] as StoryPlan['faults'] }];
+  let outcomes = await runner.play([...stories, story, ...variants], {});
+  for (const fault of story.faults) {
+    if (outcomes.some(breaks)) break;
+    stories = stories
+      .flatMap((one, at) => {
+        const steps =
+          fault.step === 0
+            ? [0]
+            : outcomes[at]!.steps.flatMap((step) => (step.process === fault.process ? step.number : []));
+        return steps.map((step) => ({ ...one, faults: [...one.faults, { ...fault, step }] }));
+      })
+      .slice(0, mostStories);
+    outcomes = await runner.play(stories, {});
+  }
+  return outcomes.some(breaks);
+}
