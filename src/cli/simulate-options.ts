@@ -10,7 +10,7 @@ import { parseStrategies } from '../plan/strategy-text.js';
 import { kindsOf, troublesOf } from '../judge/virtual-time/faults.js';
 import { checkSimulation, simulate, type SimulationRequest } from '../judge/virtual-time/simulate.js';
 import { faultKinds } from '../judge/stories/faults.js';
-import { troublesOfNumber } from '../judge/stories/lock-test.js';
+import { troublesOfNumber } from '../judge/findings/lock-test.js';
 import { parseStory } from '../judge/stories/story.js';
 import { parsedOption } from './args.js';
 

@@ -1,6 +1,7 @@
 /** Compares a failing story with its nearest passing one, and tells the first command whose effect on the lock differs. */
 import type { History, KeyState } from '../stories/history.js';
 import type { StoryPlan } from '../stories/story.js';
+import type { Violation } from '../stories/violation.js';
 import { effects, senderOf, sentText } from './words.js';
 
 export interface NearStory {
@@ -9,49 +10,67 @@ export interface NearStory {
   readonly without: string;
 }
 
-/** Returns the stories that lack one fault, one failure of a job or one client, the nearest first. */
+/** Returns the stories that lack the last fault, the failure of a job or one client, the nearest first. */
 export function nearStories(story: StoryPlan): readonly NearStory[] {
-  const { clients, faults } = story;
-  const without = faults.length > 1 ? 'Without the last fault' : 'Without the fault';
-  if (faults.length > 0) return [{ story: { ...story, faults: faults.slice(0, -1) }, without }];
-  const calm = clients.map(({ end: _end, ...client }) => client);
+  const { clients, rivals, faults } = story;
+  if (faults.length > 0)
+    return [
+      {
+        story: { ...story, faults: faults.slice(0, -1) },
+        without: `Without the ${faults.length > 1 ? 'last ' : ''}fault`,
+      },
+    ];
   if (clients.some(({ end }) => end !== undefined))
-    return [{ story: { ...story, clients: calm }, without: 'If the job ends as usual' }];
-  const alone = clients.length + story.rivals.length > 1 ? clients.toReversed() : [];
-  return alone.map((client) => ({
-    story: { ...story, clients: [client], rivals: [] },
-    without: 'Without other clients',
-  }));
+    return [
+      {
+        story: { ...story, clients: clients.map(({ end: _end, ...client }) => client) },
+        without: 'If the job ends as usual',
+      },
+    ];
+  const without = clients.length + rivals.length > 2 ? 'With one client less' : 'Without the other client';
+  return [
+    ...rivals.map((_, at) => ({ ...story, rivals: rivals.toSpliced(at, 1) })),
+    ...(clients.length > 1 ? clients : []).map((_, at) => ({ ...story, clients: clients.toSpliced(at, 1) })),
+  ].map((fewer) => ({ story: fewer, without }));
 }
 
-const sameEffect = (one: KeyState, other: KeyState | undefined): boolean =>
-  one.change === other?.change && one.request!.signature === other.request!.signature;
+const isSameEffect = (one: KeyState, other: KeyState): boolean =>
+  one.change === other.change &&
+  one.request!.process === other.request!.process &&
+  one.request!.signature === other.request!.signature;
 
-/** Returns the writes of a process to the first server from `fromMs` on. A run of renewals counts once. */
-function writesOf({ writes }: History, process: number, fromMs: number, untilMs: number): readonly KeyState[] {
-  return writes
-    .filter(({ request, lock, server }) => request?.process === process && lock === 0 && server === 0)
-    .filter(({ atMs }) => atMs >= fromMs && atMs <= untilMs)
-    .filter((state, at, all) => state.change !== 'extended' || !sameEffect(state, all[at - 1]));
-}
-
-/** Returns a sentence about the first difference before `untilMs`. Undefined if the writes do not differ. */
-export function contrastOf(failing: History, passing: History, untilMs: number, without: string): string | undefined {
-  // The stories are the same until the fault begins.
+/** Returns a sentence about the first difference before the violation. Undefined if there is none that concerns it. */
+export function contrastOf(
+  failing: History,
+  passing: History,
+  violation: Violation,
+  without: string,
+): string | undefined {
+  const { rule, job, atMs: untilMs } = violation;
+  const isSameCall = ({ process, lock, calledMs }: History['calls'][number]): boolean =>
+    process === job!.call.process && lock === job!.call.lock && calledMs <= job!.enteredMs;
+  if (job !== undefined && !passing.calls.some(isSameCall)) return undefined;
+  // The stories are the same until the fault begins. A client that does not get the lock is a consequence, no cause.
   const fromMs = failing.faults.at(-1)?.atMs ?? 0;
-  const differences = [...passing.starts.keys()].flatMap((process) => {
-    const [here, there] = [writesOf(failing, process, fromMs, untilMs), writesOf(passing, process, fromMs, Infinity)];
-    const at = there.findIndex((state, index) => !sameEffect(state, here[index]));
-    const [missing, extra] = [there[at], here[at === -1 ? there.length : at]];
-    const isNew = extra !== undefined && extra.change !== 'taken' && !there.some((state) => sameEffect(state, extra));
-    if (isNew) {
-      const text = `${senderOf(failing, extra.request!)} sent ${sentText(extra.request!)}, and this ${effects[extra.change][1]} the key`;
-      return { atMs: extra.atMs, text: `${text}. ${without}, that does not happen` };
-    }
-    // A client that does not get the lock is a consequence, and no cause.
-    if (missing === undefined || missing.change === 'taken' || missing.atMs > untilMs) return [];
-    const text = `${without}, ${sentText(missing.request!)} ${effects[missing.change][0]} the key. Here, that does not happen`;
-    return { atMs: missing.atMs, text };
-  });
-  return differences.toSorted((a, b) => a.atMs - b.atMs)[0]?.text;
+  const writesOf = ({ writes }: History): readonly KeyState[] =>
+    writes.filter(
+      ({ request, lock, server, atMs, change }) =>
+        request !== null && lock === (job?.call.lock ?? 0) && server === 0 && atMs >= fromMs && change !== 'taken',
+    );
+  const [here, there] = [writesOf(failing).filter(({ atMs }) => atMs <= untilMs), writesOf(passing)];
+  const extra = here.find((state) => !there.some((other) => isSameEffect(state, other)));
+  const countIn = (states: readonly KeyState[], state: KeyState): number =>
+    states.filter((one) => isSameEffect(one, state)).length;
+  // Two holders come from a write too many, a lost lease from a missing renewal, and a blocked lock from a missing release.
+  const needed = rule === 'overlap' ? null : rule === 'renewal-stops' ? 'extended' : 'deleted';
+  const missing = there.find(
+    (state, at) =>
+      state.change === needed && state.atMs <= untilMs && countIn(there.slice(0, at + 1), state) > countIn(here, state),
+  );
+  if (extra !== undefined && extra.atMs <= (missing?.atMs ?? Infinity))
+    return `${without}, this does not happen: ${senderOf(failing, extra.request!)} sent ${sentText(extra.request!)}, which ${effects[extra.change][1]} the key`;
+  return (
+    missing &&
+    `${without}, ${sentText(missing.request!)} ${effects[missing.change][0]} the key. Here, that does not happen`
+  );
 }

@@ -30,10 +30,10 @@ export function describe(plan: StoryPlan, history: History, violation: Violation
 }
 
 /** Returns whether the facts of a violation name no command that has caused it. */
-export function needsContrast({ rule, cause, request, name }: Violation): boolean {
-  if (rule === 'overlap') return cause === undefined || cause.kind === 'released-beside';
-  if (rule === 'renewal-stops') return request === undefined && name !== 'renewal-too-rare';
-  return /^(kept-after-job|renewal-goes-on|never-returns|locked-out)$/.test(rule);
+export function needsContrast({ rule, cause, request, job, ms }: Violation): boolean {
+  if (rule === 'overlap') return cause === undefined;
+  if (rule === 'renewal-stops') return request === undefined && ms === undefined && !job!.isAborted;
+  return rule === 'kept-after-job' ? request === undefined : /^(renewal-goes-on|never-returns|locked-out)$/.test(rule);
 }
 
 function sent(history: History, request: Request): string {
@@ -53,12 +53,17 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
       return renewalFacts(history, job!, violation);
     case 'fence-not-growing': {
       const earlier = history.jobs.findLast((one) => one.enteredMs < job!.enteredMs && one.fence! >= job!.fence!)!;
-      const source = requestsOf(history, job!.call.process, job!.call.calledMs, job!.enteredMs).findLast(
-        ({ answers }) => answers.some((answer) => new RegExp(`(^|\n|:)${job!.fence}\r`).test(answer)),
+      const sourcesOf = ({ call, enteredMs, fence }: Job): readonly Request[] =>
+        requestsOf(history, call.process, call.calledMs, enteredMs).filter(({ answers }) =>
+          answers.some((answer) => new RegExp(`(^|\n|:)${fence}\r`).test(answer)),
+        );
+      // An answer can equal one token by chance, so the command must have given the token to every job.
+      const source = sourcesOf(job!).find(({ signature }) =>
+        history.jobs.every((one) => sourcesOf(one).some((other) => other.signature === signature)),
       );
       return [
         `${client} got the token ${job!.fence}, ${formatMs(job!.enteredMs - earlier.enteredMs)} after ${other} had got ${earlier.fence}`,
-        source === undefined ? 'No answer of the server contains this token' : sent(history, source),
+        sourcesOf(job!).length === 0 ? 'No answer of the server contains this token' : source && sent(history, source),
       ];
     }
     case 'never-expires':
@@ -229,7 +234,7 @@ export function keptText(history: History, job: Job, ms: number): string {
   ]);
 }
 
-function conditionOf({ clients }: StoryPlan, history: History, { rule, atMs, cause, request }: Violation): Sentence {
+function conditionOf({ clients, rivals }: StoryPlan, history: History, { rule, atMs, cause, request }: Violation): Sentence {
   if (/^(stuck|never-reconnects|works-after-disconnect)$/.test(rule)) return false;
   const faults = history.faults.filter((fault) => fault.atMs <= atMs).map((fault) => faultText(history, fault));
   const deaths = history.deaths
@@ -249,7 +254,10 @@ function conditionOf({ clients }: StoryPlan, history: History, { rule, atMs, cau
       : '';
   if (rule !== 'overlap' || only !== '') return `This needs no fault${only}`;
   const [second, first] = jobs.slice(-2).toReversed();
-  if (first?.call.process === second?.call.process)
+  // The search gives each client a process of its own, if the story then still fails.
+  const isShared =
+    [...clients.map(({ process }) => process), ...rivals].filter((one) => one === first?.call.process).length > 1;
+  if (isShared && first?.call.process === second?.call.process && cause?.kind !== 'changed')
     return 'This needs no fault, only two callers in one process (to test a leader election, see docs/recipes.md)';
   const usesOtherKey =
     cause?.kind === 'not-taken' && request?.commands.flat().includes(history.facts.keys[0]!) === false;

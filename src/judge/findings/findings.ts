@@ -45,6 +45,8 @@ export interface FindingsOptions {
   readonly isOnlyFaults?: boolean;
   /** Stops the search at the first bug, without shortening its story or trying a cure. Default: false */
   readonly isUnread?: boolean;
+  /** True to keep findings apart that may be one bug, because a comparison must check each. Default: false */
+  readonly isCompared?: boolean;
   /** Called when a mistake is confirmed. */
   onMistake?(finding: LockFinding): void;
 }
@@ -66,6 +68,7 @@ interface Entry {
 }
 
 const shorteningWork = 20_000;
+const mostEarlierSteps = 12;
 /** The search gives up after this many suspected bugs that could not be reproduced. */
 const mostUnproven = 8;
 const rules = Object.keys(ruleTexts);
@@ -77,15 +80,36 @@ const isSameKind = (one: Suspect, other: Suspect): boolean =>
 function isSameCommand(one: ToldFinding, other: ToldFinding): boolean {
   const [a, b] = [one.finding, other.finding];
   const isSameLine = a.place === undefined || b.place === undefined || (a.place === b.place && a.file === b.file);
-  return one.signature !== '' && one.signature === other.signature && isSameLine;
+  // A client can send several commands in one request.
+  const commands = new Set(other.signature.split(' '));
+  return one.signature !== '' && one.signature.split(' ').some((name) => commands.has(name)) && isSameLine;
+}
+
+/** Returns whether two jobs have overlapped without a command that is known to have caused it. */
+function isThin({ rule, cause }: ToldFinding): boolean {
+  return rule === 'overlap' && (cause === null || cause === 'released-beside');
 }
 
 /** Returns whether two findings show one bug: the same command, or the same rule if a command is missing. */
-function isSameBug(one: ToldFinding, other: ToldFinding): boolean {
+function isSameBug(one: ToldFinding, other: ToldFinding, isCompared: boolean): boolean {
+  const both = [one, other];
   if (one.finding.isMistake !== other.finding.isMistake) return false;
+  if (both.some(isThin)) return both.every(({ rule }) => rule === 'overlap' || rule === 'foreign-write');
+  const blamesCommand = ({ cause, cure }: ToldFinding): boolean => cause === 'changed' || cure !== null;
+  if (isCompared && !both.some(blamesCommand) && one.finding.isMistake)
+    return one.name === other.name && one.kind === other.kind && one.signature === other.signature;
   if (one.finding.isMistake && isSameCommand(one, other)) return true;
-  const blamesCommand = (told: ToldFinding): boolean => told.cause === 'changed' || told.cure !== null;
-  return one.rule === other.rule && one.cause === other.cause && !(blamesCommand(one) && blamesCommand(other));
+  return one.rule === other.rule && one.cause === other.cause && !both.every(blamesCommand);
+}
+
+/** Without a client, its process has fewer steps. Returns `shorter`, and then copies with the fault at earlier steps. */
+function withEarlierSteps(shorter: StoryPlan, longer: StoryPlan): readonly StoryPlan[] {
+  const [fault, second] = shorter.faults;
+  const countIn = ({ clients }: StoryPlan): number =>
+    clients.filter(({ process }) => process === fault?.process).length;
+  if (fault === undefined || second !== undefined || [0, countIn(longer)].includes(countIn(shorter))) return [shorter];
+  const steps = Array.from({ length: Math.min(fault.step - 1, mostEarlierSteps) }, (_, at) => at + 1);
+  return [shorter, ...steps.map((step) => ({ ...shorter, faults: [{ ...fault, step }] }))];
 }
 
 export class Findings {
@@ -176,14 +200,16 @@ export class Findings {
     return this.#entries.find(({ told: known }) => {
       const other = this.#isMistake(known) ? known : told;
       const isCovered =
-        this.#isMistake(known) === this.#isMistake(told) || (other.cause === 'changed' && isSameCommand(told, known));
-      return isCovered && isSameBug(told, known);
+        this.#isMistake(known) === this.#isMistake(told) ||
+        isThin(other) ||
+        (other.cause === 'changed' && isSameCommand(told, known));
+      return isCovered && isSameBug(told, known, this.options.isCompared === true);
     });
   }
 
   #replaces(told: ToldFinding, known: ToldFinding): boolean {
     if (this.#isMistake(told) !== this.#isMistake(known)) return this.#isMistake(known);
-    return rankOf(told) < rankOf(known);
+    return isThin(told) === isThin(known) ? rankOf(told) < rankOf(known) : isThin(known);
   }
 
   #add(told: ToldFinding, replaced: Entry | undefined): Entry {
@@ -201,10 +227,11 @@ export class Findings {
     const shorterThan = (one: StoryPlan): StoryPlan[] =>
       shorterStories(one).filter(({ faults }) => this.teller.time === 'virtual' || faults.length < one.faults.length);
     for (let rest = shorterThan(story); rest.length > 0 && work < shorteningWork;) {
-      const shorter = rest.shift()!;
-      const [outcome] = await this.teller.play([shorter], {});
-      work += outcome!.work;
-      if (!outcome!.suspects.some((one) => isSameKind(one, suspect))) continue;
+      const tried = withEarlierSteps(rest.shift()!, shortest);
+      const outcomes = await this.teller.play(tried, {});
+      for (const outcome of outcomes) work += outcome.work;
+      const shorter = tried.find((_, at) => outcomes[at]!.suspects.some((one) => isSameKind(one, suspect)));
+      if (shorter === undefined) continue;
       shortest = shorter;
       rest = shorterThan(shorter);
     }

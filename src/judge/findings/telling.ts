@@ -105,7 +105,7 @@ async function contrastFor(
     const passes = !judge(other, strict).violations.some(
       ({ rule, name }) => rule === violation.rule || isMistakeName(name),
     );
-    const text = passes ? contrastOf(history, other, violation.atMs, without) : undefined;
+    const text = passes ? contrastOf(history, other, violation, without) : undefined;
     if (text !== undefined) return text;
   }
   return undefined;

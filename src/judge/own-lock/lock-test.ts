@@ -13,8 +13,8 @@ import {
 } from '../../contract/index.js';
 import { lockWords } from '../virtual-time/refusal.js';
 import { simulate, strictRulesOf, type SimulationRequest } from '../virtual-time/simulate.js';
-import { lockTestOf } from '../stories/lock-test.js';
-import { Search, type SearchResult } from '../stories/search.js';
+import { lockTestOf } from '../findings/lock-test.js';
+import { Search, type SearchResult } from '../findings/search.js';
 import { withEnvHint } from './env-hint.js';
 import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
@@ -41,11 +41,13 @@ const mostRealStories = 130;
 export interface LockTestRequest extends RealSetup {
   /** True to also measure the costs of the lock, such as the commands it sends. Default: false */
   readonly hasCosts?: boolean;
+  /** True if the findings are compared with those of another version. Default: false */
+  readonly isCompared?: boolean;
   onPhase?(text: string): void;
 }
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
-  const { strategy, signal, hasCosts = false, onPhase } = request;
+  const { strategy, signal, hasCosts = false, isCompared = false, onPhase } = request;
   const stories = storiesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = whyRealTime(strategy);
@@ -54,7 +56,13 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
   if (reason === null)
     try {
       onPhase?.('looking for mistakes in virtual time');
-      const { test } = await simulate({ strategy, signal, hasCosts, ...(stories === null ? {} : { stories }) });
+      const { test } = await simulate({
+        strategy,
+        signal,
+        hasCosts,
+        isCompared,
+        ...(stories === null ? {} : { stories }),
+      });
       signal.throwIfAborted();
       return withServerNotes(test!, request, []);
     } catch (error) {
@@ -63,7 +71,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       reason = error.message;
     }
   onPhase?.(realTimePhase);
-  const { test } = await testInRealTime(request, stories === null ? {} : { stories });
+  const { test } = await testInRealTime(request, { isCompared, ...(stories === null ? {} : { stories }) });
   signal.throwIfAborted();
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
 }
@@ -90,7 +98,10 @@ export async function openStoredLocks({
 }
 
 type RealOptions = Partial<
-  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'onMistake'>
+  Pick<
+    SimulationRequest,
+    'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'onMistake' | 'isCompared'
+  >
 >;
 
 export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
@@ -115,6 +126,7 @@ export async function testInRealTime(
       ...(troubles === undefined ? {} : { troubles }),
       ...(kinds === undefined ? {} : { kinds }),
       isOnlyFaults: asked !== null,
+      isCompared: options.isCompared === true,
       accepted: strategy.accepted ?? [],
       onMistake: (finding) => options.onMistake?.(finding),
       isOver: () => false,

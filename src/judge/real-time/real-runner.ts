@@ -3,6 +3,7 @@ import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import type { OtherServer } from '../../backends/other-servers.js';
 import type { LockbenchError } from '../../contract/index.js';
+import { keptText } from '../findings/describe.js';
 import type { TellOptions } from '../findings/findings.js';
 import { tellingOf, type Telling } from '../findings/telling.js';
 import { Director, processesOf } from '../stories/director.js';
@@ -11,7 +12,7 @@ import { faultKinds } from '../stories/faults.js';
 import type { History, LockFacts } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
 import { outcomeOf, type Outcome } from '../stories/outcome.js';
-import type { Runner } from '../stories/search.js';
+import type { Runner } from '../findings/search.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import { ClientProcess, type ClientSetup } from './client-process.js';
 import type { Opened } from './protocol.js';
@@ -88,7 +89,7 @@ export class RealRunner implements Runner {
     const { runsJobs, canExtend } = this.first;
     const servers = topology.kind === 'quorum' ? topology.nodes : 1;
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
-    const prober = { isVirtual: false, probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts) };
+    const prober = { isVirtual: false, keptText, probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts) };
     const isProgram = this.setup.strategy.file!.startsWith('exec:');
     const protocol = this.usedServers?.length === 0 ? this.others[0]?.protocol : this.setup.strategy.backend;
     const learned = await learn(prober, {

@@ -70,6 +70,9 @@ function falseExtension(history: History, jobs: readonly Job[], isMeant: (ms: nu
     const extension = job.extensions.findLast(({ returnedMs }) => isMeant(returnedMs));
     if (extension === undefined) continue;
     const request = requestsOf(history, job.call.process, extension.calledMs, extension.returnedMs).at(-1);
+    const state = history.keys.find((one) => one.request === request && one.takenBy?.owner !== job.call.process);
+    const victim = jobs.find((one) => one.call.process === state?.takenBy?.owner);
+    if (victim !== undefined) return { ...changeOf(history, victim, state!), name: 'false-extension' };
     return { name: 'false-extension', cause: { kind: 'not-extended', job }, request };
   }
   return null;
@@ -77,12 +80,15 @@ function falseExtension(history: History, jobs: readonly Job[], isMeant: (ms: nu
 
 function causeInKeys(history: History, leases: Leases, first: Job, second: Job, atMs: number): Explained | null {
   const takesOf = (job: Job): readonly KeyState[] => leases.get(job)!.takes.filter((take) => take !== null);
-  // Two clients of one process can claim the same write, but only one of them has made it.
+  // Two clients of one process can claim the same key, but only one of them has taken it.
   const shared = takesOf(second).find(
-    (take) => takesOf(first).includes(take.takenBy ?? take) || takesOf(first).includes(take),
+    (take) => takesOf(first).includes(take) || (take.change === 'extended' && takesOf(first).includes(take.takenBy!)),
   );
   if (shared !== undefined) {
-    const isOfSecond = shared.request!.sender.client === second.call.client && takesOf(first).includes(shared);
+    const isOwnWrite = !takesOf(first).includes(shared);
+    if (isOwnWrite && shared.tokens.some((token) => !shared.takenBy!.tokens.includes(token)))
+      return changeOf(history, first, { ...shared, change: 'overwritten' });
+    const isOfSecond = !isOwnWrite && shared.request!.sender.client === second.call.client;
     return isOfSecond ? notTaken(history, first, takesOf(second), 0) : notTaken(history, second, takesOf(first), 0);
   }
   const [lost] = [second, first]
@@ -198,6 +204,7 @@ function causeInRequests(history: History, first: Job, second: Job): Explained |
     const isRefused = history.isVirtual ? request?.fate === 'refuse' : request?.fate != null && hasFailed(request);
     if (isRefused && isSingle) return notTaken(history, job, [], 0);
   }
+  let isShared = false;
   for (const job of history.isVirtual && isSingle ? [first, second] : []) {
     const writes = history.writes.filter((one) => one.lock === job.call.lock && one.atMs <= atMs);
     const take = writes.findLastIndex(
@@ -210,7 +217,10 @@ function causeInRequests(history: History, first: Job, second: Job): Explained |
     const lost = writes
       .slice(take + 1)
       .find(({ change, request }) => request !== null && /deleted|overwritten/.test(change));
-    if (take >= 0 && lost !== undefined) return changeOf(history, job, lost);
+    if (take < 0 || lost === undefined) continue;
+    // In a key that several clients share, such as a list, a write of another client proves nothing.
+    if (lost.change === 'deleted' || lost.takenBy !== null) return changeOf(history, job, lost);
+    isShared = true;
   }
   const keptMs = first.call.returnedMs - first.enteredMs;
   if (first.call.returnedMs < first.leftMs && first.call.returnedMs < atMs + 5 * atOnceMs)
@@ -227,7 +237,7 @@ function causeInRequests(history: History, first: Job, second: Job): Explained |
   );
   const isLate =
     history.requests.length === 0 && history.jobs.some((job) => isThird(job) && job.leftMs > first.enteredMs);
-  return request !== undefined || isLate
-    ? { name: 'late-release', request, cause: { kind: 'released-beside', job: first } }
-    : null;
+  const name = isShared ? 'overwrites-lock' : 'late-release';
+  if (request !== undefined || isLate) return { name, request, cause: { kind: 'released-beside', job: first } };
+  return isShared ? { name } : null;
 }

@@ -3,7 +3,6 @@
  * timing of all later test scenarios is based on these facts.
  */
 import { LockbenchError, type LockFinding, type LockTest } from '../../contract/index.js';
-import { keptText } from '../findings/describe.js';
 import { longMs } from './faults.js';
 import {
   latest,
@@ -33,6 +32,8 @@ export interface Probe {
 export interface Prober {
   readonly isVirtual: boolean;
   probe(story: StoryPlan, facts: LockFacts): Promise<Probe>;
+  /** Describes a lock that stays for `ms` after its job. */
+  keptText(history: History, job: Job, ms: number): string;
 }
 
 export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingSuffixes' | 'handOverMs'>> {
@@ -128,7 +129,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   });
   let facts = factsFor(lease);
   const noteKept = (name: LockFinding['name'], history: History, ms: number): void => {
-    const text = keptText({ ...history, facts }, history.jobs[0]!, ms);
+    const text = prober.keptText({ ...history, facts }, history.jobs[0]!, ms);
     notes.push({ name, isMistake: false, rule: 'kept-after-job', ms: Math.round(ms), text });
   };
   if (facts.keptMs > 0 && facts.keptMs < Infinity) {

@@ -50,7 +50,7 @@ export function needsLongWait({ rule }: { readonly rule?: LockRule }): boolean {
 export function suspectOf(history: History, { rule, name, cause, request }: Violation): Suspect {
   const kindOf = (): string => {
     if (cause?.kind === 'changed') return `${cause.state.change} ${roleOf(history, request!)}`;
-    return cause?.kind === 'not-taken' ? name : (cause?.kind ?? rule);
+    return cause?.kind === 'not-taken' ? `${cause.kind} ${name}` : (cause?.kind ?? rule);
   };
   return { rule, name, kind: kindOf(), signature: request?.signature ?? '' };
 }

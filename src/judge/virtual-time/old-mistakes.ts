@@ -68,3 +68,10 @@ async function breaksAtAnyStep(runner: VirtualRunner, story: StoryPlan, kind: st
   }
   return outcomes.some(breaks);
 }
+
+/** Leaves out the findings that a search without `isCompared` would have told as one with an earlier finding. */
+export function withoutVariants(mistakes: readonly LockFinding[]): readonly LockFinding[] {
+  const groupOf = ({ kind = '', rule, place, cure }: LockFinding): string =>
+    `${rule} ${cure !== undefined || /^(deleted|overwritten|extended|shortened) /.test(kind) ? place : kind.split(' ')[0]}`;
+  return mistakes.filter((one) => one === mistakes.find((other) => groupOf(other) === groupOf(one)));
+}

@@ -6,6 +6,7 @@ import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import { seededRandom } from '../../base/random.js';
 import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../../contract/index.js';
 import { changeOf, type CurePlan } from '../findings/cure.js';
+import { keptText } from '../findings/describe.js';
 import type { PlayOptions as Asked, TellOptions } from '../findings/findings.js';
 import { tellingOf, type Telling } from '../findings/telling.js';
 import { Director } from '../stories/director.js';
@@ -143,7 +144,7 @@ export class StoryRunner {
     const database = this.options.servers[0]!.database;
     for (const link of this.options.servers) link.watchedDatabase = database;
     const learned = await learn(
-      { isVirtual: true, probe: (story, facts) => this.#probe(story, facts) },
+      { isVirtual: true, keptText, probe: (story, facts) => this.#probe(story, facts) },
       {
         servers: topology.nodes,
         mayBeDown: isQuorum ? claims.toleratesDown : 0,

@@ -18,8 +18,8 @@ import {
 } from '../../contract/index.js';
 import { faultKinds } from '../stories/faults.js';
 import type { StrictRules } from '../stories/judge.js';
-import { lockTestOf } from '../stories/lock-test.js';
-import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../stories/search.js';
+import { lockTestOf } from '../findings/lock-test.js';
+import { nothingPlayed, Search, type SearchOptions, type SearchResult } from '../findings/search.js';
 import type { StoryPlan } from '../stories/story.js';
 import { lockWords, realTimeHint, withWayOut } from './refusal.js';
 import { wantsPreloadedClock } from './server-time/server-time.js';
@@ -27,7 +27,7 @@ import { VirtualRunner, type VirtualSetup } from './virtual-runner.js';
 
 export interface SimulationRequest extends Pick<
   SearchOptions,
-  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread' | 'onMistake'
+  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread' | 'isCompared' | 'onMistake'
 > {
   readonly strategy: StrategyPlan;
   /** The fault categories from `--fault`. If set, failures with other causes are not reported. Default: null */
@@ -98,7 +98,7 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
   const { strategy, signal, forMs, pairs } = request;
   const strict = strictRulesOf(request);
   // A short search does not pay for a second process. In a comparison, the other version has the second core.
-  const isShort = request.story !== undefined || (request.stories ?? Infinity) < 100 || request.hasCosts === true;
+  const isShort = request.story !== undefined || (request.stories ?? Infinity) < 100 || request.isCompared === true;
   const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : isShort ? 1 : usualCores;
   let runner: VirtualRunner | null = null;
   let search: Search | null = null;
@@ -132,7 +132,7 @@ function optionsOf(request: SimulationRequest): SearchOptions {
     accepted: request.strategy.accepted ?? [],
     ...(forMs === undefined ? {} : { stories: Infinity }),
     ...((forMs ?? stories ?? pairs) === undefined
-      ? { work: usualWork, isBriefAfterMistake: request.hasCosts !== true }
+      ? { work: usualWork, isBriefAfterMistake: request.isCompared !== true }
       : {}),
     isOver: () => nowMs() > untilMs,
     onProgress: (played) => request.onProgress?.(played, untilMs - nowMs()),

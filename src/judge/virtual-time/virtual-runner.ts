@@ -16,7 +16,7 @@ import type { Telling } from '../findings/telling.js';
 import type { LockFacts } from '../stories/history.js';
 import type { StrictRules } from '../stories/judge.js';
 import type { Outcome } from '../stories/outcome.js';
-import type { Runner } from '../stories/search.js';
+import type { Runner } from '../findings/search.js';
 import type { StoryPlan } from '../stories/story.js';
 import type { Knowledge } from './runner.js';
 import type { RunnerAnswer, RunnerRequest } from './runner-main.js';

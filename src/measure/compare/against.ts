@@ -18,7 +18,7 @@ import {
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../judge/own-lock/lock-test.js';
 import { RunStore } from '../record/run-folder.js';
-import { oldMistakesOf } from '../../judge/virtual-time/old-mistakes.js';
+import { oldMistakesOf, withoutVariants } from '../../judge/virtual-time/old-mistakes.js';
 import {
   againstFile,
   exitCodeAgainst,
@@ -123,8 +123,8 @@ async function exactPart(
       ...(failure && { baselineFailure: { hint: failure.hint } }),
       candidate: versionOf(now, []),
       costs: now.costs === undefined ? [] : costChanges(before?.costs ?? null, now.costs, accepted),
-      newMistakes: mistakes.filter((one) => !oldMistakes.includes(one)),
-      oldMistakes,
+      newMistakes: withoutVariants(mistakes.filter((one) => !oldMistakes.includes(one))),
+      oldMistakes: withoutVariants(oldMistakes),
       newNotes: now.findings.filter(
         (one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories'),
       ),
@@ -150,7 +150,9 @@ function test(
   const onPhase = (text: string): void => {
     if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
   };
-  return withOwnServers(strategy, servers, (setup) => testLock({ ...setup, signal, hasCosts: true, onPhase }));
+  return withOwnServers(strategy, servers, (setup) =>
+    testLock({ ...setup, signal, hasCosts: true, isCompared: true, onPhase }),
+  );
 }
 
 async function realTimePart({ keys, plan, ...rest }: RealTimePlan, options: AgainstOptions): Promise<RealTimePart> {

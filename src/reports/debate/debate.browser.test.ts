@@ -9,7 +9,7 @@ import { billDollars, exitCodes, type DebateStories, type Simulation } from '../
 import html from '../html.js';
 import { findChromium, openBrowser } from '../html/browser.testing.js';
 import { printed } from '../shared/testing.js';
-import { nothingPlayed } from '../../judge/stories/search.js';
+import { nothingPlayed } from '../../judge/findings/search.js';
 import { simulationPage } from '../simulation/page.js';
 import { benchUntilHit } from '../../faults/missed.testing.js';
 

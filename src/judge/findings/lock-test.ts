@@ -7,7 +7,7 @@ import {
   type StrategyPlan,
   type Trouble,
 } from '../../contract/index.js';
-import type { Learned } from './facts.js';
+import type { Learned } from '../stories/facts.js';
 import type { SearchResult } from './search.js';
 
 export interface Searched {

@@ -5,11 +5,11 @@
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import { LockbenchError, type Coverage, type LockFinding, type Story, type Trouble } from '../../contract/index.js';
-import { Findings, type FindingsOptions, type Suspicion, type Teller } from '../findings/findings.js';
-import { faultsAt, faultsFor, singlesOf, withFault, type Candidate, type PlayedPlot } from './enumerate.js';
-import { hasMistake, type Outcome } from './outcome.js';
-import { plotsFor, randomStory, type Plot } from './plots.js';
-import type { FaultPlan, StoryPlan } from './story.js';
+import { Findings, type FindingsOptions, type Suspicion, type Teller } from './findings.js';
+import { faultsAt, faultsFor, singlesOf, withFault, type Candidate, type PlayedPlot } from '../stories/enumerate.js';
+import { hasMistake, type Outcome } from '../stories/outcome.js';
+import { plotsFor, randomStory, type Plot } from '../stories/plots.js';
+import type { FaultPlan, StoryPlan } from '../stories/story.js';
 
 /** Runs test scenarios against a lock, in simulated or in real time. */
 export interface Runner extends Teller {
