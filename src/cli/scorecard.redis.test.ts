@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
 import { eachCase } from '../base/slow.testing.js';
-import type { Scorecard } from '../judge/scorecard/scorecard.js';
+import type { Scorecard } from '../scorecard/scorecard.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
 

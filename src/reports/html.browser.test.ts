@@ -17,7 +17,7 @@ import { findChromium, openBrowser } from './html/browser.testing.js';
 import { scorecardPage } from './scorecard/page.js';
 import type { Page } from './shared/page.js';
 import { printed } from './shared/testing.js';
-import { situations } from '../judge/scorecard/tests.js';
+import { situations } from '../scorecard/tests.js';
 import type { Study } from '../measure/studies/study.js';
 import { studyPage } from './study/page.js';
 import { studyOf } from './study/testing.js';

@@ -11,7 +11,7 @@ import { startServer, type TestServer } from '../../backends/redis/client/testin
 import { eachCase } from '../../base/slow.testing.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from '../../cli/testing.js';
 import type { Result } from '../../contract/index.js';
-import type { Scorecard } from '../../judge/scorecard/scorecard.js';
+import type { Scorecard } from '../../scorecard/scorecard.js';
 import { lostFields, releasedDocument } from './fields.testing.js';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));

@@ -1,8 +1,8 @@
 /** Recommends a solution for each of three needs: avoiding duplicate work, protecting shared data, and payments. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../judge/scorecard/choice.js';
-import { mistakesOf, type ScorecardRow } from '../../judge/scorecard/row.js';
-import { situations } from '../../judge/scorecard/tests.js';
+import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../scorecard/choice.js';
+import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
+import { situations } from '../../scorecard/tests.js';
 import { codeHint, lockNotes, mistakeText } from '../shared/lock-findings.js';
 import type { Question } from '../shared/page.js';
 import { inWords } from '../shared/text.js';

@@ -1,10 +1,10 @@
 /** Builds the cells of the scorecard, a table of locks and faults. A click on a cell shows its explanation. */
 import { formatCount, noFigure } from '../../base/units.js';
 import type { FaultOutcome } from '../../contract/index.js';
-import type { ScorecardCell } from '../../judge/scorecard/cell.js';
-import { cellOf, isOpen, isOutOfReach } from '../../judge/scorecard/choice.js';
-import type { ScorecardRow } from '../../judge/scorecard/row.js';
-import type { Situation } from '../../judge/scorecard/tests.js';
+import type { ScorecardCell } from '../../scorecard/cell.js';
+import { cellOf, isOpen, isOutOfReach } from '../../scorecard/choice.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
+import type { Situation } from '../../scorecard/tests.js';
 import type { Cell } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 

@@ -1,9 +1,9 @@
 /** Builds the part of the scorecard that says whether each lock can handle the user's load (`--rate`, `--hold`). */
 import { formatCount, formatNumber, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import type { Load } from '../../contract/index.js';
-import { assumedPauseMs, shortagesOf } from '../../judge/scorecard/load-limits.js';
-import { usualSettings, type LoadResult, type Tuning } from '../../judge/scorecard/load.js';
-import type { ScorecardRow } from '../../judge/scorecard/row.js';
+import { assumedPauseMs, shortagesOf } from '../../scorecard/load-limits.js';
+import { usualSettings, type LoadResult, type Tuning } from '../../scorecard/load.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
 import { numberCell, type Block, type Cell } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 

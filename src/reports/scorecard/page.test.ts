@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { LockFinding, LockTest } from '../../contract/index.js';
-import type { ScorecardRow } from '../../judge/scorecard/row.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
 import { libraries } from './libraries.js';
 import { scorecardPage } from './page.js';
 

@@ -1,18 +1,18 @@
 /** Tests one lock with one fault, and classifies the result. This produces one cell of the scorecard table. */
-import { shellQuoted } from '../../base/shell-text.js';
-import { commandLine } from '../../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
+import { commandLine } from '../base/command-line.js';
 import {
   LockbenchError,
   type FaultOutcome,
   type FaultRecord,
   type Prediction,
   type RunResult,
-} from '../../contract/index.js';
-import { median } from '../../base/statistics.js';
-import { explainSystemError } from '../../base/system-errors.js';
-import { heldTwice } from '../checks/shared/run-checks.js';
-import { runBenchmark } from '../../measure/run/benchmark.js';
-import type { LockTests } from '../../measure/run/own-locks.js';
+} from '../contract/index.js';
+import { median } from '../base/statistics.js';
+import { explainSystemError } from '../base/system-errors.js';
+import { heldTwice } from '../judge/checks/shared/run-checks.js';
+import { runBenchmark } from '../measure/run/benchmark.js';
+import type { LockTests } from '../measure/run/own-locks.js';
 import type { Test } from './tests.js';
 import { simulateCell } from './simulated-cell.js';
 

@@ -1,21 +1,21 @@
 /** Tests locks with faults, one lock and one fault at a time, and compares the results with the predictions. */
-import { commandLine } from '../../base/command-line.js';
+import { commandLine } from '../base/command-line.js';
 import { existsSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { LockbenchError, type Fault, type Load, type LockTest } from '../../contract/index.js';
-import { silent, type Observer } from '../../base/observer.js';
-import { readTextFile } from '../../base/small-file.js';
-import { writeWholeFile } from '../../base/whole-file.js';
-import { makeFolder } from '../../measure/record/run-folder.js';
-import { runBenchmark } from '../../measure/run/benchmark.js';
-import { claimsOf, lockTestsOf } from '../../measure/run/own-locks.js';
+import { LockbenchError, type Fault, type Load, type LockTest } from '../contract/index.js';
+import { silent, type Observer } from '../base/observer.js';
+import { readTextFile } from '../base/small-file.js';
+import { writeWholeFile } from '../base/whole-file.js';
+import { makeFolder } from '../measure/record/run-folder.js';
+import { runBenchmark } from '../measure/run/benchmark.js';
+import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './cell.js';
 import { choose } from './choice.js';
 import { tryLoad, tune, type LoadResult, type Tuning } from './load.js';
 import { mistakesOf, type ScorecardRow } from './row.js';
 import { situations, testsOf, type Resolve, type Test } from './tests.js';
 import { isSimulated } from './simulated-cell.js';
-import { runSteps, type Step } from '../../measure/studies/steps.js';
+import { runSteps, type Step } from '../measure/studies/steps.js';
 
 export interface Scorecard {
   readonly schemaVersion: 1;

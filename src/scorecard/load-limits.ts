@@ -1,5 +1,5 @@
 /** Calculates whether a workload is feasible, and which TTL and retry delays suit it, without running a lock. */
-import type { Load } from '../../contract/index.js';
+import type { Load } from '../contract/index.js';
 
 export interface Shortage {
   readonly of: 'keys' | 'clients';

@@ -1,6 +1,6 @@
 /** Plans the tests of the scorecard: the faults for each lock, the benchmark options, and the predicted results. */
-import { shellQuoted } from '../../base/shell-text.js';
-import { commandLine } from '../../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
+import { commandLine } from '../base/command-line.js';
 import {
   LockbenchError,
   type BackendName,
@@ -9,8 +9,8 @@ import {
   type Plan,
   type Prediction,
   type StrategyPlan,
-} from '../../contract/index.js';
-import { setupWords } from '../virtual-time/refusal.js';
+} from '../contract/index.js';
+import { setupWords } from '../judge/virtual-time/refusal.js';
 
 /** A kind of failure, such as "server dies". Each is one column of the scorecard table. */
 export interface Situation {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { standstillEvidence } from '../checks/assumptions.js';
-import { judged } from '../checks/shared/verdict.js';
-import { run } from '../../reports/benchmark/testing.js';
+import { standstillEvidence } from '../judge/checks/assumptions.js';
+import { judged } from '../judge/checks/shared/verdict.js';
+import { run } from '../reports/benchmark/testing.js';
 import { outcomeOf } from './cell.js';
-import { planOf } from '../../measure/run/testing.js';
+import { planOf } from '../measure/run/testing.js';
 
 it('calls harm a late write only if the run could have shown two holders', async () => {
   const test = { isInstant: false, plan: await planOf({ strategy: 'postgres' }) };

@@ -2,15 +2,9 @@
  * Tests one lock with one fault in simulated time. The result is the same on every machine, because the timing of each
  * fault is exact.
  */
-import {
-  isBreak,
-  LockbenchError,
-  type FaultOutcome,
-  type StoryMistake,
-  type StrategyPlan,
-} from '../../contract/index.js';
-import { decidesSafety, kindsOf, troublesOf } from '../virtual-time/faults.js';
-import { checkSimulation, simulate } from '../virtual-time/simulate.js';
+import { isBreak, LockbenchError, type FaultOutcome, type StoryMistake, type StrategyPlan } from '../contract/index.js';
+import { decidesSafety, kindsOf, troublesOf } from '../judge/virtual-time/faults.js';
+import { checkSimulation, simulate } from '../judge/virtual-time/simulate.js';
 
 const stories = 110;
 

@@ -1,4 +1,4 @@
-import type { BackendName, LockTest, TopologyKind } from '../../contract/index.js';
+import type { BackendName, LockTest, TopologyKind } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { LoadResult } from './load.js';
 

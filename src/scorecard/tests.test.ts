@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { missingLibrary } from '../../base/packages.js';
-import { openCatalogue } from '../../plan/catalogue.js';
-import { resolvePlan } from '../../plan/resolve.js';
+import { missingLibrary } from '../base/packages.js';
+import { openCatalogue } from '../plan/catalogue.js';
+import { resolvePlan } from '../plan/resolve.js';
 import { situations, testsOf } from './tests.js';
 
 const catalogue = await openCatalogue();

@@ -1,5 +1,5 @@
 /** Chooses the locks that a scorecard recommends. The rules are in docs/scorecard.md. */
-import type { LockFindingName } from '../../contract/index.js';
+import type { LockFindingName } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
 import { situations, type Situation } from './tests.js';

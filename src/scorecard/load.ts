@@ -1,9 +1,9 @@
 /** Tests locks under the workload that the user describes, and chooses a TTL and a retry delay. */
 import { availableParallelism } from 'node:os';
-import { commandLine } from '../../base/command-line.js';
-import { shellQuoted } from '../../base/shell-text.js';
-import { formatSettingMs } from '../../base/units.js';
-import { rateReached } from '../../measure/metrics/run-validity.js';
+import { commandLine } from '../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
+import { formatSettingMs } from '../base/units.js';
+import { rateReached } from '../measure/metrics/run-validity.js';
 import {
   LockbenchError,
   type Load,
@@ -12,12 +12,12 @@ import {
   type LockSettings,
   type RunResult,
   type StrategyPlan,
-} from '../../contract/index.js';
-import { checkSimulation } from '../virtual-time/simulate.js';
-import { VirtualRunner } from '../virtual-time/virtual-runner.js';
-import { runBenchmark } from '../../measure/run/benchmark.js';
+} from '../contract/index.js';
+import { checkSimulation } from '../judge/virtual-time/simulate.js';
+import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
+import { runBenchmark } from '../measure/run/benchmark.js';
 import { retryDelaysFor, ttlFor } from './load-limits.js';
-import type { LockTests } from '../../measure/run/own-locks.js';
+import type { LockTests } from '../measure/run/own-locks.js';
 import { reasonOf } from './cell.js';
 import type { Resolve } from './tests.js';
 
