@@ -16,7 +16,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/servers': [],
   'src/backends': ['src/servers'],
   strategies: ['src/backends/registry.ts'],
-  'src/faults': ['src/servers', 'src/backends', 'src/judge/checks', 'src/measure/metrics', 'src/measure/worker'],
+  'src/faults': ['src/servers', 'src/backends'],
   'src/plan/revisions': [],
   'src/plan': [
     'src/backends/registry.ts',
@@ -28,7 +28,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/measure/record': [],
   'src/measure/workloads': ['src/measure/record'],
-  'src/measure/metrics': ['src/measure/record', 'src/judge/checks'],
+  'src/measure/metrics': ['src/faults/shared/completed-fault.ts', 'src/measure/record', 'src/judge/checks'],
   'src/measure/worker': [
     'src/servers',
     'src/backends',

@@ -10,7 +10,7 @@ import type {
 import { delay, backgroundDelay, nowMs, sleep } from '../../base/clock.js';
 import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
 import type { Observer } from '../../base/observer.js';
-import type { AffectedHolder, CompletedFault, FaultRecordBase } from '../../measure/metrics/recovery.js';
+import type { AffectedHolder, CompletedFault, FaultRecordBase } from './completed-fault.js';
 
 /** Maximum time that a fault waits for its trigger event, such as the next grant of a lock. */
 const patienceLimitMs = 3000;

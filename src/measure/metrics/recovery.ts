@@ -4,6 +4,7 @@
  * lock, the measurement begins after this forced wait.
  */
 import { rowFlags, type FaultRecord, type GrantRows } from '../../contract/index.js';
+import type { AffectedHolder, CompletedFault, FaultRecordBase, Flow } from '../../faults/shared/completed-fault.js';
 
 /** The throughput has recovered when it reaches this share of the throughput before the fault. */
 const recoveredShare = 0.95;
@@ -16,32 +17,6 @@ const rateMs = 500;
 const leastGrants = 20;
 /** A successful acquire in the last 100 ms of a fault shows that the lock stayed available. */
 const pauseMs = 100;
-
-type Flow = 'longestGap' | 'firstGrantMs' | 'dipped' | 'recoveredMs';
-export type FaultRecordBase = Omit<FaultRecord, Flow>;
-
-/**
- * A holder that lockbench paused, or forced to keep its lock. The times are in ms since the start of the measurement.
- */
-export interface AffectedHolder {
-  readonly key: number;
-  readonly contender: number;
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
-
-export interface CompletedFault {
-  readonly record: FaultRecordBase;
-  /**
-   * Time at which lockbench began to prepare the fault, in ms since the start of the measurement. The preparation can
-   * already reduce the throughput.
-   */
-  readonly preparationStartMs: number;
-  /** The holder that the fault paused. Missing if the fault did not pause a holder. */
-  readonly sleep?: AffectedHolder;
-  /** The holder that lockbench forced to keep its lock. Missing if there was none. */
-  readonly kept?: AffectedHolder;
-}
 
 const notMeasured: Pick<FaultRecord, Flow> = { longestGap: null, firstGrantMs: null, dipped: false, recoveredMs: null };
 

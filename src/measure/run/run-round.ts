@@ -22,7 +22,7 @@ import { WorkerPool } from '../worker/worker-pool.js';
 import { FaultSchedule } from '../../faults/shared/fault-schedule.js';
 import { measure, remarks, type MeasuredRound } from './measure.js';
 import type { RoundSpec } from './round-spec.js';
-import { contenderFaults } from '../../faults/shared/contender-faults.js';
+import { contenderFaults } from './contender-faults.js';
 import { Watcher } from './live/watcher.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 

@@ -18,7 +18,7 @@ import type { WorkerReport } from '../worker/protocol.js';
 import { WorkerPool } from '../worker/worker-pool.js';
 import { startWorkers } from '../worker/start-workers.js';
 import { noServers } from './servers-in-use.js';
-import { contenderFaults } from '../../faults/shared/contender-faults.js';
+import { contenderFaults } from './contender-faults.js';
 
 export async function planOf(raw: RawOptions): Promise<Plan> {
   const options = { warmup: '0', ...raw };

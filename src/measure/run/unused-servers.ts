@@ -1,6 +1,6 @@
 import type { LockTest, StrategyPlan } from '../../contract/index.js';
 import type { RunningServers } from '../../backends/open-servers.js';
-import type { CompletedFault } from '../metrics/recovery.js';
+import type { CompletedFault } from '../../faults/shared/completed-fault.js';
 
 /** Marks an injected fault as ineffective if the lock uses none of the affected servers. */
 export function withoutUnusedServers(

@@ -3,9 +3,9 @@ import { rowFlags, type GrantRows, type Isolate } from '../../contract/index.js'
 import { delay, nowMs } from '../../base/clock.js';
 import accounting from '../../judge/checks/accounting.js';
 import { historyOf, verdictOf } from '../../judge/checks/testing.js';
-import { grantsInMemory } from '../../measure/record/grant-columns.js';
+import { grantsInMemory } from '../record/grant-columns.js';
 import type { RawOptions } from '../../plan/options.js';
-import { startRun, type Ended, type TestRun } from '../../measure/run/testing.js';
+import { startRun, type Ended, type TestRun } from './testing.js';
 import { eachCase } from '../../base/slow.testing.js';
 
 const eventTimeoutMs = 30_000;

@@ -4,8 +4,8 @@
  */
 import type { AffectedContender, ContenderAction, FaultContenders, FaultEvent } from '../../contract/index.js';
 import { after } from '../../base/clock.js';
-import type { FromWorker, ToWorker } from '../../measure/worker/protocol.js';
-import type { WorkerPool } from '../../measure/worker/worker-pool.js';
+import type { FromWorker, ToWorker } from '../worker/protocol.js';
+import type { WorkerPool } from '../worker/worker-pool.js';
 
 /**
  * Maps each client event to the actions that a fault may apply. A client cannot be killed at `acquire-sent`, because it

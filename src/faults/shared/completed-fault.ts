@@ -1,0 +1,29 @@
+/** The result of an injected fault, before its effect on the throughput is measured. */
+import type { FaultRecord } from '../../contract/index.js';
+
+/** The fields of a `FaultRecord` that describe the effect on the throughput. */
+export type Flow = 'longestGap' | 'firstGrantMs' | 'dipped' | 'recoveredMs';
+export type FaultRecordBase = Omit<FaultRecord, Flow>;
+
+/**
+ * A holder that lockbench paused, or forced to keep its lock. The times are in ms since the start of the measurement.
+ */
+export interface AffectedHolder {
+  readonly key: number;
+  readonly contender: number;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export interface CompletedFault {
+  readonly record: FaultRecordBase;
+  /**
+   * Time at which lockbench began to prepare the fault, in ms since the start of the measurement. The preparation can
+   * already reduce the throughput.
+   */
+  readonly preparationStartMs: number;
+  /** The holder that the fault paused. Missing if the fault did not pause a holder. */
+  readonly sleep?: AffectedHolder;
+  /** The holder that lockbench forced to keep its lock. Missing if there was none. */
+  readonly kept?: AffectedHolder;
+}
