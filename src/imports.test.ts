@@ -39,7 +39,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/measure/machines': ['src/servers', 'src/backends', 'src/measure/record', 'src/measure/worker'],
   'src/measure/run': ['src/servers', 'src/backends', 'src/faults', 'src/measure', 'src/judge'],
   'src/measure/studies': ['src/servers', 'src/measure'],
-  'src/measure/compare': ['src/servers', 'src/backends', 'src/plan/revisions', 'src/measure', 'src/judge'],
+  'src/measure/compare': ['src/servers', 'src/backends', 'src/measure', 'src/judge'],
   'src/judge/checks': [],
   'src/judge/stories': [],
   'src/judge/findings': ['src/judge/stories'],

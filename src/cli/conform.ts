@@ -13,7 +13,7 @@ import { lockFileCases, realJobs } from '../judge/conform/lock-file.js';
 import { listCases, type Contestant } from '../judge/conform/types.js';
 import type { ServerChoice } from '../judge/conform/case-servers.js';
 import type { ConformDocument } from '../judge/conform/results.js';
-import { earlierCaseNames } from '../api/earlier/case-names.js';
+import { earlierCaseNames } from '../judge/conform/earlier-case-names.js';
 import { strategyWithEarlierNames } from '../base/earlier-names.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { ownLockOptions, type RawOptions } from '../plan/options.js';

@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { listCases } from '../../judge/conform/types.js';
 import { openCatalogue, resolvePlan, type Catalogue } from '../benchmark.js';
-import { earlierCaseNames } from './case-names.js';
+import { earlierCaseNames } from '../../judge/conform/earlier-case-names.js';
 import { fromEarlierStrategy } from './strategy.js';
 import type { LockSession, LockStrategy, RedisNode } from '../../index.js';
 

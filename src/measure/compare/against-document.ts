@@ -3,7 +3,7 @@
  * schema is in results/schema/against.schema.json.
  */
 import { exitCodes, type Costs, type Coverage, type LockFinding, type ThresholdResult } from '../../contract/index.js';
-import type { PackageChange } from '../../plan/revisions/packages.js';
+import type { PackageChange } from '../../contract/package-change.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
 import type { Metric } from './judge.js';

@@ -18,17 +18,11 @@ import { currentName, revisionPrefix, treeName } from '../../base/user-code/revi
 import { newProcessFolder } from '../../base/temp-folder.js';
 import { printable } from '../../base/terminal-text.js';
 import { LockbenchError } from '../../contract/index.js';
+import type { PackageChange } from '../../contract/package-change.js';
 import { baseOf, findRevision } from './commits.js';
 import { isIgnored, repositoryOf, withoutRepository } from './git.js';
 import { isInside, placeInCopy, realPath, type Trees } from './links.js';
-import {
-  addPackages,
-  applyPatches,
-  changedPackages,
-  installationFor,
-  projectsIn,
-  type PackageChange,
-} from './packages.js';
+import { addPackages, applyPatches, changedPackages, installationFor, projectsIn } from './packages.js';
 import { TempRepository } from './temp-repository.js';
 
 export interface Checkout extends Trees {

@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
+import type { PackageChange } from '../../contract/package-change.js';
 import { git, reasonOf } from './git.js';
 import { cacheNames, copyWithoutLinksOut, isInside, upwards, type Trees } from './links.js';
 
@@ -137,13 +138,6 @@ export async function addPackages(
       mkdirSync(dirname(join(to, name)), { recursive: true });
       symlinkSync(isOwn ? join(tree, relative(root, real)) : real, join(to, name));
     }
-}
-
-export interface PackageChange {
-  readonly name: string;
-  /** The version that is installed in the copy of the git revision. Null if the package is missing there. */
-  readonly baseline: string | null;
-  readonly candidate: string | null;
 }
 
 /**
