@@ -9,6 +9,22 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 /** Every folder may import these. */
 const foundation = ['src/contract', 'src/base'];
 
+/** The folders of src/. Each one may import only folders that come after it, also if it needs only a type. */
+const order = [
+  'api',
+  'cli',
+  'reports',
+  'scorecard',
+  'plan',
+  'measure',
+  'judge',
+  'faults',
+  'backends',
+  'servers',
+  'base',
+  'contract',
+].map((name) => `src/${name}`);
+
 /** Each folder may import itself, the foundation, and the places named here. Subfolders count as their folder. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/contract': [],
@@ -165,6 +181,22 @@ describe('imports', () => {
         .filter((target) => !placesFor(folder).some((place) => isIn(target, place)))
         .map((target) => `${path} imports ${target}`);
     });
+    expect(wrong).toEqual([]);
+  });
+
+  it('have a place in the order for every folder of src/', () => {
+    const folders = readdirSync(join(root, 'src'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
+    expect(folders.map(({ name }) => `src/${name}`).sort()).toEqual([...order].sort());
+  });
+
+  it('follow the order of the folders, so that the folders form no circle', () => {
+    // A path outside these folders, such as src/index.ts or strategies/, has the rank -1.
+    const rank = (path: string): number => order.findIndex((folder) => isIn(path, folder));
+    const wrong = sources.flatMap(({ path, imports }) =>
+      imports
+        .filter((target) => isIn(target, 'src') && rank(target) < rank(path))
+        .map((target) => `${path} imports ${target}`),
+    );
     expect(wrong).toEqual([]);
   });
 
