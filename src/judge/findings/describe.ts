@@ -84,7 +84,7 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
     case 'locked-out':
       return [
         `${client} waited for ${time}`,
-        request === undefined ? 'It sent no command any more' : lockedOutBy(history, request),
+        request === undefined ? lastWords(history, client) : lockedOutBy(history, request),
         leftKeys(history),
       ];
     case 'crashes':
@@ -133,7 +133,7 @@ function causeText(history: History, cause: Cause, request: Request | undefined,
     case 'expired':
       return `The key of ${client} lived for only ${formatMs(ms)}, although the TTL is ${formatMs(ttlMs)}${from}`;
     case 'not-extended':
-      return `The function extend told ${client} that it had the lock for another TTL, but it did not${from}`;
+      return `The function extend told ${client} that it had kept the lock and had it for another TTL, which was not true${from}`;
     case 'server-lost':
       return `A server lost the lock of ${client} before its lease had ended`;
     case 'released-beside':
@@ -152,7 +152,8 @@ function changeText(
   ms: number,
 ): string {
   const { client } = job.call;
-  const verb = effects[state.change][1];
+  const verb =
+    state.change === 'extended' && state.endMs === Infinity ? 'removed the expiry of' : effects[state.change][1];
   const shortened = state.change === 'shortened' ? ` to ${formatMs(Math.max(1, ms))}` : '';
   if (senderOf(history, request) === client) {
     const when =
@@ -195,6 +196,13 @@ function lockedOutBy(history: History, request: Request): string {
     : `${sent(history, request)}, and its session kept the lock`;
 }
 
+/** Names the last command of a client that has stopped asking. */
+function lastWords(history: History, client: string): string {
+  const { process } = history.calls.find((call) => call.client === client)!;
+  const last = requestsOf(history, process, 0, Infinity).at(-1);
+  return last === undefined ? 'Its process never sent a command' : `Its process sent nothing after ${sentText(last)}`;
+}
+
 function leftKeys({ leftKeys: keys }: History): Sentence {
   const names = keys.filter(({ expiresInMs }) => expiresInMs === null).map(({ name }) => shortTokens(name));
   return names.length > 0 && `These keys were still there, without an expiry: ${names.slice(0, 3).join(', ')}`;
@@ -234,7 +242,11 @@ export function keptText(history: History, job: Job, ms: number): string {
   ]);
 }
 
-function conditionOf({ clients, rivals }: StoryPlan, history: History, { rule, atMs, cause, request }: Violation): Sentence {
+function conditionOf(
+  { clients, rivals }: StoryPlan,
+  history: History,
+  { rule, atMs, cause, request }: Violation,
+): Sentence {
   if (/^(stuck|never-reconnects|works-after-disconnect)$/.test(rule)) return false;
   const faults = history.faults.filter((fault) => fault.atMs <= atMs).map((fault) => faultText(history, fault));
   const deaths = history.deaths

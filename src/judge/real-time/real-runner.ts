@@ -89,7 +89,11 @@ export class RealRunner implements Runner {
     const { runsJobs, canExtend } = this.first;
     const servers = topology.kind === 'quorum' ? topology.nodes : 1;
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
-    const prober = { isVirtual: false, keptText, probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts) };
+    const prober = {
+      isVirtual: false,
+      keptText,
+      probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts),
+    };
     const isProgram = this.setup.strategy.file!.startsWith('exec:');
     const protocol = this.usedServers?.length === 0 ? this.others[0]?.protocol : this.setup.strategy.backend;
     const learned = await learn(prober, {

@@ -16,17 +16,21 @@ import {
   type KeyState,
   type Request,
 } from './history.js';
-import { isValidAt, overlapOf, promisedShare } from './lease.js';
+import { isValidAt, overlapOf, promisedShare, type Leases } from './lease.js';
 import { causeInSessions } from './sessions.js';
-import type { Leases, Violation } from './violation.js';
+import type { Violation } from './violation.js';
 
 type Explained = Pick<Violation, 'name' | 'cause' | 'request' | 'ms'>;
 
 export function overlaps(history: History, leases: Leases): readonly Violation[] {
   return history.jobs.flatMap((second, at) =>
     history.jobs.slice(0, at).flatMap((first) => {
-      const atMs = first.call.lock === second.call.lock ? overlapOf(leases.get(first)!, leases.get(second)!) : null;
-      return atMs === null ? [] : overlapAt(history, leases, first, second, atMs);
+      if (first.call.lock !== second.call.lock) return [];
+      // A successful `extend` promises that nobody else has had the lock in the meantime.
+      const resumed = first.extensions.find(({ calledMs }) => calledMs > second.enteredMs);
+      const resumedMs = isValidAt(leases.get(second)!, second.enteredMs) ? resumed?.returnedMs : undefined;
+      const atMs = overlapOf(leases.get(first)!, leases.get(second)!) ?? resumedMs;
+      return atMs === undefined ? [] : overlapAt(history, leases, first, second, atMs);
     }),
   );
 }

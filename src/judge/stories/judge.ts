@@ -5,10 +5,10 @@
 import type { LockFindingName, LockRule } from '../../contract/index.js';
 import { foreignWrites, overlaps } from './exclusion.js';
 import { impairmentsOf, knowsWriters, requestsOf, statesOn, type History, type Job } from './history.js';
-import { isValidAt, leaseOf } from './lease.js';
+import { isValidAt, leaseOf, type Leases } from './lease.js';
 import { blockedForEver, endlessCalls, notesOf } from './progress.js';
 import { abortedWithoutFault, lostRenewal } from './renewal.js';
-import type { Leases, Violation } from './violation.js';
+import type { Violation } from './violation.js';
 
 /** Optional checks that most or all locks fail. They run only if the user asks for them. */
 export interface StrictRules {

@@ -28,6 +28,8 @@ export interface Lease {
   readonly lasts: readonly (KeyState | null)[];
 }
 
+export type Leases = ReadonlyMap<Job, Lease>;
+
 /** Share of the TTL that a lock must guarantee. The rest allows for clock drift and network delay. */
 export const promisedShare = 0.95;
 /** Safety margin as a share of the TTL. It is subtracted when the start time of a lease must be estimated. */

@@ -86,6 +86,8 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
         [2, 3],
       ),
     ),
+    // During a pause of the holder, the other client gets the lock and releases it again.
+    ...onlyIf(canExtend, plot('short-job-in-between', [1], [long(1, 0, 0.6 * leaseMs), client(2, 100, 50)], [])),
     plot('dead-holder', [1], [client(2, 0, 50, { end: 'dies' }), waiter]),
     plot('waiter-in-one-process', [1], [client(1, 0), waiter], [2, 3]),
     ...onlyIf(facts.runsJobs, plot('failed-job', [1], [client(1, 0, jobMs, { end: 'fails' }), client(2, 100)])),

@@ -14,9 +14,9 @@ import {
   type Request,
   type Waiter,
 } from './history.js';
-import { isValidAt } from './lease.js';
+import { isValidAt, type Leases } from './lease.js';
 import { connectionEndOf, keptBySession, misplacedUnlock } from './sessions.js';
-import type { Leases, Violation } from './violation.js';
+import type { Violation } from './violation.js';
 
 /**
  * Returns the idle timeout in ms. The test ends when clients have waited this long for an unused lock. In simulated

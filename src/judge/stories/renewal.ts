@@ -10,8 +10,8 @@ import {
   type History,
   type Job,
 } from './history.js';
-import { isValidAt, type Lease } from './lease.js';
-import type { Leases, Violation } from './violation.js';
+import { isValidAt, type Lease, type Leases } from './lease.js';
+import type { Violation } from './violation.js';
 
 /** If a lock sends no renewal for this many ms, its renewal has stopped. A shorter gap may be a retry delay. */
 const stoppedMs = 15_000;

@@ -1,7 +1,6 @@
 import type { LockError } from '../../base/user-code/user-code.js';
 import type { LockFindingName, LockRule } from '../../contract/index.js';
 import type { Job, KeyState, Request } from './history.js';
-import type { Lease } from './lease.js';
 
 /**
  * The recorded fact that has cost `job` its exclusive lock.
@@ -38,5 +37,3 @@ export interface Violation {
   readonly cause?: Cause;
   readonly error?: LockError | null;
 }
-
-export type Leases = ReadonlyMap<Job, Lease>;
