@@ -52,6 +52,8 @@ export async function chooseComparison(
   const { seed, servers, image, persistence, keyPrefix, contenders, keyChoice } = first.plan;
   const { ttlMs, holdMs, thinkMs, waitMs } = first.plan;
   const keys = given['keys'] === undefined ? null : first.plan.keys;
+  // If one lock needs a process, the other one gets a process too, so that both are measured alike.
+  const isolate = first.plan.isolate === 'process' ? 'process' : second.plan.isolate;
   const ownKeys = { keys: contenders, keyChoice: 'own' } as const;
   return {
     plan: {
@@ -72,7 +74,7 @@ export async function chooseComparison(
       waitMs,
       budgetMs: Number(parsedOption(args, 'budget') ?? allOptions['budget']!.default),
     },
-    benchmark: { ...first.plan, strategies: [first.side, second.side], ...(keys === null ? ownKeys : {}) },
+    benchmark: { ...first.plan, isolate, strategies: [first.side, second.side], ...(keys === null ? ownKeys : {}) },
     external,
     warnings: [...warnings, ...missingUnits(given)],
     inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',

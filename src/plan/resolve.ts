@@ -58,7 +58,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
 
   const { load, rateHz } = resolveLoad(given, catalogue, problems);
   const workload = problems.find('--workload', options.workload, 'workload', catalogue.workloads);
-  const isolate = resolveIsolate(given, faults, problems);
+  const isolate = resolveIsolate(given, faults, catalogue, problems);
   const servers = resolveServers(given, external, problems);
   const strategies = resolveStrategies(given, catalogue, problems, external);
   if (machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
@@ -164,8 +164,9 @@ function checkMachines(
 }
 
 function resolveIsolate(
-  { isolate, machines }: GivenOptions,
+  { isolate, machines, resource }: GivenOptions,
   faults: readonly ChosenFault[],
+  { files }: Catalogue,
   problems: Problems,
 ): Isolate {
   const processFault = faults.find(({ fault }) => fault.needs.isolate === 'process');
@@ -175,7 +176,9 @@ function resolveIsolate(
       isolate,
       `${processFault.plan.name} kills a worker, which is possible only with --isolate process`,
     );
-  return isolate ?? (processFault === undefined && machines === undefined ? 'thread' : 'process');
+  // A lock from a git revision runs in the copy of that revision, and only a process has its own working directory.
+  const needsFolder = resource !== 'memory' && [...files.values()].some(({ revision }) => revision !== undefined);
+  return isolate ?? (processFault === undefined && machines === undefined && !needsFolder ? 'thread' : 'process');
 }
 
 function resolveServers({ servers, persistence }: GivenOptions, external: Addresses, problems: Problems): ServersKind {

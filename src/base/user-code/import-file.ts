@@ -5,7 +5,7 @@ import { createRequire, register } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../packages.js';
-import { tsconfigInRevision } from './revision-folder.js';
+import { enterRevision, tsconfigInRevision } from './revision-folder.js';
 import { encodingOf } from '../small-file.js';
 import { ExitCall } from './user-code.js';
 
@@ -27,12 +27,13 @@ let isHookRegistered = false;
 let hasTypeScript = false;
 
 /**
- * Imports a file.
+ * Imports a file. For a file from a git revision, also changes the working directory, so call it in a child process.
  * @param isNew If true, bypasses the module cache for the file and for the user's other modules. Their top-level code
  *   runs again, and can open new Redis connections.
  */
 export async function importFile(file: string, isNew: boolean): Promise<UserModule> {
   registerHook();
+  enterRevision(file);
   try {
     return (await import(urlOf(file, isNew))) as UserModule;
   } catch (error) {

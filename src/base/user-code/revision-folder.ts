@@ -4,6 +4,7 @@
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isMainThread } from 'node:worker_threads';
 
 export const revisionPrefix = 'lockbench-revision-';
 /** Name of the subfolder that contains the files of the git revision. */
@@ -15,6 +16,15 @@ export const currentName = 'current';
 export function folderInRevision(file: string): string | null {
   const [, top] = new RegExp(`^(.*/${revisionPrefix}[^/]+)/${treeName}/`).exec(file) ?? [];
   return top === undefined ? null : realpathSync(join(top, currentName));
+}
+
+/**
+ * If `file` is in a copy of a git revision, changes the working directory to that copy. The user's code may read files,
+ * such as Lua scripts, by relative paths. Does nothing in a worker thread, which has no working directory of its own.
+ */
+export function enterRevision(file: string): void {
+  const folder = isMainThread ? folderInRevision(file) : null;
+  if (folder !== null) process.chdir(folder);
 }
 
 /** Returns the tsconfig.json that tsx should use for a file from a copy of a git revision. Null if there is none. */

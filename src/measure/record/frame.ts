@@ -26,6 +26,8 @@ export interface Frame {
   readonly overstays: number;
   readonly added: SparseCounts | null;
   readonly whole: Readonly<Record<LatencyName, SparseCounts>> | null;
+  /** Histogram of acquire time plus release time. Only the last frame has it. */
+  readonly cycles?: SparseCounts;
 }
 
 export class FrameSource {
@@ -49,7 +51,7 @@ export class FrameSource {
       LatencyName,
       SparseCounts
     >;
-    return { ...this.#counters(atNs), added: null, whole };
+    return { ...this.#counters(atNs), added: null, whole, cycles: sparse(this.columns.cycles, null) };
   }
 
   #counters(atNs: number): Omit<Frame, 'added' | 'whole'> {
@@ -99,6 +101,7 @@ export class FrameSink {
     this.#doubleGrants = frame.doubleGrants;
     this.#overstays = frame.overstays;
     if (frame.added !== null) add(histograms.response, frame.added);
+    if (frame.cycles !== undefined) add(this.columns.cycles.fill(0), frame.cycles);
     if (frame.whole === null) return;
     for (const name of latencyNames) {
       histograms[name].fill(0);

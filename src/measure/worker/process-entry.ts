@@ -2,6 +2,7 @@
  * Runs a worker in its own process. Processes share no memory, so the worker sends its counters to the main process
  * regularly.
  */
+import { resolve } from 'node:path';
 import type { Plan } from '../../contract/index.js';
 import { exitWithParent, sendToParent, sendToParentNow } from '../../base/child-process.js';
 import { after, nowNs } from '../../base/clock.js';
@@ -33,6 +34,14 @@ const drainFrameMs = 10;
 /** Workers on other machines send their counters less often, because there can be hundreds of such workers. */
 const remote = { frameMs: 1000, countingFrameMs: 100, drainFrameMs: 50 } as const;
 const local = { frameMs, countingFrameMs, drainFrameMs } as const;
+
+/** Paths of result files are relative to this folder. Loading a lock from a git revision leaves it. */
+const startFolder = process.cwd();
+
+function withFullPaths(task: ProcessTask): ProcessTask {
+  const full = (path: string | null): string | null => path && resolve(startFolder, path);
+  return { ...task, historyFile: full(task.historyFile), traceFile: full(task.traceFile), logFile: full(task.logFile) };
+}
 
 function killProcess(): never {
   process.kill(process.pid, 'SIGKILL');
@@ -96,7 +105,7 @@ exitWithParent(undefined, (error) => rounds.survives(error));
 let onWindowMessage: ReturnType<typeof startRound> = () => {};
 process.once('message', (plugins: WorkerPlugins) => {
   process.on('message', (message: ToWorker<ProcessTask>) => {
-    if (message.kind === 'task') onWindowMessage = startRound(message.task);
+    if (message.kind === 'task') onWindowMessage = startRound(withFullPaths(message.task));
     else {
       onWindowMessage(message);
       rounds.tell(message);
