@@ -57,10 +57,36 @@ const zOfMean = 2.2414;
 export function meanInterval(values: readonly number[]): Interval | null {
   const count = values.length;
   if (count < minClusters) return null;
-  const mean = values.reduce((sum, value) => sum + value, 0) / count;
-  const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1);
-  const margin = studentT(zOfMean, count - 1) * Math.sqrt(variance / count);
+  const mean = meanOf(values);
+  const margin = studentT(zOfMean, count - 1) * Math.sqrt(varianceOfMean(values));
   return { estimate: mean, low: mean - margin, high: mean + margin };
+}
+
+/** `studentT` is not exact enough for fewer values. */
+const leastPooledValues = 4;
+
+/**
+ * Returns the mean of all values and its 95 % confidence interval, for too few clusters for `clusteredBootstrap`. So
+ * few clusters cannot show how much clusters differ, so the caller must assume it. Null for fewer than four values.
+ * @param leastDeviation Standard deviation between clusters. It is replaced if the clusters show a larger one.
+ */
+export function pooledInterval(clusters: readonly (readonly number[])[], leastDeviation: number): Interval | null {
+  const values = clusters.flat();
+  if (values.length < leastPooledValues) return null;
+  const means = clusters.filter((one) => one.length > 0).map(meanOf);
+  const variance = Math.max(varianceOfMean(values) + leastDeviation ** 2 / means.length, varianceOfMean(means));
+  const [mean, margin] = [meanOf(values), studentT(z, values.length - 1) * Math.sqrt(variance)];
+  return { estimate: mean, low: mean - margin, high: mean + margin };
+}
+
+function meanOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+/** Returns the square of the standard error of the mean. Zero for a single value. */
+export function varianceOfMean(values: readonly number[]): number {
+  const mean = meanOf(values);
+  return values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / Math.max(1, values.length - 1) / values.length;
 }
 
 /**

@@ -85,6 +85,38 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(document.exact.thresholds).toMatchObject([{ observed: 1, ok: true }]);
   });
 
+  it('says at once that the versions are identical, and still judges thresholds', { tags: ['slow'] }, async () => {
+    const app = appWith();
+    const same = await compare(app, '--budget', '30s');
+    expect(same.code, same.out + same.err).toBe(0);
+    expect(firstSentence(same.out)).toBe('our-lock is the same as on main: all files and packages are identical.');
+    const { out, code } = await compare(app, '--threshold', 'cost.roundTrips<1', '--format', 'json');
+    const document = JSON.parse(out) as AgainstDocument;
+    expectSchema(document);
+    expect([code, document]).toMatchObject([
+      4,
+      { isIdentical: true, realTime: [], exact: { thresholds: [{ observed: 1, ok: false }] } },
+    ]);
+  });
+
+  it('finds more CPU time that a file with a relative path causes', { tags: ['slow'] }, async ({ skip }) => {
+    const app = appWith();
+    app.replace('{ randomUUID }', '{ pbkdf2Sync, randomUUID }');
+    app.replace('const free', "const rounds = Number((await import('node:fs')).readFileSync('rounds.txt'));\n$&");
+    // Only the benchmark uses a TTL of 7 s. Virtual time would not see the work, but would have to wait for it.
+    app.replace('const token', "if (ttlMs === 7000) pbkdf2Sync(key, '', rounds, 16, 'sha256');\n  $&");
+    app.write({ 'rounds.txt': '1' });
+    app.commit('A hash');
+    app.write({ 'rounds.txt': '50000' });
+    const { code, out, err } = await compare(app, '--ttl', '7s', '--budget', '20s', '--format', 'json');
+    const document = JSON.parse(out) as AgainstDocument;
+    expectSchema(document);
+    const { verdict, why, metrics } = document.realTime[0]!;
+    expect(metrics[0]!.change!.estimate).toBeLessThan(-0.5);
+    skip(verdict === 'invalid' && /machine|CPU/.test(why), why);
+    expect([code, document.realTime], err).toMatchObject([4, [{ keys: 'free', verdict: 'regression' }]]);
+  });
+
   it('measures free and contended keys, and counts the same costs again', { tags: ['long'] }, async () => {
     const app = appWith('one more random number');
     const first = await compare(app, '--format', 'json', '--budget', '18s');

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { commandLine } from '../base/command-line.js';
 import { LockbenchError, costKinds, costNames, type StrategyPlan, type ThresholdPlan } from '../contract/index.js';
-import { catalogueFor } from '../plan/catalogue.js';
+import { catalogueFor, type Catalogue } from '../plan/catalogue.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
@@ -13,6 +13,7 @@ import { againstPage } from '../reports/comparison/against-page.js';
 import { checkOut, commandIn, errorInCopy, fileIn, type Checkout } from '../plan/revisions/checkout.js';
 import { isIgnored, workTreeOf } from '../plan/revisions/git.js';
 import { isInside } from '../plan/revisions/links.js';
+import { firstDifference } from '../plan/revisions/same-files.js';
 import { compareAgainst, type AgainstPlan, type RealTimePlan } from '../measure/compare/against.js';
 import { Revisions } from '../measure/compare/revision.js';
 import { parsedOption, textOption, type Args } from './args.js';
@@ -30,7 +31,8 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   const reports = await chooseReports(args, false);
   const { threshold, ...given } = givenOptions(args);
   const raw = { ...given, strategy: strategyText(lock) };
-  const plan = resolvePlan(raw, await catalogueFor(raw), 0);
+  const catalogue = await catalogueFor(raw);
+  const plan = resolvePlan(raw, catalogue, 0);
   const candidate = plan.strategies[0]!;
   const thresholds = thresholdsOf(threshold, candidate);
   const command = isCommand(lock.name) ? lock.name.slice('exec:'.length) : null;
@@ -41,16 +43,25 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   const files = command === null ? [lock.name] : await filesOf(command, checkout);
   const found = await Promise.all(files.map((file) => fileIn(checkout, resolve(file))));
   const exists = files.length === 0 || found.some((file) => file !== null);
+  const out = textOption(args, 'out');
+  const difference = firstDifference(checkout, resolve(out));
+  const isIdentical = exists && difference === null;
+  const workTree = await workTreeOf(checkout.root);
+  if (difference !== null && workTree.commit === commit && !workTree.hasChanges)
+    onPhase(`git shows no change since ${name}, but ${difference} differs, and the lock may read it`);
   const old =
     command === null
       ? strategyText({ ...lock, settings: [['git', commit], ...lock.settings] })
       : `exec:${commandIn(checkout, command)}`;
   const oldRaw = { ...given, strategy: old };
-  const baseline = exists ? resolvePlan(oldRaw, await catalogueFor(oldRaw), 0).strategies[0]! : null;
+  const oldFiles = exists ? (await catalogueFor(oldRaw)).files : [];
+  const both = { ...catalogue, files: new Map([...catalogue.files, ...oldFiles]) };
+  const baseline = exists ? resolvePlan(oldRaw, both, 0).strategies[0]! : null;
   const against: AgainstPlan = {
     strategy: candidate.label,
     revision: { name, commit, ...(tip === commit ? {} : { tip }) },
-    workTree: await workTreeOf(checkout.root),
+    workTree,
+    isIdentical,
     whyNoBaseline: exists ? null : `${name} does not have ${files[0]} yet`,
     packages: checkout.packages,
     accepted: candidate.accepted ?? [],
@@ -60,16 +71,17 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
     servers: { servers: plan.servers, image: plan.image },
     thresholds,
     realTime: exists
-      ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, name)
+      ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, name, both)
       : [],
   };
+  const ofThresholds = thresholds.length === 0 ? [] : [candidate];
   return {
     plan: { ...against, realTime: against.realTime.map((one) => one.plan) },
-    locks: [candidate, ...(against.baseline === null ? [] : [against.baseline])],
+    locks: isIdentical ? ofThresholds : [candidate, ...(against.baseline === null ? [] : [against.baseline])],
     dispose() {},
     async run(progress, interruption) {
       const document = await compareAgainst(against, {
-        out: textOption(args, 'out'),
+        out,
         observer: progress,
         signal: interruption.signal,
         interruptedExitCode: () => interruption.exitCode(),
@@ -127,17 +139,23 @@ function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonl
 }
 
 /**
- * Returns the settings for two speed comparisons: one without contention and one with contention. Each gets half of the
- * time in `--budget`. `--keys` selects a single comparison, and `--budget 0` skips both.
+ * Returns the settings for two speed comparisons: one without contention and one with contention. Each gets at most
+ * half of `--budget`. `--keys` selects a single comparison, and `--budget 0` skips both.
  */
-async function realTimePlans(args: Args, revision: string): Promise<readonly RealTimePlan[]> {
+async function realTimePlans(args: Args, revision: string, catalogue: Catalogue): Promise<readonly RealTimePlan[]> {
   const budgetMs = Number(parsedOption(args, 'budget') ?? usualBudgetMs);
   const contended = { keys: 1, contenders: 4, retry: 'full-jitter:1ms-5ms' };
   const loads = args['keys'] === undefined ? [{}, contended] : [contended];
   const plans: RealTimePlan[] = [];
   for (const load of budgetMs === 0 ? [] : loads) {
     const options = { ...load, ...args, budget: budgetMs / loads.length };
-    const { plan, benchmark, external } = await chooseComparison('compare', options, new Revisions(), () => {});
+    const { plan, benchmark, external } = await chooseComparison(
+      'compare',
+      options,
+      new Revisions(),
+      () => {},
+      catalogue,
+    );
     const baseline = { ...plan.baseline, label: `${plan.candidate.name}@git=${revision}` };
     const keys = load === contended ? 'contended' : 'free';
     plans.push({

@@ -4,7 +4,7 @@ import { freshSeed } from '../base/random.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
 import type { ComparePlan, SidePlan } from '../measure/compare/plan.js';
 import type { Revisions } from '../measure/compare/revision.js';
-import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
+import { catalogueFor, openCatalogue, type Catalogue } from '../plan/catalogue.js';
 import { allOptions, optionsOf } from '../plan/command-options.js';
 import type { RawOptions } from '../plan/options.js';
 import { missingUnits } from '../plan/missing-units.js';
@@ -30,17 +30,19 @@ export interface Comparison {
 const { hold, think } = optionsOf('compare');
 const defaults: RawOptions = { workers: 1, hold: hold!.default, think: think!.default };
 
+/** @param catalogue The two locks, if they are loaded already. Each loading of a user's file starts a process. */
 export async function chooseComparison(
   kind: 'compare' | 'calibrate',
   args: Args,
   revisions: Revisions,
   onPhase: (text: string) => void,
+  catalogue?: Catalogue,
 ): Promise<Comparison> {
   const given = givenOptions(args);
   const [baseline, candidate] = textsOf(kind, args, given);
   const { external, warnings } = externalServers(given);
   const { strategy: _, ...raw } = { ...defaults, ...given };
-  const resolving = { raw, revisions, external, seed: freshSeed(), onPhase, other: candidate };
+  const resolving = { raw, revisions, external, seed: freshSeed(), onPhase, catalogue, other: candidate };
   const named = kind === 'compare' ? (['--baseline', '--candidate'] as const) : (['--strategy', '--strategy'] as const);
   const first = await resolveSide(baseline, resolving).catch(renameOption(named[0]));
   const second =
@@ -115,15 +117,16 @@ interface Resolving {
   readonly seed: number;
   /** The other lock of the comparison, as the user wrote it, such as `redlock@git=main`. */
   readonly other: string;
+  readonly catalogue: Catalogue | undefined;
   onPhase(text: string): void;
 }
 
 async function resolveSide(text: string, resolving: Resolving): Promise<{ plan: Plan; side: SidePlan }> {
-  const { raw, external, seed } = resolving;
+  const { external, seed, catalogue } = resolving;
   const parsed = oneStrategy(text);
   const { resolvedText, commit } = await atRevision(text, parsed, resolving);
-  const options = { ...(await applicable(raw, resolvedText, resolving.other)), strategy: resolvedText };
-  const plan = resolvePlan(options, await openCatalogue(options), seed, external);
+  const options = { ...(await applicable(resolvedText, resolving)), strategy: resolvedText };
+  const plan = resolvePlan(options, catalogue ?? (await openCatalogue(options)), seed, external);
   const [strategy] = plan.strategies;
   return {
     plan,
@@ -166,8 +169,9 @@ async function atRevision(
  * Returns the options that apply to one of the two compared locks. For example, removes --nodes if only the other lock
  * supports it. Keeps options that neither lock supports, so that validation reports them.
  */
-async function applicable(raw: RawOptions, strategy: string, other: string): Promise<RawOptions> {
-  const [ownDesign, otherDesign] = [await designOf(strategy, raw), await designOf(other, raw)];
+async function applicable(strategy: string, resolving: Resolving): Promise<RawOptions> {
+  const { raw, other } = resolving;
+  const [ownDesign, otherDesign] = [await designOf(strategy, resolving), await designOf(other, resolving)];
   const supports: Readonly<Record<string, (design: StrategyDescription) => boolean>> = {
     nodes: ({ topology }) => topologiesByOption.nodes.includes(topology),
     replicas: ({ topology }) => topologiesByOption.replicas.includes(topology),
@@ -186,10 +190,11 @@ async function applicable(raw: RawOptions, strategy: string, other: string): Pro
   );
 }
 
-async function designOf(strategy: string, { env, backend }: RawOptions): Promise<StrategyDescription | null> {
+async function designOf(strategy: string, { raw, catalogue }: Resolving): Promise<StrategyDescription | null> {
   const [text] = parseStrategies([strategy]);
   const { name } = text;
-  const { files, strategies } = await catalogueFor({ strategy, env, backend });
+  const { files, strategies } =
+    catalogue ?? (await catalogueFor({ strategy, env: raw['env'], backend: raw['backend'] }));
   return files.get(fileKey(text))?.strategy ?? strategies.find((one) => one.name === name) ?? null;
 }
 

@@ -7,6 +7,7 @@ import type { PackageChange } from '../../contract/package-change.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
 import type { Metric } from './judge.js';
+import type { EarlyEnd } from './stopping.js';
 
 export const againstFile = 'against.json';
 /** With `--accept real-time`, a slowdown in the benchmark on real servers does not fail the comparison. */
@@ -44,6 +45,8 @@ export interface RealTimePart {
   /** The reason why the comparison is invalid. Empty for a valid comparison. */
   readonly why: string;
   readonly metrics: readonly Metric[];
+  /** The reason why the measurement did not use its whole budget. Absent if it did. */
+  readonly earlyEnd?: EarlyEnd;
   /** How often two clients held the lock at the same time. */
   readonly violations: { readonly baseline: number; readonly candidate: number };
   /** The folder with compare.json. Null if nothing was measured. */
@@ -70,6 +73,11 @@ export interface AgainstDocument {
    * The reason why the older version was not tested, such as "main does not have lock.mjs yet". Null if it was tested.
    */
   readonly whyNoBaseline: string | null;
+  /**
+   * True if all files and packages are the same in both versions. The lock is then not tested, and its costs are counted
+   * only for thresholds. Absent in results of older versions.
+   */
+  readonly isIdentical?: boolean;
   readonly packages: readonly PackageChange[];
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
@@ -78,7 +86,7 @@ export interface AgainstDocument {
   readonly realTime: readonly RealTimePart[];
 }
 
-type Judged = Pick<AgainstDocument, 'exact' | 'realTime' | 'accepted' | 'inconclusiveFails'>;
+type Judged = Pick<AgainstDocument, 'exact' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'>;
 
 export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(({ verdict, isAccepted }) => verdict === 'worse' && !isAccepted);
@@ -106,10 +114,15 @@ export function undecidedInRealTime({ realTime }: Judged): readonly RealTimePart
   return realTime.filter(({ verdict }) => verdict === 'inconclusive' || verdict === 'invalid');
 }
 
+/** Returns true if the search for mistakes was needed, but has no result. */
+export function isSearchUndecided({ exact, isIdentical }: Judged): boolean {
+  return !exact.candidate.isDecided && isIdentical !== true;
+}
+
 export function exitCodeAgainst(judged: Judged): number {
   const { exact, inconclusiveFails } = judged;
   if (exact.newMistakes.length > 0 || hasNewViolation(judged)) return exitCodes.violation;
-  if (!exact.candidate.isDecided || exact.baselineFailure !== undefined) return exitCodes.invalid;
+  if (isSearchUndecided(judged) || exact.baselineFailure !== undefined) return exitCodes.invalid;
   const isWorse = regressionsOf(exact).length + slowerInRealTime(judged).length > 0;
   if (isWorse || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
   if (lostCostsOf(exact).length > 0) return exitCodes.invalid;

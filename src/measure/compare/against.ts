@@ -22,6 +22,7 @@ import { oldMistakesOf, withoutVariants } from '../../judge/virtual-time/old-mis
 import {
   againstFile,
   exitCodeAgainst,
+  slowerInRealTime,
   type AgainstDocument,
   type ExactPart,
   type RealTimePart,
@@ -29,6 +30,7 @@ import {
 } from './against-document.js';
 import { costChanges } from './cost-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
+import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external'> {
@@ -39,6 +41,7 @@ export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'ext
 type Facts = 'strategy' | 'revision' | 'workTree' | 'whyNoBaseline' | 'packages' | 'accepted' | 'inconclusiveFails';
 
 export interface AgainstPlan extends Pick<AgainstDocument, Facts> {
+  readonly isIdentical: boolean;
   readonly baseline: StrategyPlan | null;
   readonly candidate: StrategyPlan;
   readonly servers: Pick<Plan, 'servers' | 'image'>;
@@ -60,17 +63,18 @@ const leastChange = 0.25;
 
 export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions): Promise<AgainstDocument> {
   const { observer, signal } = options;
-  const { strategy, revision, workTree, packages, accepted, inconclusiveFails } = plan;
+  const { strategy, revision, workTree, packages, accepted, inconclusiveFails, isIdentical } = plan;
   const startedAt = wallClock();
-  const { exact, whyNoBaseline } = await exactPart(plan, options);
+  const { exact, whyNoBaseline } = await (isIdentical ? identicalPart : exactPart)(plan, options);
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
-  const judged = { exact, realTime, accepted, inconclusiveFails };
+  const judged = { isIdentical, exact, realTime, accepted, inconclusiveFails };
   // Skip the benchmark if the simulation has already found a slowdown, even an accepted one. The benchmark would report
   // that slowdown again.
   const isOpen = exitCodeAgainst(judged) === exitCodes.ok && exact.costs.every(({ verdict }) => verdict !== 'worse');
-  for (const part of isOpen && exact.baseline !== null ? plan.realTime : [])
-    if (!signal.aborted) realTime.push(await realTimePart(part, { ...options, out: store.where }));
+  for (const part of isOpen && !isIdentical && exact.baseline !== null ? plan.realTime : [])
+    if (!signal.aborted && slowerInRealTime(judged).length === 0)
+      realTime.push(await realTimePart(part, inconclusiveFails, { ...options, out: store.where }));
   const document: AgainstDocument = {
     schemaVersion: 1,
     kind: 'against',
@@ -155,20 +159,33 @@ function test(
   );
 }
 
-async function realTimePart({ keys, plan, ...rest }: RealTimePlan, options: AgainstOptions): Promise<RealTimePart> {
+async function realTimePart(
+  { keys, plan, ...rest }: RealTimePlan,
+  inconclusiveFails: boolean,
+  options: AgainstOptions,
+): Promise<RealTimePart> {
   options.observer.phase(`measuring ${keys} keys in real time`);
   try {
-    const { verdict, invalid, metrics, confirmation, exact, folder } = await runExperiment(plan, {
+    const { verdict, invalid, metrics, confirmation, earlyEnd, exact, folder } = await runExperiment(plan, {
       ...options,
       ...rest,
       observer: { ...options.observer, phase() {}, note() {} },
       kind: 'compare',
       calibrations: [],
       leastChange,
-      inconclusiveFails: false,
+      inconclusiveFails,
     });
     const violations = { baseline: exact.baseline.violations, candidate: exact.candidate.violations };
-    return { keys, verdict, why: invalid.join('; '), metrics: confirmation?.metrics ?? metrics, violations, folder };
+    const why = invalid.join('; ');
+    return {
+      keys,
+      verdict,
+      why,
+      metrics: confirmation?.metrics ?? metrics,
+      ...(earlyEnd && { earlyEnd }),
+      violations,
+      folder,
+    };
   } catch (error) {
     if (!(error instanceof LockbenchError) || !(error.code === 'BAD_PLAN' || options.signal.aborted)) throw error;
     const violations = { baseline: 0, candidate: 0 };

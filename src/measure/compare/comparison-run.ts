@@ -4,6 +4,7 @@
  */
 import { LockbenchError, type LoadShape, type Plan, type Workload } from '../../contract/index.js';
 import { loadPlugin } from '../../base/plugins.js';
+import { median, minClusters } from '../../base/statistics.js';
 import { formatSettingMs } from '../../base/units.js';
 import { silent, type Observer } from '../../base/observer.js';
 import type { RunStore } from '../record/run-folder.js';
@@ -17,13 +18,16 @@ import { judge, type SmallestRelevantChanges } from './judge.js';
 import { noiseOf } from './noise.js';
 import {
   confirmingDesign,
+  cyclesInWindow,
   designFor,
+  designMs,
   longestEventMs,
   sides,
   type ComparePlan,
   type MeasurementSchedule,
   type Side,
 } from './plan.js';
+import { earlyEndOf, type EarlyEnd } from './stopping.js';
 
 /**
  * A short test before the real measurement. It detects locks that no client can get, and measures how long an acquire
@@ -32,8 +36,8 @@ import {
 const firstTest: MeasurementSchedule = { generations: 1, slices: 1, sliceMs: 200, warmupMs: 200 };
 
 /** Decides how many measurements to make, and how long each one is. Throws if the time budget is too short. */
-export function designOf(plan: ComparePlan, measuredCycleMs = 0): MeasurementSchedule {
-  const design = designFor(plan.budgetMs, Math.max(measuredCycleMs, longestEventMs(plan)));
+export function designOf(plan: ComparePlan, measuredCycleMs = 0, canEndEarly = false): MeasurementSchedule {
+  const design = designFor(plan.budgetMs, Math.max(measuredCycleMs, longestEventMs(plan)), canEndEarly);
   if (!('refused' in design)) return design;
   throw new LockbenchError(
     'BAD_PLAN',
@@ -48,6 +52,7 @@ export interface ComparisonRunOptions {
   readonly benchmark: Plan;
   readonly floors: SmallestRelevantChanges;
   readonly calibrating: boolean;
+  readonly inconclusiveFails: boolean;
   readonly store: RunStore;
   readonly observer: Observer;
   readonly signal: AbortSignal;
@@ -58,6 +63,7 @@ export class ComparisonRun {
   readonly confirming: WorkerSetResults[] = [];
   readonly clientOptions: Record<Side, Readonly<Record<string, unknown>>> = { baseline: {}, candidate: {} };
   design: MeasurementSchedule = firstTest;
+  earlyEnd: EarlyEnd | null = null;
   #violations = 0;
 
   constructor(
@@ -69,17 +75,28 @@ export class ComparisonRun {
     const { plan, options } = this;
     const { observer, signal } = options;
     observer.phase('testing briefly whether baseline and candidate work');
+    const canEndEarly = options.floors.isStrict === true;
+    const planned = designOf(plan, 0, canEndEarly);
     const firstResults: WorkerSetResults[] = [];
-    await this.#run(servers, firstTest, firstResults, silent);
+    await this.#run(servers, canEndEarly ? { ...planned, generations: 1 } : firstTest, firstResults, silent);
     if (signal.aborted) return;
     refuseUngranted(firstResults);
-    this.design = designOf(plan, longestAcquireMs(firstResults, plan));
+    // With --against, the faster lock sets the length of the intervals. Otherwise, a much slower candidate would not fit
+    // into the budget, and would pass as not decided.
+    const acquireMs = (canEndEarly ? Math.min : Math.max)(...sides.map((side) => acquireMsOf(firstResults, side)));
+    const cycleMs = acquireMs + plan.holdMs + plan.thinkMs;
+    // The first test counts as a measurement if its intervals were at least half as long as the lock needs.
+    const counts = canEndEarly && cyclesInWindow * cycleMs <= 2 * planned.sliceMs;
+    this.design = counts ? planned : designOf(plan, cycleMs, canEndEarly);
+    if (counts) this.generations.push(...firstResults);
     if (this.design.slices === 1)
       observer.note(
         'the --budget is short, so the result will be less precise. Use a larger --budget for a clearer result',
       );
-    await this.#run(servers, this.design, this.generations, observer);
-    if (options.calibrating || signal.aborted || this.#violations > 0) return;
+    const rule = { ...options, planned: this.design.generations, seed: plan.seed };
+    const isOver = (): boolean => canEndEarly && (this.earlyEnd = earlyEndOf(this.generations, rule)) !== null;
+    await this.#run(servers, this.design, this.generations, observer, isOver);
+    if (this.generations.length < minClusters || options.calibrating || signal.aborted || this.#violations > 0) return;
     if (regressionsIn(judge(this.generations, options.floors, plan.seed)).length === 0) return;
     if (noiseOf(this.generations).tooNoisy.length > 0) return;
     const secondRun = confirmingDesign(this.design);
@@ -87,11 +104,13 @@ export class ComparisonRun {
     await this.#run(servers, secondRun, this.confirming, observer);
   }
 
+  /** Adds sets of workers to `into` until it has as many as `design` allows, or until `isOver` returns true. */
   async #run(
     servers: ServersInUse,
     design: MeasurementSchedule,
     into: WorkerSetResults[],
     observer: Observer,
+    isOver = (): boolean => false,
   ): Promise<void> {
     const { signal, store } = this.options;
     const { generations, slices: windows, sliceMs: windowMs, warmupMs } = design;
@@ -109,8 +128,9 @@ export class ComparisonRun {
     };
     const [baseline, candidate] = await placeContestants(plan, plan.strategies, servers);
     const clock = new RunClock(plan);
+    let pairsLeft = (generations - into.length) * windows;
     try {
-      for (let generation = 0; generation < design.generations && !signal.aborted; generation += 1) {
+      for (let generation = into.length; generation < generations && !signal.aborted && !isOver(); generation += 1) {
         const measured = await measureBoth({
           ...parts,
           clock,
@@ -120,9 +140,12 @@ export class ComparisonRun {
           generation,
           onPair: (pair) => {
             this.#violations += pair.candidate.violations;
+            pairsLeft -= 1;
+            const { elapsedMs } = clock.now();
             observer.tick({
               label: `part ${generation + 1} of ${design.generations}`,
-              ...clock.now(),
+              elapsedMs,
+              totalMs: elapsedMs + (designMs(design) * pairsLeft) / (generations * windows),
               grants: pair.candidate.locks,
               rateHz: (pair.candidate.locks * 1000) / pair.candidate.windowMs,
               p99Us: null,
@@ -157,14 +180,12 @@ function refuseUngranted(firstResults: readonly WorkerSetResults[]): void {
   }
 }
 
-/**
- * Estimates how long one lock operation takes, in ms: getting the lock, holding it, and the pause after it. Uses the
- * slower one of baseline and candidate.
- */
-function longestAcquireMs(generations: readonly WorkerSetResults[], { holdMs, thinkMs }: ComparePlan): number {
-  const each = generations.flatMap(({ pairs }) => pairs.flatMap((pair) => sides.map((side) => pair[side])));
+/** Returns the typical time in ms to get a lock. Zero if nothing was measured. */
+function acquireMsOf(generations: readonly WorkerSetResults[], side: Side): number {
   // `acquireP50Us` is null if no acquire ended during the measurement. An acquire then takes at least as long as the
   // measurement.
-  const typicalMs = each.map(({ acquireP50Us, windowMs }) => (acquireP50Us === null ? windowMs : acquireP50Us / 1000));
-  return Math.max(0, ...typicalMs) + holdMs + thinkMs;
+  const typicalMs = windowsOf(generations, side).map(({ acquireP50Us, windowMs }) =>
+    acquireP50Us === null ? windowMs : acquireP50Us / 1000,
+  );
+  return typicalMs.length === 0 ? 0 : median(typicalMs);
 }

@@ -11,6 +11,7 @@ import { judge, overallVerdict, type SmallestRelevantChanges, type Metric } from
 import type { WorkerSetResults } from './generation.js';
 import { noiseOf, type Noise } from './noise.js';
 import { sides, type ComparePlan, type MeasurementSchedule } from './plan.js';
+import type { EarlyEnd } from './stopping.js';
 
 export interface Evidence {
   readonly plan: ComparePlan;
@@ -20,6 +21,8 @@ export interface Evidence {
   /** Results of the second measurement, which is made only if the candidate seems to be slower. Otherwise empty. */
   readonly confirming: readonly WorkerSetResults[];
   readonly interrupted: boolean;
+  /** The reason why the measurement did not use its whole budget. Default: none */
+  readonly earlyEnd?: EarlyEnd | null;
   /** Message of the error that ended the comparison early. Null if there was none. */
   readonly failure: string | null;
   readonly disturbances: Disturbances;
@@ -51,7 +54,7 @@ export function conclude(evidence: Evidence): Conclusion {
     ...(disturbance ?? []),
     ...noise.tooNoisy,
     ...reasons(evidence, exact),
-    ...(found === 'inconclusive' ? undetectable(metrics) : []),
+    ...(found === 'inconclusive' && evidence.earlyEnd == null ? undetectable(metrics) : []),
   ];
   // A regression counts only if a second measurement has confirmed it. Otherwise, the verdict is `inconclusive`.
   const unconfirmed = found === 'regression' && confirmation?.confirmed !== true;
@@ -108,8 +111,8 @@ function withoutViolations({ baseline, candidate, comparable }: OperationCounts)
   return { baseline: unchecked(baseline), candidate: unchecked(candidate), comparable };
 }
 
-function reasons({ generations, failure, interrupted }: Evidence, exact: OperationCounts): string[] {
-  const few = generations.length < minClusters;
+function reasons({ generations, failure, interrupted, earlyEnd }: Evidence, exact: OperationCounts): string[] {
+  const few = generations.length < minClusters && earlyEnd == null;
   // A comparison that ran to its end lacks only those parts in which the machine stalled.
   const whyFew =
     interrupted || failure !== null

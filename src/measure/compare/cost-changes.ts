@@ -2,6 +2,7 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
+import { varianceOfMean } from '../../base/statistics.js';
 import { costNames, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 
@@ -57,9 +58,4 @@ export function costChanges(
     const counts = high >= times * low && high - low >= Math.max(by, leastErrors * error);
     return { ...change, verdict: !counts ? 'same' : now > before ? 'worse' : 'better' };
   });
-}
-
-function varianceOfMean(values: readonly number[]): number {
-  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
-  return values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / Math.max(1, values.length - 1) / values.length;
 }

@@ -8,6 +8,7 @@ import type { OperationCounts } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
 import type { Noise } from './noise.js';
 import type { ComparePlan, MeasurementSchedule, Side } from './plan.js';
+import type { EarlyEnd } from './stopping.js';
 
 export const compareSchemaVersion = 2;
 
@@ -37,6 +38,8 @@ export interface CompareDocument {
   readonly invalid: readonly string[];
   readonly plan: ComparePlan;
   readonly design: MeasurementSchedule;
+  /** With `--against`: the reason why there are fewer `generations` than `design` allows. */
+  readonly earlyEnd?: EarlyEnd;
   readonly sharedServers: boolean;
   readonly floor: Floor;
   readonly metrics: readonly Metric[];

@@ -22,7 +22,10 @@ export interface ExperimentOptions extends RunOptions {
   readonly kind: CompareDocument['kind'];
   /** Folders that may contain a calibration file. The first valid file is used. */
   readonly calibrations: readonly string[];
-  /** Smallest relative change to report, such as 0.25 for 25 %. Default: the limit from the calibration file */
+  /**
+   * Smallest relative change to report, such as 0.25 for 25 %. If set, the measurement can end early. Default: the limit
+   * from the calibration file
+   */
   readonly leastChange?: number;
   readonly inconclusiveFails: boolean;
 }
@@ -32,7 +35,7 @@ export interface ExperimentOptions extends RunOptions {
  * be measured.
  */
 export async function runExperiment(plan: ComparePlan, options: ExperimentOptions): Promise<CompareDocument> {
-  designOf(plan);
+  designOf(plan, 0, options.leastChange !== undefined);
   const observer = options.observer ?? silent;
   const signal = options.signal ?? new AbortController().signal;
   const calibrating = options.kind === 'calibrate';
@@ -59,6 +62,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },
     floors: floor,
     calibrating,
+    inconclusiveFails: options.inconclusiveFails,
     store,
     observer: { ...observer, note: warn },
     signal,
@@ -71,7 +75,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     throw error;
   }
   const { failure, servers, disturbances } = ended;
-  const { generations, confirming, design, clientOptions } = comparisonRun;
+  const { generations, confirming, design, earlyEnd, clientOptions } = comparisonRun;
   const interrupted = signal.aborted;
   const conclusion = conclude({
     plan,
@@ -80,6 +84,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     generations,
     confirming,
     interrupted,
+    earlyEnd,
     failure: failure?.message ?? null,
     disturbances,
   });
@@ -101,6 +106,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     ...conclusion,
     plan,
     design,
+    ...(earlyEnd && { earlyEnd }),
     sharedServers: servers.all.length < 2,
     floor,
     warnings,

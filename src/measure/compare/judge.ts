@@ -4,7 +4,7 @@
  * so it is calculated over many intervals.
  */
 import { seededRandom } from '../../base/random.js';
-import { clusteredBootstrap, type Interval, median } from '../../base/statistics.js';
+import { clusteredBootstrap, type Interval, median, pooledInterval } from '../../base/statistics.js';
 import { windowsOf } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
 import type { Side } from './plan.js';
@@ -43,6 +43,8 @@ export interface Metric {
 
 /** Changes of the p99 latency below 50 % are ignored, because the p99 of the same code varies a lot between runs. */
 const p99Floor = 0.5;
+/** The same code is assumed to differ by 5 % between two sets of workers, until there are enough sets to measure it. */
+const workerDeviation = 0.05;
 
 type Figure = (window: WindowResult) => number | null;
 
@@ -63,7 +65,10 @@ const perWindow: Readonly<
 export interface SmallestRelevantChanges {
   readonly throughput: number;
   readonly p50: number;
-  /** If true, the whole confidence interval must exceed these values. Default: only the estimate must exceed them */
+  /**
+   * True for `--against`, which only asks whether the candidate is slower. A change then counts if its whole confidence
+   * interval exceeds these values, and `equivalent` means "not slower by that much". Default: false
+   */
   readonly isStrict?: true;
 }
 
@@ -79,24 +84,34 @@ export function judge(
   const metrics = metricNames.map((name) => {
     if (name === 'acquireP99' || name === 'cycleP99') return judgeP99(generations, name, seed);
     const floor = name === 'throughput' ? floors.throughput : floors.p50;
-    return judgeWindows(generations, name, floor, seededRandom(seed, `bootstrap of ${name}`));
+    const random = seededRandom(seed, `bootstrap of ${name}`);
+    return judgeWindows(generations, name, floor, (clusters) => {
+      const interval = clusteredBootstrap(clusters, random);
+      return interval ?? (floors.isStrict === true ? pooledInterval(clusters, workerDeviation) : null);
+    });
   });
   return floors.isStrict === true ? metrics.map(strictly) : metrics;
 }
 
-/** Makes a change inconclusive if its confidence interval includes changes that are too small to matter. */
 function strictly(found: Metric): Metric {
-  const { change, floor, verdict } = found;
-  if (change === null || verdict === 'equivalent') return found;
-  const isProven = logOf(change.low) > logOf(floor) || logOf(change.high) < -logOf(floor);
-  return isProven ? found : { ...found, verdict: 'inconclusive' };
+  const { low, high } = slowdownOf(found);
+  const floor = logOf(found.floor);
+  const verdict = low > floor ? 'regression' : high < -floor ? 'improvement' : high < floor ? 'equivalent' : null;
+  return { ...found, verdict: verdict ?? 'inconclusive' };
+}
+
+/** Returns the logarithm of how many times slower the candidate is. The interval is endless if the change is unknown. */
+export function slowdownOf({ name, change }: Metric): Interval {
+  if (change === null) return { estimate: 0, low: -Infinity, high: Infinity };
+  const [estimate, low, high] = [logOf(change.estimate), logOf(change.low), logOf(change.high)];
+  return name === 'throughput' ? { estimate: -estimate, low: -high, high: -low } : { estimate, low, high };
 }
 
 function judgeWindows(
   generations: readonly WorkerSetResults[],
   name: keyof typeof perWindow,
   floor: number,
-  random: () => number,
+  intervalOf: (clusters: readonly (readonly number[])[]) => Interval | null,
 ): Metric {
   const { figure, better, gated } = perWindow[name];
   const clusters = generations.map(({ pairs }) =>
@@ -111,7 +126,7 @@ function judgeWindows(
   };
   const unit = name === 'throughput' ? 'hz' : 'us';
   const figures = { baseline: typical('baseline'), candidate: typical('candidate') };
-  return metric({ name, unit, gated, ...figures, floor }, clusteredBootstrap(clusters, random), better);
+  return metric({ name, unit, gated, ...figures, floor }, intervalOf(clusters), better);
 }
 
 function judgeP99(generations: readonly WorkerSetResults[], name: 'acquireP99' | 'cycleP99', seed: number): Metric {
@@ -160,8 +175,12 @@ export function overallVerdict(all: readonly Metric[]): ChangeVerdict {
   const metrics = all.filter(({ gated }) => gated);
   if (metrics.some(({ verdict }) => verdict === 'regression')) return 'regression';
   if (metrics.some(({ verdict }) => verdict === 'improvement')) return 'improvement';
-  const mainMetrics = metrics.filter(({ name }) => name !== 'acquireP99');
-  return mainMetrics.every(({ verdict }) => verdict === 'equivalent') ? 'equivalent' : 'inconclusive';
+  return decidingMetrics(all).every(({ verdict }) => verdict === 'equivalent') ? 'equivalent' : 'inconclusive';
+}
+
+/** Returns throughput and median latency. Both must be known before the candidate counts as not slower. */
+export function decidingMetrics(all: readonly Metric[]): readonly Metric[] {
+  return all.filter(({ name }) => name === 'throughput' || name === 'acquireP50');
 }
 
 function logRatio(baseline: number | null, candidate: number | null): number[] {

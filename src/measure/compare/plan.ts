@@ -39,13 +39,14 @@ const usualWindows = 20;
 /** Preferred minimum number of measurement intervals. Only a very short time budget results in fewer. */
 const fewWindows = 10;
 const mostGenerations = 400;
-const usualWindowMs = 150;
+const usualTimes = { windowMs: 150, warmupMs: 300 } as const;
+/** A measurement that can end early needs many intervals from its first set of workers, so they are shorter. */
+const shortTimes = { windowMs: 75, warmupMs: 150 } as const;
 /**
  * A measurement interval is at least this many times as long as one lock operation. In a shorter interval, a single
  * slow operation would change the result too much.
  */
-const cyclesInWindow = 20;
-const warmupMs = 300;
+export const cyclesInWindow = 20;
 const startMs = 500;
 const gapMs = 25;
 
@@ -63,7 +64,7 @@ function longestRetryMs({ kind, minMs, maxMs, limit }: RetryPlan, waitMs: number
   return limit === 0 ? 0 : Math.min(waitMs, kind === 'fixed' ? minMs : maxMs);
 }
 
-function generationMs({ slices, sliceMs }: Pick<MeasurementSchedule, 'slices' | 'sliceMs'>): number {
+function generationMs({ slices, sliceMs, warmupMs }: Omit<MeasurementSchedule, 'generations'>): number {
   return startMs + 2 * warmupMs + slices * 2 * (sliceMs + gapMs);
 }
 
@@ -75,11 +76,16 @@ export function designMs(design: MeasurementSchedule): number {
  * Returns the number and the length of the measurements that fit into the time budget. If the budget is too short,
  * returns an error message in `refused`.
  */
-export function designFor(budgetMs: number, longestMs: number): MeasurementSchedule | { readonly refused: string } {
-  const sliceMs = Math.max(usualWindowMs, Math.ceil(cyclesInWindow * longestMs));
-  const generationsOf = (slices: number): number => Math.floor(budgetMs / generationMs({ slices, sliceMs }));
+export function designFor(
+  budgetMs: number,
+  longestMs: number,
+  canEndEarly = false,
+): MeasurementSchedule | { readonly refused: string } {
+  const { windowMs, warmupMs } = canEndEarly ? shortTimes : usualTimes;
+  const sliceMs = Math.max(windowMs, Math.ceil(cyclesInWindow * longestMs));
+  const generationsOf = (slices: number): number => Math.floor(budgetMs / generationMs({ slices, sliceMs, warmupMs }));
   const windowsOf = (generations: number): number =>
-    Math.floor((budgetMs / generations - generationMs({ slices: 0, sliceMs })) / (2 * (sliceMs + gapMs)));
+    Math.floor((budgetMs / generations - generationMs({ slices: 0, sliceMs, warmupMs })) / (2 * (sliceMs + gapMs)));
   const design = (generations: number, slices: number): MeasurementSchedule => ({
     generations: Math.min(mostGenerations, generations),
     slices,
@@ -90,7 +96,7 @@ export function designFor(budgetMs: number, longestMs: number): MeasurementSched
   if (windowsOf(usualGenerations) >= fewWindows) return design(usualGenerations, windowsOf(usualGenerations));
   if (generationsOf(fewWindows) >= minClusters) return design(generationsOf(fewWindows), fewWindows);
   if (windowsOf(minClusters) >= 1) return design(minClusters, windowsOf(minClusters));
-  const neededMs = minClusters * generationMs({ slices: 1, sliceMs });
+  const neededMs = minClusters * generationMs({ slices: 1, sliceMs, warmupMs });
   return {
     refused: `with these settings, a comparison takes at least ${formatSettingMs(Math.ceil(neededMs / 1000) * 1000)}`,
   };

@@ -70,6 +70,8 @@ export interface World {
   readonly effect: number;
   readonly generations: number;
   readonly slices: number;
+  /** Standard deviation of the logarithm of a single measurement. Default: 0.06 */
+  readonly noise?: number;
   speed(at: number): number;
 }
 
@@ -87,7 +89,7 @@ export function generationsOf(world: World, seed: number): WorkerSetResults[] {
     const pairs = Array.from({ length: world.slices }, (__, at) => {
       const cycles = 3000 * world.speed(number * world.slices + at);
       const drawn = (log: number): WindowResult =>
-        windowWith(Math.round(cycles * Math.exp(0.06 * normal(random) - log)));
+        windowWith(Math.round(cycles * Math.exp((world.noise ?? 0.06) * normal(random) - log)));
       return { first: 'baseline' as const, baseline: drawn(0), candidate: drawn(world.effect + bias) };
     });
     const acquireP99Us = { baseline: p99(0), candidate: p99(world.effect) };

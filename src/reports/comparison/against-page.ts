@@ -1,9 +1,10 @@
 /** Builds the report of `lockbench compare --against`: the verdict, its cause, and a table of both lock versions. */
-import { withFullStop } from '../../base/command-line.js';
+import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
 import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import {
   hasNewViolation,
+  isSearchUndecided,
   lostCostsOf,
   realTimeName,
   regressionsOf,
@@ -26,7 +27,7 @@ import { outcomeOf, type Cell, type Page, type Table, type TestCase } from '../s
 import { inWords } from '../shared/text.js';
 import { storyBlock } from '../simulation/page.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
-import { figureText, gatedWords } from './words.js';
+import { figureText, gatedWords, mostSlowdownText } from './words.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
@@ -120,7 +121,7 @@ function answerOf(document: AgainstDocument): readonly string[] {
     ...(hasNewViolation(document)
       ? [`${strategy} is less safe ${than}: two clients held the lock at the same time in real time`]
       : []),
-    ...(exact.candidate.isDecided ? [] : [`${strategy}: ${untestedText(['faults'])}`]),
+    ...(isSearchUndecided(document) ? [`${strategy}: ${untestedText(['faults'])}`] : []),
     ...(exact.baselineFailure === undefined
       ? []
       : [`${strategy}: not decided, because ${whyNoBaseline}`, exact.baselineFailure.hint.replace(/\.$/, '')].filter(
@@ -139,12 +140,18 @@ function answerOf(document: AgainstDocument): readonly string[] {
         ]),
   ];
   const undecided = undecidedInRealTime(document).map(
-    ({ keys, why }) =>
-      `In real time, ${keys} keys were not decided, because ${why || 'the measurements vary too much'}`,
+    ({ keys, why, metrics }) =>
+      `In real time, ${keys} keys were not decided, because ${why || `the measurements vary too much. ${strategy} could be ${mostSlowdownText(metrics)}`}`,
   );
   const fails = exitCode === exitCodes.threshold && found.length === 0;
   return [
-    ...(found.length > 0 ? found : fails ? [] : [passedText(document)]),
+    ...(found.length > 0 ? found : fails || document.isIdentical === true ? [] : [passedText(document)]),
+    ...(document.isIdentical === true
+      ? [
+          `${strategy} is the same as on ${revision.name}: all files and packages are identical`,
+          `So lockbench did not measure its speed or look for mistakes. To test the lock itself, use ${commandLine('simulate')}`,
+        ]
+      : []),
     ...(whyNoBaseline === null || exact.baselineFailure !== undefined
       ? []
       : [`Nothing was compared, because ${whyNoBaseline}`]),
@@ -227,8 +234,9 @@ function tableOf(document: AgainstDocument): Table {
           ? { text: 'accepted' }
           : bad(placeOf(change, document)),
   ];
+  const unknown = document.isIdentical === true ? 'not tested' : 'not decided';
   const mistakesOf = (version: Version | null): string =>
-    version === null ? '-' : version.mistakes.join(', ') || (version.isDecided ? 'none' : 'not decided');
+    version === null ? '-' : version.mistakes.join(', ') || (version.isDecided ? 'none' : unknown);
   const realTimeRow = ({ keys, metrics, verdict }: RealTimePart): Row => {
     const rate = metrics.find(({ name }) => name === 'throughput');
     const figure = (side: 'baseline' | 'candidate'): string =>
@@ -343,8 +351,11 @@ function casesOf(document: AgainstDocument): readonly TestCase[] {
     {
       name: 'search for mistakes',
       group: 'validity',
-      outcome: exact.candidate.isDecided ? 'passed' : 'error',
-      message: exact.candidate.isDecided ? '' : untestedText(['faults']),
+      ...(document.isIdentical === true
+        ? { outcome: 'skipped', message: `all files and packages are the same as on ${revision.name}` }
+        : isSearchUndecided(document)
+          ? { outcome: 'error', message: untestedText(['faults']) }
+          : { outcome: 'passed', message: '' }),
     },
     ...(exact.baselineFailure === undefined
       ? []

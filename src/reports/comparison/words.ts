@@ -2,7 +2,7 @@ import { formatCount, formatNumber, formatPercent, formatRate, formatSettingMs, 
 import { calibrationOf, floorsOf } from '../../measure/compare/calibration.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { SideCounts } from '../../measure/compare/exact.js';
-import type { Metric, MetricName } from '../../measure/compare/judge.js';
+import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } from '../../measure/compare/judge.js';
 import { contended, sides, type Side } from '../../measure/compare/plan.js';
 import { highestRate } from '../shared/evidence.js';
 import { inWords, plural } from '../shared/text.js';
@@ -73,8 +73,7 @@ export function speedSentence(document: CompareDocument): string {
   if (document.kind === 'calibrate') return calibrationSentence(document);
   const { verdict, metrics, invalid, confirmation, partial } = document;
   const [baseline, candidate] = sides.map((side) => labelOf(document, side));
-  const mainMetrics = metrics.filter(({ name }) => name === 'throughput' || name === 'acquireP50');
-  const figures = mainMetrics.map(changeInWords).join(', ');
+  const figures = decidingMetrics(metrics).map(changeInWords).join(', ');
   switch (verdict) {
     case 'invalid':
       return `invalid: this comparison has no result. Reason: ${invalid.join('; ')}`;
@@ -83,6 +82,8 @@ export function speedSentence(document: CompareDocument): string {
     case 'improvement':
       return `improvement: ${candidate} is faster than ${baseline}: ${gatedWords(metrics, 'improvement')}`;
     case 'equivalent':
+      if (document.floor.isStrict === true)
+        return `equivalent: ${candidate} is not more than ${formatPercent(document.floor.throughput, 2)} slower than ${baseline}: ${figures}`;
       return `equivalent: ${candidate} and ${baseline} are about equally fast: ${figures}`;
     case 'inconclusive':
       if (partial)
@@ -93,6 +94,12 @@ export function speedSentence(document: CompareDocument): string {
   }
 }
 
+/** Returns the worst case that the confidence intervals allow, such as "up to 40 % slower". */
+export function mostSlowdownText(metrics: readonly Metric[]): string {
+  const most = Math.max(...decidingMetrics(metrics).map((one) => slowdownOf(one).high));
+  return Number.isFinite(most) && most > 0 ? `up to ${formatCount(Math.ceil(100 * ratioOf(most)))} % slower` : 'slower';
+}
+
 export function gatedWords(metrics: readonly Metric[], verdict: Metric['verdict']): string {
   return metrics
     .filter((one) => one.gated && one.verdict === verdict)
@@ -101,13 +108,18 @@ export function gatedWords(metrics: readonly Metric[], verdict: Metric['verdict'
 }
 
 export function methodSentences(document: CompareDocument): string[] {
-  const { design, metrics, floor, plan, generations, sharedServers } = document;
+  const { design, metrics, floor, plan, generations, sharedServers, earlyEnd } = document;
   const smallest = metrics
     .filter(({ name, smallest: seen }) => seen !== null && (name === 'throughput' || name === 'acquireP50'))
     .map(({ name, smallest: seen }) => `${formatPercent(seen)} (${metricTitles[name]})`);
   return [
     ranOnSentence(document),
     `lockbench started new workers ${generations.length} ${plural(generations.length, 'time')}. Each time, it measured baseline and candidate in random order, each of them ${design.slices} ${plural(design.slices, 'time')} for ${formatSettingMs(design.sliceMs)}`,
+    ...(earlyEnd === undefined
+      ? []
+      : [
+          `the measurement ended early, because ${earlyEnd === 'decided' ? 'it was decided' : 'the rest of the budget would probably not have decided it'}`,
+        ]),
     `${plan.contenders} ${plural(plan.contenders, 'client')}, ${keysText(document)}; seed ${plan.seed}`,
     ...(sharedServers ? [] : ['baseline and candidate used separate servers']),
     smallest.length > 0

@@ -1,0 +1,52 @@
+/** The result of `compare --against` if both versions have the same files and packages. */
+import type { Observer } from '../../base/observer.js';
+import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
+import {
+  LockbenchError,
+  type CostName,
+  type Costs,
+  type StrategyPlan,
+  type ThresholdPlan,
+} from '../../contract/index.js';
+import { lookAtLock } from '../../judge/own-lock/first-look.js';
+import { simulate } from '../../judge/virtual-time/simulate.js';
+import { costOrReason } from '../metrics/metrics.js';
+import { judgeFigure } from '../metrics/thresholds.js';
+import type { AgainstDocument } from './against-document.js';
+import { costChanges } from './cost-changes.js';
+
+/** Judges only the thresholds, because nothing else can differ between identical versions. */
+export async function identicalPart(
+  { candidate, thresholds }: { readonly candidate: StrategyPlan; readonly thresholds: readonly ThresholdPlan[] },
+  { observer, signal }: { readonly observer: Observer; readonly signal: AbortSignal },
+): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
+  if (thresholds.length > 0)
+    observer.phase(`${candidate.label}: no file has changed. Counting costs for the thresholds`);
+  const costs = thresholds.length === 0 ? undefined : await costsOf(candidate, signal);
+  signal.throwIfAborted();
+  const version = { costs: costs ?? null, mistakes: [], coverage: null, isDecided: false };
+  return {
+    whyNoBaseline: null,
+    exact: {
+      baseline: version,
+      candidate: version,
+      costs: costs === undefined ? [] : costChanges(costs, costs, candidate.accepted ?? []),
+      newMistakes: [],
+      oldMistakes: [],
+      newNotes: [],
+      thresholds: thresholds.map((one) => judgeFigure(one, costOrReason(one.metric as CostName, costs))),
+    },
+  };
+}
+
+/** Returns undefined if the lock cannot run in virtual time. */
+async function costsOf(strategy: StrategyPlan, signal: AbortSignal): Promise<Costs | undefined> {
+  // Connections to other servers could reach a simulated server.
+  if (strategy.file!.startsWith('exec:') || (await lookAtLock(strategy)).servers.length > 0) return undefined;
+  try {
+    return (await simulate({ strategy, signal, hasCosts: true, stories: 1 })).test?.costs;
+  } catch (error) {
+    if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isEndlessLoop(error)) throw error;
+    return undefined;
+  }
+}
