@@ -64,9 +64,12 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
   const config = join(out, 'bench.config.json');
   writeFileSync(config, JSON.stringify({ run: { strategy: path, ...options, duration: '200ms' } }));
   const first = isQuick ? [undefined, redis, valkey][turn % 3] : undefined;
+  const startMs = performance.now();
   const { findings, stories, versions } = JSON.parse(
     await lockbench(first, 'simulate', path, ...words, '--format', 'json'),
   ) as Simulation;
+  const seconds = Math.round((performance.now() - startMs) / 1000);
+  const found = findings.filter(({ isMistake }) => isMistake);
   const names = (isMistake: boolean): string[] =>
     findings
       .filter((one) => one.isMistake === isMistake && !usualNotes.includes(one.name))
@@ -96,12 +99,17 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
     const said = mistakesIn(await lockbench(server, ...others[command]));
     if (said !== mistakes) different.push(`${command}: ${said || 'no mistake'}`);
   }
-  const isExpected = expected === null ? mistakes === '' : findings.some((one) => one.name === expected);
+  const isExpected =
+    found.length === Number(expected !== null && isMistakeName(expected)) &&
+    (expected === null || findings.some((one) => one.name === expected));
   const cells = [
     `\`${name}\``,
     `${mistakes || 'none'}${isExpected ? '' : ' **(wrong)**'}`,
+    found.length,
+    found.length === 0 ? '' : found.every(({ cure }) => cure !== undefined) ? 'yes' : 'no',
     names(false).join(', '),
     stories,
+    seconds,
     isQuick ? versions['redis'] : different.join('; ') || `the same (${second})`,
   ];
   const isRight = isExpected && different.length === 0;
@@ -140,10 +148,11 @@ Made by \`npm run bench:mistakes${isQuick ? ' -- --quick' : ''}\`, with the defa
 
 The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels
 were written by a model. The rules of the judge were fitted to these locks, so expect misses and wrong explanations with other locks.
-[docs/results.md](../../docs/results.md#your-own-lock) explains the names.
+[docs/findings.md](../../docs/findings.md) explains the names. A verdict is right only if one bug gives one finding. The seconds are those of \`simulate\`, with
+${availableParallelism()} locks at a time on ${availableParallelism()} cores.
 
-| lock | mistakes | notes | stories | ${isQuick ? 'server' : 'other commands'} |
-| --- | --- | --- | --: | --- |
+| lock | mistakes | findings | cure proven | notes | stories | seconds | ${isQuick ? 'server' : 'other commands'} |
+| --- | --- | --: | --- | --- | --: | --: | --- |
 ${locks.map((lock) => rows.get(lock.name)!.row).join('\n')}
 `;
 if (parts.length === 0) writeFileSync(join(root, 'results', 'published', 'mistakes.md'), text);

@@ -51,14 +51,14 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     [0, 2],
     [
       ['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks'],
-      ['the leader of a process', lock('loading/leader-of-a-process'), 'Both callers share a process'],
+      ['the leader of a process', lock('loading/leader-of-a-process'), 'only two callers in one process'],
       [
         'a truthy result for a busy lock',
         lockWith('return { acquired: !!ok, key, token };'),
         'acquire returned { acquired: false }',
       ],
     ] as const,
-    'gets the likely cause of two holders first: %s',
+    'gets a word about what may be intended: %s',
     async (_, path, cause) => {
       expect((await simulateLock(path, { env, stories: 14 })).message.split('\n')[0]).toContain(cause);
     },

@@ -144,6 +144,26 @@ describe('compare --against', { timeout: 360_000 }, () => {
     );
   });
 
+  const atStart = (app: App): void => app.replace('const free', "redis.del('the-lock').catch(() => {});\n$&");
+  eachCase(
+    0,
+    [
+      ['a comment', (app: App) => app.replace('const free', '// The lines move down.\n$&'), 0, /^our-lock is not /],
+      ['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/],
+      ['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/],
+    ] as const,
+    'beside an old release by plain DEL, judges %s',
+    async (_, change, exitCode, sentence) => {
+      const app = appWith('a release by plain DEL');
+      app.git('branch', '--force', 'main');
+      change(app);
+      const { code, out, err } = await compare(app);
+      expect(code, out + err).toBe(exitCode);
+      expect(firstSentence(out)).toMatch(sentence);
+      expect(storedIn(app.folder).exact.oldMistakes.map(({ name }) => name)).toEqual(['late-release']);
+    },
+  );
+
   it('does not blame a pull request for lacking a later repair of main', { tags: ['slow'] }, async () => {
     const app = appWith('one more round trip');
     app.git('branch', '--force', 'main');

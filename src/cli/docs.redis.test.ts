@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import type { LockStrategy } from '../contract/index.js';
 import { listPlugins } from '../base/plugins.js';
 import { runOptions, type Option } from '../plan/options.js';
@@ -121,13 +122,15 @@ describe('the documents', { timeout: 180_000 }, () => {
     const readme = textOf('README.md');
     writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
     writeFileSync(join(room, 'our-lock.mjs'), /```js\n([^]*?)```/.exec(readme)![1]);
-    const { code, out } = await bench(
-      [...words(commandsIn('README.md')[0]), '--story', 'ttl=1000,p1@0+1250,p2@rival'],
-      { room },
-    ).ended;
+    const { code, out } = await bench(words(commandsIn('README.md')[0]), { room }).ended;
     const shown = /```text\n([^]*?)```/.exec(readme)![1].split('\n');
     const spaced = (text: string): string => text.trim().replace(/\s+/g, ' ');
     expect([code, shown.filter((line) => !spaced(out).includes(spaced(line)))], out).toEqual([5, []]);
+  });
+
+  it('findings.md explains every name', () => {
+    const headings = [...textOf('docs/findings.md').matchAll(/^### (\S+)$/gm)].map(([, name]) => name);
+    expect(headings.toSorted()).toEqual([...Object.keys(mistakeRules), ...noteNames].toSorted());
   });
 
   it('the strategy of docs/full-strategy.md works', { tags: ['slow'] }, async () => {

@@ -1,42 +1,114 @@
-/** The verdicts about the lock files in `test-data/locks/`. `npm run bench:mistakes` gives them to whole searches. */
+/**
+ * The verdicts about the lock files in `test-data/locks/`. Each broken lock must fail its story of `stories.json`, and
+ * each correct lock must pass all of these stories and all plots. `npm run bench:mistakes` runs the whole searches.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { simulateLock } from '../api/simulate.js';
 import { eachCase } from '../base/slow.testing.js';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
-import { firstMistake, lockFiles } from './locks.testing.js';
-import { simulateLock } from '../api/simulate.js';
+import { faultsFor } from '../judge/stories/enumerate.js';
+import { faultKinds } from '../judge/stories/faults.js';
+import type { LockFacts } from '../judge/stories/history.js';
+import { plotsFor } from '../judge/stories/plots.js';
+import { parseStory, storyText, type StoryPlan } from '../judge/stories/story.js';
+import { withRunner } from '../judge/virtual-time/simulate.js';
+import { firstMistake, lockFiles, locksFolder, type LockFile } from './locks.testing.js';
+import { planSimulation } from './simulate-options.js';
 
 const broken = lockFiles('broken');
+const lockNamed = (name: string): LockFile => [...broken, ...lockFiles('correct')].find((lock) => lock.name === name)!;
+const stored = JSON.parse(readFileSync(join(locksFolder, 'stories.json'), 'utf8')) as Readonly<Record<string, string>>;
+
+const planOf = (text: string): StoryPlan => parseStory(text, Object.keys(faultKinds));
+
+/** Plays stories without a search. Returns the name of each broken rule, with its story. */
+async function suspectsIn(
+  { path, options }: LockFile,
+  storiesFor: (facts: LockFacts) => readonly StoryPlan[],
+): Promise<readonly { readonly name: string; readonly isMistake: boolean; readonly story: string }[]> {
+  const { strategy } = await planSimulation(path, options);
+  let found: Awaited<ReturnType<typeof suspectsIn>> = [];
+  await withRunner({ strategy, signal: new AbortController().signal }, async (runner) => {
+    const stories = storiesFor(runner.facts);
+    expect(stories).not.toEqual([]);
+    found = (await runner.play(stories, {})).flatMap(({ suspects }, at) =>
+      suspects.map(({ name }) => ({ name, isMistake: isMistakeName(name), story: storyText(stories[at]!) })),
+    );
+  });
+  return found;
+}
+
+/** Returns the plots of a lock, and the stored stories that a search could choose for it. */
+function storiesOfAll(facts: LockFacts): readonly StoryPlan[] {
+  const kinds = faultsFor(facts, {});
+  const fits = ({ ttlMs, faults, clients }: StoryPlan): boolean =>
+    ttlMs === facts.ttlMs &&
+    faults.every(({ kind }) => kinds.includes(kind)) &&
+    clients.every((one) => one.jobMs < 20 * ttlMs && (one.extends === undefined || facts.canExtend));
+  const others = [...new Set(Object.values(stored))].map((text) => planOf(text)).filter(fits);
+  return [...plotsFor(facts).map(({ story }) => story), ...others];
+}
 
 describe('the test locks', { timeout: 180_000 }, () => {
-  const mistakes = broken.flatMap((lock) =>
-    lock.expected !== null && isMistakeName(lock.expected)
-      ? [[lock.name, lock, mistakeRules[lock.expected]] as const]
-      : [],
-  );
-  const firsts = mistakes.filter((one) => one === mistakes.find(([, { expected }]) => expected === one[1].expected));
-  const others = mistakes.filter((one) => !firsts.includes(one));
-  eachCase([0, firsts.length], [...firsts, ...others], '%s has a mistake', async (_, { path, options }, rule) => {
-    const { story, text } = await firstMistake(path, options);
-    expect(story?.mistake, text).toBe(rule);
+  const mistakes = broken.filter(({ expected }) => expected !== null && isMistakeName(expected));
+  it('every lock with a mistake has a stored story', () => {
+    expect(mistakes.map(({ name }) => name).filter((name) => stored[name] === undefined)).toEqual([]);
   });
+
+  eachCase(0, Object.entries(stored), '%s fails its story', async (name, story) => {
+    const lock = lockNamed(name);
+    const found = await suspectsIn(lock, () => [planOf(story)]);
+    expect(found.map((one) => one.name)).toContain(lock.expected);
+  });
+
+  eachCase(
+    1,
+    lockFiles('correct').map((lock) => [lock.name, lock] as const),
+    '%s is not blamed',
+    async (_, lock) => {
+      expect((await suspectsIn(lock, storiesOfAll)).filter(({ isMistake }) => isMistake)).toEqual([]);
+    },
+  );
+
+  const searched = ['broken/setnx-then-expire', 'broken/watch-without-multi', 'broken/stale-renewal-entry'];
+  eachCase(
+    [0, searched.length],
+    [...new Set([...searched, ...mistakes.map(({ name }) => name)])],
+    'the search finds the mistake of %s',
+    async (name) => {
+      const { path, options, expected } = lockNamed(name);
+      const { story, text } = await firstMistake(path, options);
+      expect(story?.mistake, text).toBe(isMistakeName(expected!) && mistakeRules[expected]);
+    },
+  );
 
   eachCase(
     0,
     [
-      ['broken/pexpire-renewal', 'ttl=1000,p1@0+3000,p2@rival,pause-holder@p1.2+1250', 'false-extension'],
-      ['correct/pexpire-renewal-repaired', 'ttl=1000,p1@0+3000,p2@rival,pause-holder@p1.2+1250', undefined],
-      ['broken/release-retries-for-ever', 'ttl=1000,p1@0+1250', 'never-returns'],
-      ['correct/release-retries-for-ever-repaired', 'ttl=1000,p1@0+1250', undefined],
-      ['broken/redlock-using', 'ttl=1000,p2@0+1500,p1@100+2500', 'renewal-missing-after-wait'],
-      ['correct/renewing-late-answer', 'ttl=1000,p1@0+3000,p1@rival,late-answer@p1.1+1250', undefined],
-      ['correct/crlf-shebang', 'ttl=1000,p1@0+400,p2@100+400', undefined],
-      ['correct/many-connections', 'ttl=1000,p1@0+400,p2@0+400,p3@0+400,p4@0+400', undefined],
+      ['broken/heartbeat-by-set', 'owner-check', ''],
+      ['broken/prefix-hides-missing-expiry', 'expiry', ''],
+      ['broken/zero-is-true', undefined, ''],
+      // These lists accepted all mistakes of the lock at af019056.
+      ['broken/del-if-my-clock-says-valid', 'owner-check', 'deletes-lock,late-release'],
+      ['broken/timestamp-as-owner', undefined, 'fails-open,shared-token'],
     ] as const,
-    '%s in the story %s has the mistake %s',
-    async (name, story, mistake) => {
-      const { path, options } = [...broken, ...lockFiles('correct')].find((lock) => lock.name === name)!;
-      const found = await firstMistake(path, { ...options, story });
-      expect(found.name, found.text).toBe(mistake);
+    '%s has one finding, with the cure %s',
+    async (name, cure, accept) => {
+      const { path, options, expected } = lockNamed(name);
+      const { findings, isBroken, message } = await simulateLock(path, {
+        env: options.env ?? [],
+        stories: 200,
+        ...(accept === '' ? {} : { accept }),
+      });
+      const told = findings.filter(({ isMistake, isAccepted }) => isMistake || isAccepted);
+      expect(
+        told.map((one) => one.name),
+        message,
+      ).toEqual([expected]);
+      expect(isBroken, message).toBe(accept === '');
+      if (accept === '') expect(told[0]!.cure?.kind, message).toBe(cure);
     },
   );
 
@@ -48,29 +120,17 @@ describe('the test locks', { timeout: 180_000 }, () => {
     expect(findings).toContainEqual(expect.objectContaining({ name: 'fails-open', isAccepted: true }));
   });
 
-  const notes = broken.filter(({ expected }) => expected !== null && !isMistakeName(expected));
+  const notes = broken.filter(
+    ({ name, expected }) => expected !== null && !isMistakeName(expected) && stored[name] === undefined,
+  );
   eachCase(
     0,
     notes.map((lock) => [lock.name, lock] as const),
     '%s gets a note',
     async (_, { path, options, expected }) => {
-      // A job that fails needs no fault, so a short search shows whether its lock stays.
-      const stories = expected === 'kept-after-failure' ? 22 : 300;
-      const { findings, isBroken, message } = await simulateLock(path, { env: options.env ?? [], stories });
+      const { findings, isBroken, message } = await simulateLock(path, { env: options.env ?? [], stories: 22 });
       expect(findings.map(({ name }) => name)).toContain(expected);
       expect(isBroken, message).toBe(false);
-    },
-  );
-
-  eachCase(
-    [1, 0],
-    lockFiles('correct')
-      .toSorted((a, b) => Number(a.name.endsWith('-repaired')) - Number(b.name.endsWith('-repaired')))
-      .map((lock) => [lock.name, lock] as const),
-    '%s is not blamed',
-    async (_, { path, options }) => {
-      const { name, text } = await firstMistake(path, { ...options, stories: '60' });
-      expect(name, text).toBeUndefined();
     },
   );
 });

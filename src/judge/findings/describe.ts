@@ -18,7 +18,7 @@ const joined = (sentences: readonly Sentence[]): string =>
 
 /** @param contrast The sentence about the nearest story that passes, if there is one. */
 export function describe(plan: StoryPlan, history: History, violation: Violation, contrast?: string): string {
-  const { rule, job, ms, error } = violation;
+  const { rule, job, ms, error, cause } = violation;
   const thrown = rule === 'crashes' ? error?.text : undefined;
   const opening =
     rule === 'kept-after-job'
@@ -26,7 +26,10 @@ export function describe(plan: StoryPlan, history: History, violation: Violation
       : thrown?.startsWith('the lock ')
         ? false
         : ruleTexts[rule];
-  return joined([opening, ...factsOf(history, violation), contrast, conditionOf(plan, history, violation)]);
+  const [first, ...rest] = factsOf(history, violation);
+  const isCause = rule === 'overlap' && cause !== undefined && cause.kind !== 'released-beside';
+  const start: readonly Sentence[] = isCause ? [`${opening}, because ${first}`] : [opening, first];
+  return joined([...start, ...rest, contrast, conditionOf(plan, history, violation)]);
 }
 
 /** Returns whether the facts of a violation name no command that has caused it. */
@@ -131,17 +134,17 @@ function causeText(history: History, cause: Cause, request: Request | undefined,
       return `${began}, although its last command had not taken the lock${from}${token}`;
     }
     case 'expired':
-      return `The key of ${client} lived for only ${formatMs(ms)}, although the TTL is ${formatMs(ttlMs)}${from}`;
+      return `the key of ${client} lived for only ${formatMs(ms)}, although the TTL is ${formatMs(ttlMs)}${from}`;
     case 'not-extended':
-      return `The function extend told ${client} that it had kept the lock and had it for another TTL, which was not true${from}`;
+      return `extend told ${client} that it had kept the lock and had it for another TTL, which was not true${from}`;
     case 'server-lost':
-      return `A server lost the lock of ${client} before its lease had ended`;
+      return `a server lost the lock of ${client} before its lease had ended`;
     case 'released-beside':
       return `While ${client} held the lock, ${request === undefined ? 'an earlier job ended' : `${sent(history, request)} after its own job`}`;
     case 'shared-session':
       return `${client} took the advisory lock again in the PostgreSQL session that had it already${from}`;
     case 'no-transaction':
-      return `The lock of ${client} lasts until the end of its transaction, and no transaction was open during its job${from}`;
+      return `the lock of ${client} lasts until the end of its transaction, and no transaction was open during its job${from}`;
   }
 }
 

@@ -24,8 +24,18 @@ class Written {
       endMs,
       isCutShort: false,
       starts: new Map([1, 2, 3].map((process) => [process, 0])),
-      ...{ calls: [], jobs: [], requests: [], keys: [], writes: [], impairments: [], deaths: [], waiters: [] },
-      ...{ steps: [], agings: [], leftKeys: [], faults: [] },
+      calls: [],
+      jobs: [],
+      requests: [],
+      keys: [],
+      writes: [],
+      impairments: [],
+      deaths: [],
+      waiters: [],
+      steps: [],
+      agings: [],
+      leftKeys: [],
+      faults: [],
     };
     this.#keys = new KeyRecorder(this.history);
   }
@@ -49,8 +59,15 @@ class Written {
   sends(client: Client, atMs: number, command: string, answer: string, key?: readonly [string, number] | null): this {
     const words = command.split(' ');
     const request: Request = {
-      ...{ atMs, executedMs: atMs, process: processOf(client), server: 0, commands: [words], signature: words[0]! },
-      ...{ sender: { client, place: null }, fate: null, answers: [`${answer}\r\n`] },
+      atMs,
+      executedMs: atMs,
+      process: processOf(client),
+      server: 0,
+      commands: [words],
+      signature: words[0]!,
+      sender: { client, place: null },
+      fate: null,
+      answers: [`${answer}\r\n`],
     };
     this.history.requests.push(request);
     if (key !== undefined) this.#keys.saw(atMs, 0, 0, key?.[0] ?? null, key?.[1] ?? atMs, request);
