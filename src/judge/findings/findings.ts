@@ -90,10 +90,16 @@ function isThin({ rule, cause }: ToldFinding): boolean {
   return rule === 'overlap' && (cause === null || cause === 'released-beside');
 }
 
+/** Returns whether `other` needs clients of one process, whose shared token defeats every check of the owner. */
+function followsFromToken(one: ToldFinding, other: ToldFinding): boolean {
+  return one.name === 'shared-token' && other.cause === 'changed' && other.isOneProcess === true;
+}
+
 /** Returns whether two findings show one bug: the same command, or the same rule if a command is missing. */
 function isSameBug(one: ToldFinding, other: ToldFinding, isCompared: boolean): boolean {
   const both = [one, other];
   if (one.finding.isMistake !== other.finding.isMistake) return false;
+  if (followsFromToken(one, other) || followsFromToken(other, one)) return true;
   if (both.some(isThin)) return both.every(({ rule }) => rule === 'overlap' || rule === 'foreign-write');
   const blamesCommand = ({ cause, cure }: ToldFinding): boolean => cause === 'changed' || cure !== null;
   if (isCompared && !both.some(blamesCommand) && one.finding.isMistake)
@@ -209,6 +215,7 @@ export class Findings {
 
   #replaces(told: ToldFinding, known: ToldFinding): boolean {
     if (this.#isMistake(told) !== this.#isMistake(known)) return this.#isMistake(known);
+    if (followsFromToken(told, known) || followsFromToken(known, told)) return followsFromToken(told, known);
     return isThin(told) === isThin(known) ? rankOf(told) < rankOf(known) : isThin(known);
   }
 

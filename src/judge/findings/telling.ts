@@ -22,6 +22,8 @@ export interface ToldFinding extends Suspect {
   readonly cause: string | null;
   /** The change of a command that may repair the lock. Null if there is none to try. */
   readonly cure: CurePlan | null;
+  /** True if all clients of the story are in one process. */
+  readonly isOneProcess?: boolean;
 }
 
 /** The detailed account of one test run, for the report. */
@@ -88,7 +90,8 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
       ...circumstancesOf(violation, history),
       story: storyOf(violation),
     };
-    findings.push({ ...suspect, finding, cause: cause?.kind ?? null, cure: cureFor(history, violation) });
+    const isOneProcess = new Set([...plan.clients.map(({ process }) => process), ...plan.rivals]).size === 1;
+    findings.push({ ...suspect, finding, cause: cause?.kind ?? null, cure: cureFor(history, violation), isOneProcess });
   }
   return { story: storyOf(null), findings, isUndecided: findings.length === 0 && hasNoResult(history) };
 }

@@ -171,6 +171,15 @@ const rules: Readonly<Record<string, readonly Case[]>> = {
   ],
   'no write to the lock of another client': [
     [
+      'a refusal after a tiny renewal, and a rounded expiry',
+      short()
+        .holds('A', 10, 500)
+        .extends('A', 11)
+        .sends('B', 100, 'SET the-lock token-B', '$-1', ['token-A', 1012])
+        .deletes('A', 501),
+      '',
+    ],
+    [
       'a late release',
       short().holds('A', 10, 1250).holds('B', 1100, 1700).deletes('A', 1251),
       'foreign-write late-release',

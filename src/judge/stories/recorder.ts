@@ -44,6 +44,8 @@ function tokensOf({ commands }: Request, value: string): readonly string[] {
 interface LastSeen {
   state: KeyState | null;
   value: string | null;
+  /** The expiry at the last look, also if it differed too little for a new state. */
+  endMs: number;
   /** The write that has taken the key. Null if the owner of the key is not certain. */
   take: KeyState | null;
 }
@@ -54,7 +56,9 @@ export class KeyRecorder {
 
   constructor(private readonly history: History) {
     const { keys, servers } = history.facts;
-    this.#last = keys.map(() => Array.from({ length: servers }, () => ({ state: null, value: null, take: null })));
+    this.#last = keys.map(() =>
+      Array.from({ length: servers }, () => ({ state: null, value: null, endMs: 0, take: null })),
+    );
   }
 
   /** Returns the time at which the lock's key has expired on a majority of the servers. */
@@ -78,7 +82,7 @@ export class KeyRecorder {
     server: number,
     value: string | null,
     endMs: number,
-    request: Request | null,
+    lastRequest: Request | null,
   ): KeyState | null {
     const last = this.#last[lock]![server]!;
     const { state: before, value: oldValue } = last;
@@ -87,6 +91,10 @@ export class KeyRecorder {
     const leftMs = (before?.endMs ?? -Infinity) - atMs;
     const isSame =
       value === oldValue && (endMs === before?.endMs || Math.abs(endMs - (before?.endMs ?? 0)) <= toleranceMs);
+    // Small differences can add up. Then the last request is not known to have caused any of them.
+    const request =
+      value === oldValue && leftMs > 0 && Math.abs(endMs - last.endMs) <= toleranceMs ? null : lastRequest;
+    last.endMs = endMs;
     if (value === null ? leftMs <= toleranceMs : isSame) return null;
     const hasExisted = leftMs > (value === oldValue ? 0 : toleranceMs);
     const isOwnValue =
