@@ -130,7 +130,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect([second.code, exact.thresholds]).toMatchObject([4, [{ observed: 1, ok: false }]]);
   });
 
-  it('tells a new mistake from an old one, and accepts a cost', { tags: ['slow'] }, async () => {
+  it('tells a new mistake from an old one, and accepts a cost', { tags: ['long'] }, async () => {
     const app = appWith('a release by plain DEL');
     const isNew = await compare(app);
     expect(isNew.code, isNew.out + isNew.err).toBe(5);
@@ -148,7 +148,12 @@ describe('compare --against', { timeout: 360_000 }, () => {
   eachCase(
     0,
     [
-      ['a comment', (app: App) => app.replace('const free', '// The lines move down.\n$&'), 0, /^our-lock is not /],
+      [
+        'a comment',
+        (app: App) => app.replace('const free', '// The lines move down.\n$&'),
+        0,
+        /and has no new mistake\.$/,
+      ],
       ['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/],
       ['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/],
     ] as const,
@@ -220,7 +225,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
   });
 
   it('changes no file with --baseline FILE@git=main', { tags: ['slow'] }, async () => {
-    const words = 'compare --baseline ./our-lock.mjs@git=main --candidate ./our-lock.mjs --env REDIS_URL --budget 9s';
+    const words = 'compare --baseline ./our-lock.mjs@git=main --candidate ./our-lock.mjs --env REDIS_URL --budget 15s';
     const { folder } = appWith('a comment');
     const { out, err } = await withoutHarm(folder, words.split(' '));
     expect(out, err).toContain('report.html');

@@ -104,7 +104,7 @@ describe('bench conform with a lock file', () => {
     expect(code, out + err).toBe(5);
     const { results } = JSON.parse(out) as ConformDocument;
     expect(results[0]!.cases.filter(({ verdict }) => verdict !== 'not-applicable')).toMatchObject([
-      { case: 'real-jobs', verdict: 'fail', evidence: expect.stringMatching(/^the lock never expires/) },
+      { case: 'real-jobs', verdict: 'fail', evidence: expect.stringMatching(/left the key without an expiry/) },
     ]);
   });
 

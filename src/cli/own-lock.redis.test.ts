@@ -96,13 +96,8 @@ describe('a lock module', { timeout: 180_000 }, () => {
   eachCase(
     [1, 0],
     [
-      [
-        'seconds instead of milliseconds',
-        "'PX'",
-        "'EX'",
-        'because the TTL is in milliseconds, but the lock uses it as seconds',
-      ],
-      ['no expiry', ", 'PX', ttlMs", '', 'the lock never expires'],
+      ['seconds instead of milliseconds', "'PX'", "'EX'", '[wrong-unit]'],
+      ['no expiry', ", 'PX', ttlMs", '', 'left the key without an expiry'],
       ['a lock although it is busy', "=== 'OK'", "!== ''", 'two clients worked at the same time'],
     ],
     'names its mistake first: %s',

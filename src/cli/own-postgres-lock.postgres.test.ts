@@ -97,7 +97,7 @@ export default () => ({ acquire: async (key) => (await send('PUT', key)) && { ke
 
 describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
   eachCase(
-    [0, 4],
+    [0, 3],
     [
       ['outside-transaction.mjs', oneJob],
       ['failed-unlock-stays-in-pool.mjs', `${oneJob},error@p1.3`],

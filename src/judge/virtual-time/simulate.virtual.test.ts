@@ -289,7 +289,7 @@ export async function withLock(key, ttlMs, job) {
     });
     expect(found?.mistake, message).toBe('crashes');
     expect(isBroken).toBe(false);
-    expect(message).toMatch(/an error that nobody handles ends the program: /);
+    expect(message).toMatch(/an error that nobody handles ends the program\. Error: /);
   });
 
   eachCase(
@@ -458,7 +458,7 @@ export default async () => {
   eachCase(
     [0, 1],
     [
-      ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'await job()'],
+      ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'after its job had begun'],
       ['not-refused', `${take}; await job();`, 'its commands had not taken the lock'],
     ] as const,
     'names the cause %s of an overlap',
