@@ -1,11 +1,21 @@
 import { delay, nowMs } from '../../../base/clock.js';
 import { ensureBusy, ensureNothingLeft, ensureWithin, eventually, release } from '../steps.js';
 import { limits } from '../limits.js';
-import type { CaseGroup, ControlledServer } from '../types.js';
+import type { CaseContext, CaseGroup, Client, ControlledServer } from '../types.js';
 import { ensure, NotApplicable, shown } from '../verify.js';
 
 async function freezeAll(servers: readonly ControlledServer[]): Promise<void> {
   await Promise.all(servers.map((server) => server.freeze()));
+}
+
+/** A cluster that has lost its leader serves nobody until it has elected a new one. That time is not the lock's fault. */
+async function untilElected(world: CaseContext, client: Client): Promise<void> {
+  if (world.topology.kind !== 'cluster') return;
+  await eventually(async () => {
+    const outcome = await client.acquire(world.freshKey(), {});
+    if (outcome.kind === 'granted') await client.release(outcome.grant);
+    return outcome.kind === 'granted';
+  });
 }
 
 export default {
@@ -23,6 +33,7 @@ export default {
         const one = await world.open();
         const silent = world.masters[world.masters.length - 1];
         await silent.freeze();
+        await untilElected(world, one);
         const key = world.freshKey();
         const grant = await ensureWithin(one, 'acquire()', 'one server did not answer', () => one.hold(key));
         await ensureWithin(one, 'release()', 'one server did not answer', () => release(one, grant));
@@ -95,13 +106,7 @@ export default {
         const [one, other] = [await world.open(), await world.open()];
         for (const server of world.masters.slice(0, world.claims.toleratesDown)) await server.crash();
         await delay(30);
-        // If the leader has crashed, the cluster refuses all requests until it has elected a new one.
-        if (world.topology.kind === 'cluster')
-          await eventually(async () => {
-            const outcome = await one.acquire(world.freshKey(), {});
-            if (outcome.kind === 'granted') await one.release(outcome.grant);
-            return outcome.kind === 'granted';
-          });
+        await untilElected(world, one);
         const key = world.freshKey();
         const grant = await one.hold(key);
         await ensureBusy(other, key, 'Some of the servers were down');
