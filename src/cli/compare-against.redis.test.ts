@@ -146,7 +146,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
 
   const atStart = (app: App): void => app.replace('const free', "redis.del('the-lock').catch(() => {});\n$&");
   eachCase(
-    0,
+    [0, 2],
     [
       [
         'a comment',
@@ -154,8 +154,8 @@ describe('compare --against', { timeout: 360_000 }, () => {
         0,
         /and has no new mistake\.$/,
       ],
-      ['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/],
       ['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/],
+      ['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/],
     ] as const,
     'beside an old release by plain DEL, judges %s',
     async (_, change, exitCode, sentence) => {

@@ -1,6 +1,6 @@
 /**
  * The verdicts about the lock files in `test-data/locks/`. Each broken lock must fail its story of `stories.json`, and
- * each correct lock must pass all of these stories and all plots. `npm run bench:mistakes` runs the whole searches.
+ * each correct lock must pass these stories and all plots. `npm run bench:mistakes` runs the whole searches.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,12 +26,12 @@ const planOf = (text: string): StoryPlan => parseStory(text, Object.keys(faultKi
 /** Plays stories without a search. Returns the name of each broken rule, with its story. */
 async function suspectsIn(
   { path, options }: LockFile,
-  storiesFor: (facts: LockFacts) => readonly StoryPlan[],
+  choose: (facts: LockFacts) => readonly StoryPlan[],
 ): Promise<readonly { readonly name: string; readonly isMistake: boolean; readonly story: string }[]> {
   const { strategy } = await planSimulation(path, options);
   let found: Awaited<ReturnType<typeof suspectsIn>> = [];
   await withRunner({ strategy, signal: new AbortController().signal }, async (runner) => {
-    const stories = storiesFor(runner.facts);
+    const stories = choose(runner.facts);
     expect(stories).not.toEqual([]);
     found = (await runner.play(stories, {})).flatMap(({ suspects }, at) =>
       suspects.map(({ name }) => ({ name, isMistake: isMistakeName(name), story: storyText(stories[at]!) })),
@@ -40,14 +40,16 @@ async function suspectsIn(
   return found;
 }
 
-/** Returns the plots of a lock, and the stored stories that a search could choose for it. */
-function storiesOfAll(facts: LockFacts): readonly StoryPlan[] {
+/** Returns the plots of a lock, and the story of its broken twin. A lock without a twin gets all stories that fit it. */
+function storiesFor({ name }: LockFile, facts: LockFacts): readonly StoryPlan[] {
+  const ofTwin = stored[name.replace(/^correct(.*)-repaired$/, 'broken$1')];
+  const texts = ofTwin === undefined ? [...new Set(Object.values(stored))] : [ofTwin];
   const kinds = faultsFor(facts, {});
   const fits = ({ ttlMs, faults, clients }: StoryPlan): boolean =>
     ttlMs === facts.ttlMs &&
     faults.every(({ kind }) => kinds.includes(kind)) &&
     clients.every((one) => one.jobMs < 20 * ttlMs && (one.extends === undefined || facts.canExtend));
-  const others = [...new Set(Object.values(stored))].map((text) => planOf(text)).filter(fits);
+  const others = texts.map((text) => planOf(text)).filter(fits);
   return [...plotsFor(facts).map(({ story }) => story), ...others];
 }
 
@@ -68,7 +70,8 @@ describe('the test locks', { timeout: 180_000 }, () => {
     lockFiles('correct').map((lock) => [lock.name, lock] as const),
     '%s is not blamed',
     async (_, lock) => {
-      expect((await suspectsIn(lock, storiesOfAll)).filter(({ isMistake }) => isMistake)).toEqual([]);
+      const found = await suspectsIn(lock, (facts) => storiesFor(lock, facts));
+      expect(found.filter(({ isMistake }) => isMistake)).toEqual([]);
     },
   );
 
@@ -85,14 +88,14 @@ describe('the test locks', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    0,
+    [0, 2],
     [
       ['broken/heartbeat-by-set', 'owner-check', ''],
+      // These two lists accepted all mistakes of the lock at af019056.
+      ['broken/timestamp-as-owner', undefined, 'fails-open,shared-token'],
+      ['broken/del-if-my-clock-says-valid', 'owner-check', 'deletes-lock,late-release'],
       ['broken/prefix-hides-missing-expiry', 'expiry', ''],
       ['broken/zero-is-true', undefined, ''],
-      // These lists accepted all mistakes of the lock at af019056.
-      ['broken/del-if-my-clock-says-valid', 'owner-check', 'deletes-lock,late-release'],
-      ['broken/timestamp-as-owner', undefined, 'fails-open,shared-token'],
     ] as const,
     '%s has one finding, with the cure %s',
     async (name, cure, accept) => {

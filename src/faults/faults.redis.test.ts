@@ -1,12 +1,12 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Fault } from '../contract/index.js';
 import { listPlugins } from '../base/plugins.js';
 import { clientsUnder, expectedCases, missing, tagsOf } from './expected.testing.js';
-import { expectCase, leftBehind } from './testing.js';
+import { expectCase, expectNothingLeftBehind } from './testing.js';
 
 const faults = await listPlugins<Fault>('fault');
 
-afterEach(async () => expect(await leftBehind()).toEqual([]));
+expectNothingLeftBehind();
 
 it('every fault has a test', () => {
   expect(Object.keys(expectedCases).sort()).toEqual(faults.map(({ name }) => name).sort());

@@ -1,12 +1,12 @@
 /** Tests that a run is invalid if its fault had no effect, and that the result says why. */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { repeatIfMissed } from '../base/repeat.testing.js';
 import type { Result } from '../contract/index.js';
-import { leftBehind, runPlan, verdictOf } from './testing.js';
+import { expectNothingLeftBehind, runPlan, verdictOf } from './testing.js';
 
 const safety = ['mutual-exclusion', 'mutual-exclusion-recheck', 'overstay', 'granted-in-time'] as const;
 
-afterEach(async () => expect(await leftBehind()).toEqual([]));
+expectNothingLeftBehind();
 
 function expectNothingProven({ runs, exitCode }: Result, name: string, why: string): void {
   const [run] = runs;

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClientName, FaultRecord, Result, RunResult } from '../contract/index.js';
-import { expect } from 'vitest';
+import { beforeEach, expect } from 'vitest';
 import { delay } from '../base/clock.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
@@ -143,9 +143,16 @@ export function flawsOf(fault: FaultRecord): string[] {
   ];
 }
 
-export async function leftBehind(): Promise<string[]> {
-  for (let waitedMs = 0; waitedMs < goneLimitMs && found().length > 0; waitedMs += pollMs) await delay(pollMs);
-  return found();
+/** Fails each test of the file that leaves a process or a port behind. Earlier files have used the same process. */
+export function expectNothingLeftBehind(): void {
+  beforeEach(() => {
+    const before = new Set(found());
+    const left = (): string[] => found().filter((one) => !before.has(one));
+    return async () => {
+      for (let waitedMs = 0; waitedMs < goneLimitMs && left().length > 0; waitedMs += pollMs) await delay(pollMs);
+      expect(left()).toEqual([]);
+    };
+  });
 }
 
 function found(): string[] {

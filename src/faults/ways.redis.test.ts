@@ -1,12 +1,12 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Fault } from '../contract/index.js';
 import { listPlugins } from '../base/plugins.js';
 import { clientsUnder, expectedCases, missing, tagsOf } from './expected.testing.js';
-import { expectCase, leftBehind, runPlan } from './testing.js';
+import { expectCase, expectNothingLeftBehind, runPlan } from './testing.js';
 
 const faults = await listPlugins<Fault>('fault');
 
-afterEach(async () => expect(await leftBehind()).toEqual([]));
+expectNothingLeftBehind();
 
 describe.each(faults.filter(({ hits }) => hits !== 'servers').map(({ name }) => name))(
   '%s',

@@ -4,9 +4,11 @@
  */
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { failedIn, flawsOf, leftBehind, runPlan } from '../../faults/testing.js';
+import { expectNothingLeftBehind, failedIn, flawsOf, runPlan } from '../../faults/testing.js';
 import { repeatIfMissed } from '../../base/repeat.testing.js';
 import { whyAllMissed } from '../../faults/missed.testing.js';
+
+expectNothingLeftBehind();
 
 it('finds the keys that a broken lock leaves after lost replies', { tags: ['slow'], timeout: 180_000 }, async () => {
   const file = fileURLToPath(new URL('../../../test-data/mutants/release-where-ok.js', import.meta.url));
@@ -27,5 +29,4 @@ it('finds the keys that a broken lock leaves after lost replies', { tags: ['slow
   const [broken, sound] = runs;
   expect(failedIn(broken)).toContain('keys-left');
   expect(failedIn(sound)).toEqual([]);
-  expect(await leftBehind()).toEqual([]);
 });
