@@ -76,6 +76,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/judge/virtual-time',
     'src/judge/real-time',
   ],
+  'src/judge/calls': [
+    'src/servers',
+    'src/backends',
+    'src/judge/findings/words.ts',
+    'src/judge/virtual-time',
+    'src/judge/real-time/postgres-conversation.ts',
+  ],
   'src/judge/conform': ['src/servers', 'src/backends', 'src/faults', 'src/judge/own-lock'],
   'src/scorecard': ['src/backends', 'src/faults', 'src/measure', 'src/judge'],
   'src/reports/player': [],
@@ -100,9 +107,12 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 const restricted: readonly { readonly use: RegExp; readonly allowed: readonly string[] }[] = [
   {
     use: /\bMath\.random\b|\bDate\.now\b|\bnew Date\b|\bperformance\.now\b|\bprocess\.hrtime\b/,
-    allowed: ['src/base', 'src/judge/virtual-time/virtual-globals.ts'],
+    allowed: ['src/base', 'src/judge/virtual-time/virtual-globals.ts', 'src/judge/calls/app/app-main.ts'],
   },
-  { use: /\bset(Timeout|Interval|Immediate)\(/, allowed: ['src/base', 'src/judge/virtual-time'] },
+  {
+    use: /\bset(Timeout|Interval|Immediate)\(/,
+    allowed: ['src/base', 'src/judge/virtual-time', 'src/judge/calls/app'],
+  },
   { use: /\btmpdir\(/, allowed: ['src/base/temp-folder.ts'] },
   { use: /\bconsole\./, allowed: ['src/cli', 'src/measure/worker/client-warnings.ts'] },
   {

@@ -2,6 +2,10 @@
 import { answerRequests } from '../base/child-process.js';
 import { LockbenchError } from '../contract/index.js';
 import { setLoading } from '../base/user-code/load-limit.js';
+import { isCallsFile } from '../base/user-code/calls-file.js';
+import { simulateCalls } from '../judge/calls/simulate-calls.js';
+import { callsText } from '../reports/simulation/calls-page.js';
+import { planCalls } from '../cli/calls-options.js';
 import { nearest } from '../base/plugins.js';
 import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { simulationText } from '../reports/simulation/page.js';
@@ -43,15 +47,19 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
   refuseUnknown(options);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
   const given = { ...options, 'real-time': options.realTime };
-  const simulation = await planSimulation(lock, given)
-    .then((plan) =>
-      runSimulation({ ...plan, signal: new AbortController().signal }).catch(async (error: unknown) => {
-        throw plan.isRealTime === true ? error : await withEnvHint(error, plan.strategy, true);
-      }),
-    )
-    // Cleans up before replying, because the parent kills this process as soon as it has the reply.
-    .finally(removeCheckouts);
-  const message = simulationText(simulation, simulateCommand(lock, given));
+  const hasCalls = isCallsFile(lock);
+  const signal = new AbortController().signal;
+  const simulation = hasCalls
+    ? await simulateCalls({ ...planCalls(lock, given), signal })
+    : await planSimulation(lock, given)
+        .then((plan) =>
+          runSimulation({ ...plan, signal }).catch(async (error: unknown) => {
+            throw plan.isRealTime === true ? error : await withEnvHint(error, plan.strategy, true);
+          }),
+        )
+        // Cleans up before replying, because the parent kills this process as soon as it has the reply.
+        .finally(removeCheckouts);
+  const message = (hasCalls ? callsText : simulationText)(simulation, simulateCommand(lock, given));
   const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
   // An inconclusive result throws, so that a user's test cannot mistake `isBroken: false` for success.
   if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);

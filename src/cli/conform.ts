@@ -3,6 +3,7 @@
  * ends.
  */
 import { LockbenchError, type ClientName, type LockStrategy, type StrategyPlan } from '../contract/index.js';
+import { isCallsFile } from '../base/user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { installedPackage, packageVersion } from '../base/packages.js';
 import { listPlugins, unknownName } from '../base/plugins.js';
@@ -33,8 +34,11 @@ import type { PrepareCommand } from './step.js';
 const planTtl = '10s';
 
 export const prepareConformance: PrepareCommand = async (args) => {
-  const given = conformanceOptions(args);
   const reports = await chooseReports(args, false);
+  const [file, ...others] = [args['strategy'] ?? []].flat().map(String);
+  if (file !== undefined && others.length === 0 && isCallsFile(file))
+    return (await import('./simulate.js')).prepareCalls(file, args, reports);
+  const given = conformanceOptions(args);
   const wantedCases = args['case'] === undefined ? null : listOf(args['case']);
   const names = wantedCases === null ? null : await caseNames(wantedCases);
   const cases = (await listCases()).filter(({ name }) => names?.includes(name) ?? true);

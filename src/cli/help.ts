@@ -41,9 +41,10 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   simulate: {
     words: 'simulate LOCK',
-    help: 'look for a story in which a lock breaks, in virtual time',
+    help: 'look for a story in which a lock or the calls of an app break',
     examples: [
       ['simulate ./our-lock.mjs', 'try every fault at every step of the lock in this file'],
+      ['simulate ./payments.calls.mjs', 'run the calls of your app at once, in every order of their requests'],
       ['simulate ./our-lock.mjs --for 10m', 'search for ten minutes, on all cores'],
       ['simulate ./our-lock.mjs --pairs all', 'also try all pairs of faults, which can take an hour'],
       ['simulate redlock --fault clock-jump', 'let the clock of a server jump in each story'],
@@ -133,6 +134,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     examples: [
       ['init our-lock.mjs', 'create the file our-lock.mjs with an example lock'],
       ['init our-lock.mjs --backend postgres', 'the same for a lock in a PostgreSQL table'],
+      ['init payments.calls.mjs --calls', 'an example for testing the calls of your app'],
       ['init lock.ts --like single', 'write a complete lock for your app, with renewal and a test'],
       ['--strategy ./our-lock.mjs', 'test the lock that is programmed in this file'],
     ],

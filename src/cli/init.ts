@@ -12,11 +12,22 @@ import { print } from './terminal.js';
 
 const examples: Readonly<Record<string, string>> = { redis: 'our-lock.mjs', postgres: 'our-postgres-lock.mjs' };
 
+const callsExample = 'payments.calls.mjs';
+
 export async function initCommand(args: Args): Promise<number> {
   const file = args._[1] ?? '';
   const design = parsedOption(args, 'like') as Design | null;
   const backend = String(parsedOption(args, 'backend') ?? 'redis');
-  await print(design === null ? writeExample(file, backend) : writeCode(file, design));
+  const hasCalls = parsedOption(args, 'calls') === true || (design === null && /\.calls\.m?js$/.test(file));
+  if (hasCalls && design !== null)
+    throw new LockbenchError('BAD_ARGUMENT', '--calls and --like write different files', 'Use only one of them.');
+  await print(
+    hasCalls
+      ? writeCalls(file || callsExample)
+      : design === null
+        ? writeExample(file, backend)
+        : writeCode(file, design),
+  );
   return exitCodes.ok;
 }
 
@@ -49,6 +60,23 @@ function writeExample(file: string, backend: string): string {
   );
   const path = shellQuoted(pathOf(file));
   return `Wrote ${printable(file)}. Try it:\n\n  ${commandLine(`--strategy ${path}`)}\n  ${commandLine(`conform --strategy ${path}`)}\n`;
+}
+
+function writeCalls(file: string): string {
+  if (!/\.m?js$/.test(file))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      '--calls needs the name of a new JavaScript file',
+      `Example: ${commandLine(`init ${callsExample} --calls`)}. It can import TypeScript.`,
+    );
+  refuseExisting(file);
+  const code = readFileSync(new URL(`../../../docs/${callsExample}`, import.meta.url), 'utf8');
+  writeNewFile(
+    file,
+    code.replace(`./${callsExample}`, () => printable(pathOf(file))),
+  );
+  const command = commandLine(`simulate ${shellQuoted(pathOf(file))} --env DATABASE_URL,REDIS_URL`);
+  return `Wrote ${printable(file)}, an example with a mistake. Try it, and then import your own code in it:\n\n  ${command}\n`;
 }
 
 function writeCode(file: string, design: Design): string {

@@ -1,5 +1,6 @@
-/** `lockbench simulate`: searches for bugs in a lock by injecting faults into simulated test runs. */
-import { LockbenchError, exitCodes } from '../contract/index.js';
+/** `lockbench simulate`: searches for bugs in a lock, or in the calls of an app, with simulated test runs. */
+import { LockbenchError, exitCodes, type Simulation } from '../contract/index.js';
+import { isCallsFile } from '../base/user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
@@ -8,7 +9,11 @@ import { realTimePhase } from '../judge/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
 import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
-import type { PrepareCommand } from './step.js';
+import type { Args } from './args.js';
+import { planCalls } from './calls-options.js';
+import type { Progress } from './progress.js';
+import type { Interruption, PrepareCommand, PreparedCommand } from './step.js';
+import { callsPage } from '../reports/simulation/calls-page.js';
 import { codeHint, firstWords } from '../reports/shared/lock-findings.js';
 
 export const prepareSimulation: PrepareCommand = async (args) => {
@@ -20,6 +25,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       `Add a file with your lock, or the name of a lock: ${commandLine('simulate ./our-lock.mjs')}`,
     );
   const reports = await chooseReports(args, false);
+  if (isCallsFile(lock)) return prepareCalls(lock, args, reports);
   const plan = await planSimulation(lock, args);
   return {
     plan,
@@ -27,7 +33,6 @@ export const prepareSimulation: PrepareCommand = async (args) => {
     isVirtual: plan.isRealTime !== true,
     dispose: () => {},
     async run(progress, interruption) {
-      const show = rarely((text) => progress.phase(text));
       const { strategy, story, forMs } = plan;
       const what =
         story !== undefined
@@ -40,18 +45,12 @@ export const prepareSimulation: PrepareCommand = async (args) => {
         ...plan,
         signal: interruption.signal,
         onMistake: (finding) => progress.note(`${strategy.label}: found ${firstWords(finding)}. The search goes on`),
-        onProgress: (played, leftMs) =>
-          show(
-            () =>
-              `${formatCount(played)} stories${leftMs === Infinity ? '' : `, ${Math.max(0, Math.round(leftMs / 1000))} s left`}`,
-          ),
+        onProgress: showStories(progress),
       }).catch(async (error: unknown) => {
         throw plan.isRealTime === true ? error : await withEnvHint(error, strategy, true);
       });
       progress.end();
-      const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
-      const verdict = isBroken ? exitCodes.violation : simulation.isDecided ? exitCodes.ok : exitCodes.invalid;
-      const exitCode = interruption.signal.aborted ? interruption.exitCode() : verdict;
+      const exitCode = exitCodeOf(simulation, interruption);
       const wayOut =
         strategy.env === undefined || plan.asked != null ? [] : codeHint(strategy.backend, strategy.topology.kind);
       const page = simulationPage(simulation, exitCode, simulateCommand(lock, args), wayOut);
@@ -60,14 +59,53 @@ export const prepareSimulation: PrepareCommand = async (args) => {
   };
 };
 
+export function prepareCalls(
+  file: string,
+  args: Args,
+  reports: Awaited<ReturnType<typeof chooseReports>>,
+): PreparedCommand {
+  const plan = planCalls(file, args);
+  return {
+    plan,
+    locks: [],
+    dispose: () => {},
+    async run(progress, interruption) {
+      const { simulateCalls } = await import('../judge/calls/simulate-calls.js');
+      const onNote = (text: string): void => progress.note(text);
+      progress.phase(
+        `${plan.label}: ${plan.story === undefined ? 'trying the orders of the calls' : 'playing one story'}`,
+      );
+      const simulation = await simulateCalls({
+        ...plan,
+        signal: interruption.signal,
+        onNote,
+        onProgress: showStories(progress),
+      });
+      progress.end();
+      const exitCode = exitCodeOf(simulation, interruption);
+      return publish(reports, callsPage(simulation, exitCode, simulateCommand(file, args)), exitCode, onNote);
+    },
+  };
+}
+
+function exitCodeOf({ findings, isDecided }: Simulation, interruption: Interruption): number {
+  if (interruption.signal.aborted) return interruption.exitCode();
+  return findings.some(({ isMistake }) => isMistake)
+    ? exitCodes.violation
+    : isDecided
+      ? exitCodes.ok
+      : exitCodes.invalid;
+}
+
 const progressEveryMs = 5_000;
 
-/** Returns a throttled version of `print`, which prints at most once per `progressEveryMs`. */
-function rarely(print: (text: string) => void): (text: () => string) => void {
+/** Returns a function that shows the number of stories, at most once per `progressEveryMs`. */
+function showStories(progress: Progress): (played: number, leftMs: number) => void {
   let shownMs = nowMs();
-  return (text) => {
-    if (nowMs() < shownMs + progressEveryMs) return;
+  return (played, leftMs) => {
+    if (played < 2 || nowMs() < shownMs + progressEveryMs) return;
     shownMs = nowMs();
-    print(text());
+    const left = leftMs === Infinity ? '' : `, ${Math.max(0, Math.round(leftMs / 1000))} s left`;
+    progress.phase(`${formatCount(played)} stories${left}`);
   };
 }

@@ -99,8 +99,17 @@ export const ruleTexts = {
 } as const;
 export type LockRule = keyof typeof ruleTexts;
 
-/** Name of a problem in a lock. `story` is a legacy name that occurs only in old result files. */
-export type LockFindingName = MistakeName | (typeof noteNames)[number] | 'story';
+/** Names of mistakes in the calls of an app. docs/calls.md explains them. */
+const callMistakes = ['race', 'deadlock', 'pool-exhausted', 'check-fails', 'half-done'] as const;
+export const callFindingNames = [...callMistakes, 'leftovers', 'retried-deadlock', 'throws', 'crashes'] as const;
+export type CallFindingName = (typeof callFindingNames)[number];
+
+export function isCallMistake(name: CallFindingName): boolean {
+  return callMistakes.some((one) => one === name);
+}
+
+/** Name of a problem in a lock or in calls. `story` is a legacy name that occurs only in old result files. */
+export type LockFindingName = MistakeName | (typeof noteNames)[number] | CallFindingName | 'story';
 
 export function isMistakeName(name: string): name is MistakeName {
   return Object.hasOwn(mistakeRules, name);

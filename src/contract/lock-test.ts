@@ -1,4 +1,5 @@
 /** Results of the correctness test, which searches for bugs in a lock by injecting faults into short test scenarios. */
+import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
 import type { Story } from './simulation.js';
@@ -37,6 +38,8 @@ export interface LockFinding {
   readonly kind?: string;
   /** The finding in words, made from the recorded events. Missing if `rule` is missing. */
   readonly text?: string;
+  /** The names of the calls in the story. Missing for a lock. */
+  readonly calls?: readonly string[];
   /** Missing if no cure was proven. */
   readonly cure?: LockCure;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */
@@ -142,6 +145,8 @@ export interface Simulation {
   /** The problems that were found, each listed once. Bugs come first, followed by minor problems. */
   readonly findings: readonly LockFinding[];
   readonly coverage: Coverage;
+  /** What was tried with the calls of an app. Missing for a lock. */
+  readonly calls?: CallsCoverage;
   /** False if the test is inconclusive, for example because the lock crashes its processes early. */
   readonly isDecided: boolean;
   /** The reason why the selected faults had no effect on the lock. Missing if they could affect the lock. */

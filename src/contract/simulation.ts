@@ -124,6 +124,8 @@ export interface StoryEvent {
   readonly line: number | null;
   /** Name of the source file that contains `line`. Default: the file that exports the lock */
   readonly file?: string;
+  /** Index into `Story.lanes`. Missing for a lock. */
+  readonly lane?: number;
 }
 
 export interface Story {
@@ -140,6 +142,10 @@ export interface Story {
    */
   readonly refusedWrites?: number;
   readonly events: readonly StoryEvent[];
+  /** The heads of the columns in a story about calls, such as "A: pay". Missing for a lock. */
+  readonly lanes?: readonly string[];
+  /** Number of steps that a story about calls does not show. Missing for a lock. */
+  readonly stepsLeftOut?: number;
   /** Data for the animated timeline in HTML reports. Missing if the events were not recorded. */
   readonly drawing?: Omit<Scene, 'steps'>;
 }

@@ -16,6 +16,9 @@ import { defaultValues, readOptions, type GivenOptions } from './read-options.js
 import type { RawOptions } from './options.js';
 import { describeStrategyFile, type StrategyDescription } from './strategy-file.js';
 import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyText } from './strategy-text.js';
+import { isCallsFile } from '../base/user-code/calls-file.js';
+import { commandLine } from '../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
 import { backendOfVariables } from '../backends/registry.js';
 
 interface OwnFile extends Pick<StrategyPlan, 'revision'> {
@@ -102,6 +105,12 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
 async function describe(texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
   const path = texts[0].name;
   const own = isCommand(path) ? path : resolve(path);
+  if (!isCommand(path) && isCallsFile(own))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `${path} has the calls of an app, but this command needs a lock`,
+      `Test calls with ${commandLine(`simulate ${shellQuoted(path)}`)}`,
+    );
   const name = revisionOf(texts[0]);
   if (name === undefined) return { file: own, strategy: await describeStrategyFile({ path, file: own, texts, given }) };
   const { checkOut, errorInCopy, fileIn } = await import('./revisions/checkout.js');

@@ -103,7 +103,10 @@ const oneLockEach = { defaultText: 'one lock for each client' } as const;
 const ownServers = {
   ...text,
   commands: comparing,
-  whyNot: { conform: 'it stops servers and deletes all their data' },
+  whyNot: {
+    conform: 'it stops servers and deletes all their data',
+    simulate: 'it empties its servers before each story, so it starts its own',
+  },
   worksWithPlan: true,
 } as const;
 
@@ -699,6 +702,13 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
     choices: ['single', 'redlock', 'postgres-lease', 'unique-key'],
     help: 'write a lock for your app with this design, in TypeScript and with a test',
     defaultText: 'a small example',
+    commands: ['init'],
+    isInConfigFile: false,
+  },
+  calls: {
+    kind: 'boolean',
+    default: false,
+    help: 'write an example for testing the calls of your app',
     commands: ['init'],
     isInConfigFile: false,
   },

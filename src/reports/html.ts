@@ -194,6 +194,26 @@ function blockOf(block: Block, labels: readonly string[]): Part {
       return section('Verdicts', matrixOf(block));
     case 'timeline':
       return html`${block.contestants.map((one) => overTimeSection(one, labels))}`;
+    case 'lanes': {
+      const rows = block.lines.map(({ lane, text, place, isTrouble }) => {
+        const cell = html`<td class="${isTrouble ? 'trouble' : 'step'}">${text} <small>${place}</small></td>`;
+        return html`<tr>
+          ${block.heads.map((_, at) => (at === lane ? cell : html`<td></td>`))}
+        </tr>`;
+      });
+      const heads = block.heads.map((head) => html`<th scope="col">${head}</th>`);
+      const table = html`<table class="lanes">
+        <thead>
+          <tr>
+            ${heads}
+          </tr>
+        </thead>
+        <tbody>
+          ${rows}
+        </tbody>
+      </table>`;
+      return section(block.title, table);
+    }
     case 'facts': {
       const facts = html`<ul>
         ${block.facts.map(

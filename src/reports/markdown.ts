@@ -2,6 +2,7 @@ import { splitAtCommand } from '../base/command-line.js';
 import { printable } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Block, Fact, Finding, Matrix, Reporter, Table } from './shared/page.js';
+import { laneLines } from './shared/lanes.js';
 import { drawTimeline } from './shared/timeline.js';
 
 /** Maximum width of the timeline in characters. GitHub shows this width without scrolling. */
@@ -37,6 +38,8 @@ function blockLines(block: Block): readonly string[] {
       return [`### ${block.title}`, '', ...codeBlock(drawTimeline(block, timelineWidth).map(({ text }) => text))];
     case 'facts':
       return [`### ${block.title}`, '', ...block.facts.map((fact) => `- ${factText(fact)}`)];
+    case 'lanes':
+      return [`### ${block.title}`, '', ...codeBlock(laneLines(block, timelineWidth))];
     case 'findings':
       return [`### ${block.title}`, '', ...block.findings.flatMap(findingLines)];
   }

@@ -15,6 +15,7 @@ import {
   type Table,
 } from './shared/page.js';
 import { groupBy, wrap } from './shared/text.js';
+import { laneLines } from './shared/lanes.js';
 import { drawTimeline } from './shared/timeline.js';
 
 const leastColumns = 60;
@@ -135,6 +136,8 @@ function blockLines(block: Block, columns: number, width: number, paint: Paint):
       ];
     case 'facts':
       return [paint('bold', block.title), ...factLines(block.facts, width)];
+    case 'lanes':
+      return [paint('bold', block.title), ...laneLines(block, width - 2).map((line) => `  ${line}`)];
     case 'findings':
       return [paint('bold', block.title), ...block.findings.flatMap((one) => findingLines(one, width, paint))];
   }

@@ -38,6 +38,11 @@ export function placeIn(error: unknown): Place | null {
   return null;
 }
 
+/** Returns all stack frames in the user's code, the innermost one first. */
+export function userPlacesIn(error: unknown): readonly Place[] {
+  return [...placesIn(error)].filter(isOfUser);
+}
+
 /** Returns whether the function that created `error` was called directly by the user's code. */
 export function isUserCode(error: Error): boolean {
   const [, caller] = placesIn(error);

@@ -74,14 +74,7 @@ export class PostgresConversation implements Conversation {
 
   #requestOf(batch: readonly WireMessage[]): Sent {
     const bytes = batch.map((message) => message.bytes).join('');
-    const commands = batch.flatMap(({ type, body }) => {
-      const [first = '', second = ''] = body.split('\0', 2);
-      if (type === 'P') this.#statements.set(first, second);
-      if (type === 'Q') return [[first]];
-      return type === 'B'
-        ? [[this.#statements.get(second) ?? second, ...parametersOf(body, first.length + second.length + 2)]]
-        : [];
-    });
+    const commands = commandsIn(batch, this.#statements);
     const last = batch.at(-1)!;
     // The server completes an answer only after a simple query (Q) or after Sync (S).
     if (!'QS'.includes(last.type)) return passed(bytes);
@@ -94,6 +87,21 @@ export class PostgresConversation implements Conversation {
       refused: commands.some(([sql]) => endsTransaction.test(sql!)) ? null : refused,
     };
   }
+}
+
+/**
+ * Returns the statements that the messages of a client run, each with its parameters.
+ * @param statements The texts of the prepared statements by their names. New ones are added.
+ */
+export function commandsIn(batch: readonly WireMessage[], statements: Map<string, string>): readonly string[][] {
+  return batch.flatMap(({ type, body }) => {
+    const [first = '', second = ''] = body.split('\0', 2);
+    if (type === 'P') statements.set(first, second);
+    if (type === 'Q') return [[first]];
+    return type === 'B'
+      ? [[statements.get(second) ?? second, ...parametersOf(body, first.length + second.length + 2)]]
+      : [];
+  });
 }
 
 /**

@@ -128,6 +128,11 @@ export class Network implements SocketNetwork {
     this.senderOf = () => unknownSender;
   }
 
+  /** Frees the log of commands. Afterwards, no replica can be simulated. */
+  forgetChanges(): void {
+    this.#changes.length = 0;
+  }
+
   delayMs(): number {
     const { usualMs, slowShare, slowMs } = this.delays;
     const [min, max] = this.random() < slowShare ? slowMs : usualMs;

@@ -56,7 +56,8 @@ export function installVirtualGlobals(globals: Replacements, world: VirtualWorld
   const { time } = world;
   installProcess(globals, world);
   installTimers(globals, time);
-  installClocks(globals, world);
+  const nowMs = clockOf(world);
+  installClocks(globals, nowMs, () => Math.floor(epochMs + nowMs() + (time.current?.clockAheadMs ?? 0)));
   installRandom(globals, world);
   const connect = (...args: unknown[]): unknown => {
     const address = addressIn(args);
@@ -121,10 +122,11 @@ function clockOf({ time, refuse }: VirtualWorld): () => number {
   };
 }
 
-function installClocks(globals: Replacements, world: VirtualWorld): void {
-  const { time } = world;
-  const nowMs = clockOf(world);
-  const wallMs = (): number => Math.floor(epochMs + nowMs() + (time.current?.clockAheadMs ?? 0));
+/**
+ * @param nowMs Returns the monotonic time.
+ * @param wallMs Returns the time since 1970.
+ */
+export function installClocks(globals: Replacements, nowMs: () => number, wallMs: () => number): void {
   const { Date: RealDate } = real;
   const VirtualDate = new Proxy(RealDate, {
     construct: (target, args, newTarget) =>
@@ -145,7 +147,7 @@ function installClocks(globals: Replacements, world: VirtualWorld): void {
   const [mark, measure] = [performance.mark.bind(performance), performance.measure.bind(performance)];
   globals.replace(performance, {
     now: nowMs,
-    timeOrigin: epochMs,
+    timeOrigin: wallMs() - nowMs(),
     mark: (name: string, options?: object) => mark(name, { startTime: nowMs(), ...options }),
     measure(name: string, start?: string | object, end?: string) {
       const given = typeof start === 'object' ? start : { start: start ?? 0, ...(end === undefined ? {} : { end }) };

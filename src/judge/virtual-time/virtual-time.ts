@@ -120,11 +120,21 @@ export class VirtualTime {
    * relative delays of `schedule` can introduce rounding errors.
    */
   scheduleAt(atMs: number, owner: SimProcess | null, run: () => void): TimedEvent {
-    const order = (this.#order += 1);
-    const dueMs = Math.max(this.nowMs, atMs);
-    const event = { atMs: dueMs, dueMs, order, owner, run, isCancelled: false };
+    const event = this.eventAt(atMs, owner, run);
     this.#push(event);
     return event;
+  }
+
+  protected eventAt(atMs: number, owner: SimProcess | null, run: () => void): TimedEvent {
+    const dueMs = Math.max(this.nowMs, atMs);
+    return { atMs: dueMs, dueMs, order: (this.#order += 1), owner, run, isCancelled: false };
+  }
+
+  /** Returns the events that have not run yet, the next one first. */
+  pending(): readonly TimedEvent[] {
+    // A sorted array is a valid heap.
+    this.#events = this.#events.filter(({ isCancelled }) => !isCancelled).sort((a, b) => (isBefore(a, b) ? -1 : 1));
+    return this.#events;
   }
 
   hasEventsOf(process: SimProcess): boolean {

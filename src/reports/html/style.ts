@@ -55,6 +55,9 @@ th[aria-sort=descending] button::after{content:' ↓'}
 input{font:inherit;color:inherit;background:var(--page);border:1px solid var(--line);border-radius:8px;padding:7px 12px;width:100%;max-width:320px}
 table.plain th,table.plain td{padding:5px 10px;font-size:14px}
 table.plain tbody th{font-weight:500}
+table.lanes{table-layout:fixed}table.lanes th,table.lanes td{text-align:left;white-space:normal;overflow-wrap:anywhere;padding:5px 10px}
+table.lanes td{border:0;font:14px ui-monospace,monospace}table.lanes td small{display:inline}table.lanes thead th{color:var(--ink);font-weight:600}
+table.lanes .step{box-shadow:inset 3px 0 var(--blue)}table.lanes .trouble{box-shadow:inset 3px 0 var(--red);font-weight:600}
 td.words,td.string{text-align:left;white-space:normal;min-width:120px;vertical-align:top}
 .swatch{display:inline-block;width:10px;height:10px;border-radius:3px;margin-right:9px}
 .pill{display:inline-block;padding:1px 9px;border-radius:99px;font-size:14px;font-weight:600}

@@ -99,7 +99,7 @@ export interface ClientShares {
   readonly waitUsOf: readonly (number | null)[];
 }
 
-export type Block = Table | Matrix | Timeline | Facts | Findings;
+export type Block = Table | Matrix | Timeline | Facts | Lanes | Findings;
 
 interface AnyBlock {
   /**
@@ -200,6 +200,20 @@ export interface Facts extends AnyBlock {
   readonly facts: readonly Fact[];
   /** An animation of the listed events, which the HTML report can play. */
   readonly scene?: Scene;
+}
+
+/** A story with one column for each call. */
+export interface Lanes extends AnyBlock {
+  readonly kind: 'lanes';
+  readonly title: string;
+  readonly heads: readonly string[];
+  readonly lines: readonly {
+    readonly lane: number;
+    readonly text: string;
+    /** The line of the user's code. Empty if unknown. */
+    readonly place: string;
+    readonly isTrouble: boolean;
+  }[];
 }
 
 export interface Fact {

@@ -1,0 +1,95 @@
+/**
+ * `npm run bench:calls`: tests the apps of `test-data/calls/`, and writes results/published/calls.md. Exits with 1 if a
+ * verdict is wrong. Each correct app is tested again with ten times the orders.
+ *
+ * Further arguments name files with calls outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`.
+ * Needs Linux, because it reads the memory of processes from /proc.
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { every, nowMs } from '../src/base/clock.js';
+import type { Simulation } from '../src/contract/index.js';
+
+const root = join(import.meta.dirname, '..', '..');
+const folder = join(root, 'test-data', 'calls');
+
+/** Returns the memory of a process and of all its descendants in MB. Shared pages count once. */
+function memoryOf(pid: string): number {
+  try {
+    const own = Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))![1]) / 1024;
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+    return [...children].reduce((sum, child) => sum + memoryOf(child), own);
+  } catch {
+    // The process has just ended.
+    return 0;
+  }
+}
+
+async function simulated(
+  path: string,
+  ...more: readonly string[]
+): Promise<Simulation & { seconds: number; mb: number }> {
+  const words = [join(root, 'src', 'bin.mjs'), 'simulate', path, '--format', 'json', '--quiet', ...more];
+  const startMs = nowMs();
+  const child = spawn(process.execPath, words, { cwd: dirname(path), stdio: ['ignore', 'pipe', 'inherit'] });
+  let mb = 0;
+  const stop = every(500, () => void (mb = Math.max(mb, memoryOf(String(child.pid)))));
+  const [json] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  stop();
+  return { ...(JSON.parse(json) as Simulation), seconds: (nowMs() - startMs) / 1000, mb };
+}
+
+const verdictOf = ({ findings, isDecided }: Simulation): string =>
+  findings.find(({ isMistake }) => isMistake)?.name ?? (isDecided ? 'none' : 'not decided');
+
+execFileSync('npm', ['install', '--no-package-lock', '--no-audit', '--no-fund'], { cwd: folder, stdio: 'inherit' });
+const own = ['broken', 'correct'].flatMap((kind) =>
+  readdirSync(join(folder, kind)).map((file) => [
+    kind,
+    `\`${kind}/${file.replace('.mjs', '')}\``,
+    join(folder, kind, file),
+  ]),
+);
+const rows: string[] = [];
+let right = 0;
+for (const [kind, label, path] of [...own, ...process.argv.slice(2).map((word) => word.split('='))]) {
+  const result = await simulated(path!);
+  const { stories, seconds, mb, found, calls, coverage } = result;
+  const orders = String(10 * (calls!.orders[0] + coverage.randomStories));
+  const longer = kind === 'correct' && path!.startsWith(folder) ? await simulated(path!, '--stories', orders) : null;
+  const isRight =
+    kind === 'broken' ? found !== null : [result, longer ?? result].every((one) => verdictOf(one) === 'none');
+  right += Number(isRight);
+  const cells = [
+    label,
+    `${verdictOf(result)}${isRight ? '' : ' **(wrong)**'}`,
+    found === null ? '' : found.events.length + 1,
+    stories,
+    seconds.toFixed(1),
+    mb.toFixed(0),
+    longer === null ? '' : `${verdictOf(longer)} in ${longer.stories}`,
+  ];
+  rows.push(`| ${cells.join(' | ')} |`);
+  console.log(rows.at(-1));
+}
+writeFileSync(
+  join(root, 'results', 'published', 'calls.md'),
+  `# Apps and the verdicts about their calls
+
+${right} of ${rows.length} apps get the right verdict from \`simulate\`, without any option. Made by \`npm run bench:calls\` on ${availableParallelism()} cores.
+
+The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
+made with them in view, so expect misses with other apps. The other rows are unmodified public packages, before and after the repair of a reported race.
+Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers. The last column is a search with ten times the
+orders, which ends earlier if no order with up to six switches is left.
+
+| app | mistake | lines of its story | stories | seconds | MB | longer search |
+| --- | --- | --: | --: | --: | --: | --- |
+${rows.join('\n')}
+`,
+);
+process.exitCode = Number(right < rows.length);

@@ -1,0 +1,83 @@
+/** Recognises and loads a file that exports the calls of an app. */
+import { LockbenchError, type Calls } from '../../contract/index.js';
+import { documentPath } from '../documents.js';
+import { readTextFile } from '../small-file.js';
+import { explainImportError, importFile } from './import-file.js';
+
+const exportsCalls = [
+  /\bexport\s+(const|let|var)\s+calls\b|\bexports\.calls\b|\bexport\s*\{[^}]*\bcalls\s*[,}]/,
+  /(\bexport\s+default|\bmodule\.exports\s*=)[^]*?[{,]\s*['"]?calls['"]?\s*([,}]|:\s*[{A-Za-z_$])/,
+  /[{,]\s*calls\s*:\s*\{[^]*(\bexport\s+default|\bmodule\.exports\s*=)\s*[\w$]+\s*;?\s*$/m,
+];
+const exportsLock = /(\bexport\s+default|\bmodule\.exports\s*=)\s*\{[^{}]*\b(withLock|acquire)\s*[,}:(]/;
+
+/** Returns whether a file has calls instead of a lock. Only reads the file, because loading it would start the app. */
+export function isCallsFile(path: string): boolean {
+  if (/\.calls\.[cm]?[jt]s$/.test(path)) return true;
+  if (!/\.[cm]?[jt]s$/.test(path)) return false;
+  try {
+    const code = readTextFile(path).replace(/^\s*\/\*[^]*?\*\/|(^|\s)\/\/.*$/gm, '');
+    return exportsCalls.some((pattern) => pattern.test(code)) && !exportsLock.test(code);
+  } catch {
+    // Loading the file as a lock explains why it cannot be read.
+    return false;
+  }
+}
+
+export async function loadCalls(file: string): Promise<Calls> {
+  const module = await importFile(file, false).catch((cause: unknown) => {
+    if (cause instanceof LockbenchError) throw cause;
+    const { reason, hint } = explainImportError(file, cause);
+    throw new LockbenchError('BAD_PLUGIN', `${file} cannot be loaded: ${reason}`, hint, { cause });
+  });
+  // TypeScript can compile `export default` to the field `default` of a CommonJS module.
+  const exported = module['default'] as Record<string, unknown> | undefined;
+  const found = [exported, exported?.['default'], module].find((one) => Object(one).calls !== undefined);
+  const problem = problemOf(Object(found) as Record<string, unknown>);
+  if (problem === null) return found as Calls;
+  throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);
+}
+
+function problemOf({ calls, setup, check, ignore = [] }: Record<string, unknown>): string | null {
+  if (typeof calls !== 'object' || calls === null || Array.isArray(calls) || Object.keys(calls).length === 0)
+    return 'calls must be an object with a function for each call: export default { calls: { pay: ({ id }) => pay(id) } }';
+  const [wrong] = Object.entries(calls).find(([, call]) => typeof call !== 'function') ?? [];
+  if (wrong !== undefined) return `calls.${wrong} must be a function, such as ({ id }) => ${wrong}(id)`;
+  const [other] = Object.entries({ setup, check }).find(([, one]) => one != null && typeof one !== 'function') ?? [];
+  if (other !== undefined) return `${other} must be a function`;
+  return [ignore].flat().every((one) => typeof one === 'string')
+    ? null
+    : "ignore must be a list of names, such as ['audit_log', 'orders.attempts']";
+}
+
+/** Converts a value of the app to data that JSON can hold. */
+export function plainData(value: unknown, parents: readonly unknown[] = []): unknown {
+  if (typeof value === 'bigint') return String(value);
+  if (typeof value === 'function' || typeof value === 'symbol') return null;
+  if (typeof value !== 'object' || value === null) return value ?? null;
+  if (parents.includes(value) || parents.length > 8) return null;
+  const inner = (one: unknown): unknown => plainData(one, [...parents, value]);
+  if (ArrayBuffer.isView(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('hex');
+  if (value instanceof Error) return { error: value.message };
+  if (typeof Reflect.get(value, 'toJSON') === 'function') return inner((value as { toJSON(): unknown }).toJSON());
+  if (value instanceof Map) return inner(Object.fromEntries(value as Map<string, unknown>));
+  if (Array.isArray(value) || value instanceof Set) return Array.from(value as Iterable<unknown>, inner);
+  const fields = Object.entries(value).filter(([name]) => !name.startsWith('_') || name === '_id');
+  return Object.fromEntries(fields.map(([name, one]) => [name, inner(one)]));
+}
+
+/** Returns the result of `setup` in a form that other processes can receive. */
+export function copyOfGiven(given: unknown): unknown {
+  try {
+    return structuredClone(given);
+  } catch {
+    return plainData(given);
+  }
+}
+
+export function messageOf(error: unknown): string {
+  const { message, cause } = Object(error) as Partial<Error>;
+  // ORMs wrap the error of the database in an error that only repeats the statement.
+  const inner = cause instanceof Error && cause !== error ? cause.message : '';
+  return (inner || message || String(error)).trim().split('\n').at(-1)!;
+}

@@ -1,0 +1,131 @@
+/** Tests the calls of the apps in `test-data/calls/` that need no ORM. `npm run bench:calls` tests all of them. */
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { simulateLock } from '../api/simulate.js';
+import { runsPostgres } from '../backends/postgres/postgres.testing.js';
+import { eachCase } from '../base/slow.testing.js';
+import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
+
+afterAll(removeTempFolders);
+
+const pathOf = (name: string): string => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
+const example = readFileSync(pathOf('docs/payments.calls.mjs'), 'utf8');
+const flat = (text: string): string => text.replace(/\s+/g, ' ');
+
+function run(code: string, ...words: readonly string[]): Promise<Ended> {
+  const room = makeTempFolder();
+  writeFileSync(join(room, 'app.mjs'), code);
+  return bench(['simulate', './app.mjs', '--quiet', ...words], { room }).ended;
+}
+
+/** Returns an app on Redis with one call. */
+const appWith = (call: string, top = '', more = ''): string => `import Redis from 'ioredis';
+const redis = new Redis(process.env.REDIS_URL).on('error', () => {});
+${top}
+export default { calls: { async work({ id, effect }) { ${call} } }, ${more} };`;
+
+describe.skipIf(!runsPostgres)('the calls of an app', () => {
+  const twins = [
+    ['two-spellings', 'race', /cause "(pay back|send the parcel)" once/],
+    ['pool-of-pg', 'pool-exhausted', /all 10 connections of the pool of pg.* a second one at pool-of-pg\.mjs:13$/],
+    ['token-used-twice', 'race', /both answer status: 200/],
+    ['locks-in-opposite-order', 'deadlock', /wait for each other, until . gives up/],
+    ['wrong-parent', 'race', /to lines/],
+    ['data-in-redis', 'race', /leave the key points:1 with "105"/],
+    ['lock-in-memory', 'race', /cause "ticket \* for guest \*" twice/],
+  ] as const;
+  eachCase([0, 6], twins, 'have one finding in %s, and none in its twin', async (app, name, sentence) => {
+    const [broken, correct] = await Promise.all(
+      ['broken', 'correct'].map((kind) => simulateLock(pathOf(`test-data/calls/${kind}/${app}.mjs`), { stories: 30 })),
+    );
+    const mistakes = broken!.findings.filter(({ isMistake }) => isMistake);
+    expect(mistakes, broken!.message).toMatchObject([{ name, text: expect.stringMatching(sentence) as string }]);
+    expect(mistakes[0]!.story!.events!.length).toBeLessThan(15);
+    expect(correct!.isBroken, correct!.message).toBe(false);
+  });
+
+  it('are written by init, and have the story of the README', { tags: ['slow'] }, async () => {
+    const room = makeTempFolder();
+    const written = await bench(['init', 'payments.calls.mjs', '--calls'], { room }).ended;
+    const words = /simulate .*/.exec(written.out)![0].split(' ');
+    const { code, out, err } = await bench(words, { room }).ended;
+    expect(code, out + err).toBe(5);
+    const [, shown] = /```text\n(pay is broken[^]*?)```/.exec(readFileSync(pathOf('README.md'), 'utf8'))!;
+    for (const line of shown!.split('\n')) expect(flat(out)).toContain(flat(line));
+    const [, story] = /--story (\S+)/.exec(out)!;
+    const again = await bench([...words, '--story', story!, '--accept', 'race:pay'], { room }).ended;
+    expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('Accepted about pay: two calls')]);
+  });
+
+  it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['slow'] }, async () => {
+    const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
+    const outcome = 'if A stands still for 30.0s at app.mjs:18, two calls cause "charge the card" twice';
+    const { code, out, err } = await run(repaired);
+    expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/no mistake.*Note about pay: .* twice/)]);
+    const room = makeTempFolder();
+    writeFileSync(join(room, 'app.mjs'), example);
+    writeFileSync(join(room, 'bench.config.json'), JSON.stringify({ conform: { strategy: './app.mjs' } }));
+    expect((await bench(['ci'], { room }).ended).code).toBe(5);
+    const asked = await run(repaired, '--fault', 'pause-holder', '--story', 'pay:1,pay:1,pause-holder@A.3');
+    expect([asked.code, flat(asked.out)]).toEqual([5, expect.stringContaining(outcome)]);
+  });
+});
+
+describe('calls on Redis', () => {
+  eachCase(
+    [0, 5],
+    [
+      ['changes nothing', appWith("await redis.get('a')"), 6, /not decided, because no call changes a row or a key/],
+      ['hangs', appWith('await new Promise(() => {})'), 6, /not decided, because work never ends/],
+      [
+        'counts in memory',
+        appWith('await effect(`mail ${++count}`)', 'let count = 0;'),
+        6,
+        /ends in two ways .* memory/,
+      ],
+      ['fills a queue', appWith("await redis.lpush('jobs', id)"), 0, /Not tested: the work that work leaves in jobs/],
+      [
+        'fails its check',
+        appWith(
+          "await effect('mail')",
+          '',
+          "check({ effects }) { if (effects.length > 1) throw new Error('two mails') }",
+        ),
+        5,
+        /two calls in a row fail the check: two mails \[check-fails]/,
+      ],
+      ['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/],
+    ] as const,
+    'judges a call that %s',
+    async (_, app, exitCode, sentence) => {
+      const { code, out, err } = await run(app, '--env', 'REDIS_URL');
+      expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+    },
+  );
+
+  it('reach no other server', { tags: ['slow'] }, async () => {
+    let connections = 0;
+    const server = createServer((socket) => ((connections += 1), socket.destroy()));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { code, err } = await run(appWith(`await fetch('http://${address}').catch(() => {})`), '--env', 'REDIS_URL');
+    server.close();
+    expect([code, connections]).toEqual([2, 0]);
+    expect(flat(err)).toMatch(`connects to ${address}`);
+    expect(flat(err)).toMatch('by an effect');
+  });
+
+  it.each([
+    ['--postgres postgres://127.0.0.1:1/app', /empties/],
+    ['--fault pause-holdr', /Did you mean pause-holder\?/],
+    ['--nodes 3', /--nodes is only for locks/],
+    ['--story work:1', /needs two calls/],
+  ])('refuse %s', async (words, message) => {
+    const { code, err } = await run(appWith(''), ...words.split(' '));
+    expect([code, flat(err)]).toEqual([2, expect.stringMatching(message)]);
+  });
+});

@@ -1,0 +1,59 @@
+/** The file in which users name the calls of their app, and the result of testing these calls. See docs/calls.md. */
+
+/** Stands for something outside the app, such as a mail or a payment. Resolves with `reply`. */
+export type Effect = <Reply = undefined>(name: string, reply?: Reply) => Promise<Reply>;
+
+export interface CallContext<Given = unknown> {
+  /** The order, account or other thing that the call is about. It is one of the `ids` of `setup`. */
+  readonly id: number;
+  /** A number from 0 that differs between calls that run at once. */
+  readonly caller: number;
+  /** A copy of the result of `setup`. */
+  readonly given: Given;
+  readonly effect: Effect;
+}
+
+export interface CallPlan {
+  readonly name: string;
+  readonly id: number;
+}
+
+export interface CallsOutcome<Given = unknown> {
+  /** The names of all effects, in the order in which they happened. */
+  readonly effects: readonly string[];
+  /** The answer of each call, by `caller`. A call that has thrown has the answer `{ error: message }`. */
+  readonly answers: readonly unknown[];
+  /** The calls that have run, by `caller`. */
+  readonly calls: readonly CallPlan[];
+  readonly given: Given;
+}
+
+/** The default export of a file of calls. */
+export interface Calls<Given = unknown> {
+  /** Creates the rows and keys that the calls need. It runs once, after `--sql`. */
+  setup?(context: { readonly ids: readonly number[] }): Given | Promise<Given>;
+  readonly calls: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
+  /** Throws if the outcome is wrong. */
+  check?(context: CallsOutcome<Given>): unknown;
+  /** Tables, columns, keys, effects and fields of answers that are not compared, such as `orders.attempts`. */
+  readonly ignore?: readonly string[];
+}
+
+/** What a search over the calls of an app has tried. */
+export interface CallsCoverage {
+  readonly names: readonly string[];
+  /** Counts the pairs of calls. The same pair counts again in the other order, with two ids, and in one process. */
+  readonly pairs: readonly [played: number, all: number];
+  /** Counts the orders with up to two switches: how many were played, and how many the search knows. */
+  readonly orders: readonly [played: number, known: number];
+  /** Number of calls in the largest crowd. 0 if no crowd was played. */
+  readonly crowd: number;
+  /** Number of requests that the app has sent in all stories. */
+  readonly requests: number;
+  /** Columns, keys and fields whose values differ from run to run, or that the file ignores. */
+  readonly notCompared: readonly string[];
+  /** Work that the search has seen, but not tested, such as that of a background worker. */
+  readonly notTested: readonly string[];
+  /** The reason why the search has no verdict. Missing if it has one. */
+  readonly whyUndecided?: string;
+}

@@ -1,0 +1,200 @@
+/** Entry point of one process of the app under test. See `protocol.ts`. */
+import { ChildProcess } from 'node:child_process';
+import { Server } from 'node:http';
+import { answerRequests } from '../../../base/child-process.js';
+import { documentPath } from '../../../base/documents.js';
+import { copyOfGiven, loadCalls, messageOf, plainData } from '../../../base/user-code/calls-file.js';
+import { isCompiling } from '../../../base/user-code/connections.js';
+import { effect, handleEffects } from '../../../base/user-code/effect.js';
+import { OwnNetwork } from '../../../base/user-code/own-network.js';
+import { replaceExit } from '../../../base/user-code/user-code.js';
+import { LockbenchError, type Calls } from '../../../contract/index.js';
+import { builtin, Replacements } from '../../virtual-time/replacements.js';
+import { installClocks, real } from '../../virtual-time/virtual-globals.js';
+import { installTimers } from '../../virtual-time/virtual-timers.js';
+import { AppTime } from './app-time.js';
+import { GatedSockets } from './gated-sockets.js';
+import type { AppAnswer, AppEvent, AppRequest, Loaded, Stimulus, Task } from './protocol.js';
+import { areThreadsBusy } from './threads.js';
+import { placesOf, setTracing, traceHere } from './tracer.js';
+
+/** Longest real time in ms for which a call may keep threads busy. */
+const threadLimitMs = 30_000;
+/** Longest real time in ms to wait for a socket of the app that does not read its bytes. */
+const unreadLimitMs = 200;
+
+const time = new AppTime();
+const events: AppEvent[] = [];
+const sockets = new GatedSockets(time, (event) => events.push(event));
+const effects = new Map<number, () => void>();
+const programs = new Set<ChildProcess>();
+let [aheadMs, effectCount] = [0, 0];
+let isStarting = true;
+let refusal: LockbenchError | null = null;
+let network: OwnNetwork | null = null;
+let file: Calls;
+
+function uncontrolled(what: string, hint: string): void {
+  refusal ??= new LockbenchError('BAD_PLAN', `${what}, which lockbench cannot control`, hint);
+}
+
+function install(servers: readonly string[]): void {
+  network = new OwnNetwork({
+    servers,
+    refuse: (error) => void (refusal ??= error),
+    onServer(socket, address, args) {
+      if ('encrypted' in socket) uncontrolled('the app connects with TLS', 'Turn off TLS for this test.');
+      else sockets.take(socket, address, args);
+      return false;
+    },
+  });
+  const globals = new Replacements();
+  installTimers(globals, time);
+  installClocks(
+    globals,
+    () => real.nowMs() + time.nowMs,
+    () => Math.floor(real.Date.now() + aheadMs),
+  );
+  const onProgram = (): void => {
+    if (!isStarting && !isCompiling())
+      uncontrolled('a call starts another program', `Replace it by an effect. See ${documentPath('calls.md')}.`);
+  };
+  const around = (
+    target: object,
+    name: string,
+    run: (self: never, go: () => unknown, args: unknown[]) => unknown,
+  ): void =>
+    globals.replace(target, {
+      [name]: new Proxy(Reflect.get(target, name) as () => unknown, {
+        apply: (original, self, args: unknown[]) => run(self as never, () => Reflect.apply(original, self, args), args),
+      }),
+    });
+  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
+    around(builtin('node:child_process'), name, (_, go) => {
+      onProgram();
+      if (refusal !== null) throw refusal;
+      return go();
+    });
+  around(ChildProcess.prototype, 'spawn', (child: ChildProcess, go) => {
+    onProgram();
+    if (refusal !== null) throw refusal;
+    if (!isCompiling()) programs.add(child.once('close', () => programs.delete(child)));
+    return go();
+  });
+  // A request to the app arrives in the context of its connection, which an earlier call may have opened.
+  around(Server.prototype, 'emit', (_, go, [name]) => (name === 'request' ? time.asCause(go) : go()));
+  // Apps for process managers send messages such as "ready", which are not for lockbench.
+  around(process, 'send', (_, go, [message]) => !/^(ran|failed|uncaught)$/.test(Object(message).kind) || go());
+  globals.publish();
+  replaceExit(onCrash);
+  handleEffects(
+    (name) =>
+      new Promise((resolve) => {
+        effects.set((effectCount += 1), resolve);
+        const places = placesOf(traceHere());
+        events.push({ kind: 'effect', owner: time.current.number, effect: effectCount, name, places });
+      }),
+  );
+}
+
+function onCrash(error: unknown): void {
+  events.push({ kind: 'crash', owner: time.current.number, error: messageOf(error) });
+}
+
+async function resultOf(task: Task): Promise<unknown> {
+  switch (task.kind) {
+    case 'load':
+      file = await loadCalls(task.file);
+      return {
+        names: Object.keys(file.calls),
+        hasCheck: file.check != null,
+        ignore: [file.ignore ?? []].flat(),
+      } satisfies Loaded;
+    case 'setup':
+      return copyOfGiven(await file.setup?.({ ids: task.ids }));
+    case 'check':
+      if ((await file.check!(task.context)) === false) throw new Error('check returned false');
+      return null;
+    case 'call': {
+      const value: unknown = await file.calls[task.name]!({ ...task.context, effect });
+      // The name is compared, because the first use of the global `Response` loads a large module.
+      if (Object(value)[Symbol.toStringTag] !== 'Response') return plainData(value);
+      const response = value as Response;
+      return { status: response.status, body: response.bodyUsed ? null : await response.text() };
+    }
+  }
+}
+
+function apply(stimulus: Stimulus, owner: number): void {
+  switch (stimulus.kind) {
+    case 'data':
+      return sockets.deliver(stimulus.socket, stimulus.bytes);
+    case 'close':
+      return sockets.close(stimulus.socket, stimulus.isReset);
+    case 'effect':
+      effects.get(stimulus.effect)?.();
+      return void effects.delete(stimulus.effect);
+    case 'timer':
+      return time.fireNext(owner);
+    case 'story':
+      isStarting = false;
+      time.forgetOwners();
+      return setTracing(stimulus.isTraced);
+    case 'wait':
+      return;
+    default:
+      void resultOf(stimulus).then(
+        (value) => events.push({ kind: 'end', owner, answer: { value, error: null } }),
+        (error: unknown) => {
+          if (stimulus.kind === 'load') refusal ??= error as LockbenchError;
+          events.push({ kind: 'end', owner, answer: { value: null, error: messageOf(error) } });
+        },
+      );
+  }
+}
+
+const turn = (): Promise<void> => new Promise((resolve) => real.setImmediate(resolve));
+
+/**
+ * Waits until the app has nothing more to do. Threads are slow to check, so they count only if the app has not moved.
+ * @param isThorough True to wait for threads in any case.
+ */
+async function settle(isThorough: boolean): Promise<void> {
+  const startMs = real.nowMs();
+  for (let [quiet, unreadMs] = [0, 0]; quiet < 2 && refusal === null;) {
+    await turn();
+    const isUnread = unreadMs < unreadLimitMs && network!.isBusy;
+    quiet = time.quickTimers > 0 || isUnread ? 0 : quiet + 1;
+    const beforeMs = real.nowMs();
+    if (isUnread) await turn();
+    unreadMs = isUnread ? unreadMs + real.nowMs() - beforeMs : 0;
+    const hasMoved = !isThorough && events.some(({ kind }) => kind !== 'open' && kind !== 'close');
+    if (quiet === 0 || hasMoved || !(areThreadsBusy() || (isStarting && programs.size > 0))) continue;
+    quiet = -1;
+    await new Promise((resolve) => real.setTimeout(resolve, 1));
+    // While the app starts, the scheduler asks again, and shows the progress.
+    if (isStarting && real.nowMs() > startMs + 1000) return;
+    if (real.nowMs() > startMs + threadLimitMs)
+      uncontrolled(`a thread of the app has worked for ${threadLimitMs / 1000} s`, 'Turn this work off for the test.');
+  }
+}
+
+process.on('unhandledRejection', onCrash);
+answerRequests(
+  async ({ stimulus, owner, nowMs, ...request }: AppRequest): Promise<AppAnswer> => {
+    [time.nowMs, aheadMs] = [nowMs, request.aheadMs];
+    if (stimulus.kind === 'load') install(stimulus.servers);
+    if (['load', 'setup', 'call', 'check'].includes(stimulus.kind)) time.addOwner(owner);
+    try {
+      time.cause(owner, () => apply(stimulus, owner));
+    } catch (error) {
+      onCrash(error);
+    }
+    if (stimulus.kind !== 'story') await settle(stimulus.kind === 'wait');
+    if (refusal !== null) throw refusal;
+    const isBusy = isStarting && (programs.size > 0 || areThreadsBusy());
+    return { kind: 'ran', events: events.splice(0), timers: time.nextTimers(), isBusy };
+  },
+  undefined,
+  (error) => (onCrash(error), true),
+);

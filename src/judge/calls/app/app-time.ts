@@ -1,0 +1,76 @@
+/** The timers of one process of the app. Each timer belongs to a call, and fires only when the scheduler says so. */
+import { real } from '../../virtual-time/virtual-globals.js';
+import { SimProcess, VirtualTime, type TimedEvent } from '../../virtual-time/virtual-time.js';
+import { background, type Owner } from './protocol.js';
+
+/** After this many timers without a delay for one stimulus, further ones wait like all others. This ends busy loops. */
+const mostQuickTimers = 500;
+
+export class AppTime extends VirtualTime {
+  /** Number of timers without a delay that have not fired yet. They fire in the real event loop. */
+  quickTimers = 0;
+  #quickLeft = mostQuickTimers;
+  readonly #background = new SimProcess(background);
+  readonly #owners = new Map<Owner, SimProcess>();
+  #cause = this.#background;
+
+  /**
+   * The call whose code is running. A pool or an HTTP server runs its callbacks in an old context. Such code belongs
+   * to the call that got the current stimulus.
+   */
+  override get current(): SimProcess {
+    const own = super.current;
+    return own !== null && this.#owners.has(own.number) ? own : this.#cause;
+  }
+
+  /** Runs a stimulus for the given owner. */
+  cause(owner: Owner, run: () => void): void {
+    this.#quickLeft = mostQuickTimers;
+    this.#cause = this.#owners.get(owner) ?? this.#background;
+    this.runIn(this.#cause, run);
+  }
+
+  /** Runs `run` for the owner of the current stimulus, whatever the context says. */
+  asCause(run: () => void): void {
+    this.runIn(this.#cause, run);
+  }
+
+  addOwner(owner: Owner): void {
+    this.#owners.set(owner, new SimProcess(owner));
+  }
+
+  forgetOwners(): void {
+    this.#owners.clear();
+  }
+
+  override schedule(delayMs: number, owner: SimProcess | null, run: () => void): TimedEvent {
+    if (delayMs > 1 || (this.#quickLeft -= 1) < 0) return super.schedule(delayMs || 1, owner ?? this.current, run);
+    const event = this.eventAt(this.nowMs, owner, run);
+    this.quickTimers += 1;
+    real.setImmediate(() => {
+      this.quickTimers -= 1;
+      if (!event.isCancelled) run();
+    });
+    return event;
+  }
+
+  #ownerOf({ owner }: TimedEvent): Owner {
+    return this.#owners.has(owner!.number) ? owner!.number : background;
+  }
+
+  /** Returns the time of the next timer of each owner. */
+  nextTimers(): ReadonlyMap<Owner, number> {
+    return new Map(
+      this.pending()
+        .toReversed()
+        .map((event) => [this.#ownerOf(event), event.atMs]),
+    );
+  }
+
+  fireNext(owner: Owner): void {
+    const event = this.pending().find((one) => this.#ownerOf(one) === owner);
+    if (event === undefined) return;
+    event.isCancelled = true;
+    event.run();
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * The messages between the scheduler and one process of the app. The process does nothing by itself. It gets one
+ * stimulus, runs until it has to wait, and reports what it has done.
+ */
+import type { CallContext, CallsOutcome } from '../../../contract/index.js';
+import type { Place } from '../../../base/user-code/user-code.js';
+
+/** Identifies one run of a call, of `setup` or of `check`. */
+export type Owner = number;
+/** The owner of all work that no running call has caused, such as a timer that polls a table. */
+export const background: Owner = 0;
+
+/** Work that ends with an `end` event. */
+export type Task =
+  | { readonly kind: 'load'; readonly file: string; readonly servers: readonly string[] }
+  | { readonly kind: 'setup'; readonly ids: readonly number[] }
+  | { readonly kind: 'call'; readonly name: string; readonly context: Omit<CallContext, 'effect'> }
+  | { readonly kind: 'check'; readonly context: CallsOutcome };
+
+export type Stimulus =
+  | Task
+  | { readonly kind: 'data'; readonly socket: number; readonly bytes: string }
+  | { readonly kind: 'close'; readonly socket: number; readonly isReset: boolean }
+  | { readonly kind: 'effect'; readonly effect: number }
+  /** Fires the next timer of the owner. */
+  | { readonly kind: 'timer' }
+  /** Hands the timers of all earlier calls to the background. `isTraced` turns on the search for source lines. */
+  | { readonly kind: 'story'; readonly isTraced: boolean }
+  /** Only waits for threads. */
+  | { readonly kind: 'wait' };
+
+export interface AppRequest {
+  readonly kind: 'run';
+  readonly stimulus: Stimulus;
+  readonly owner: Owner;
+  /** The virtual time in ms. It advances only when the scheduler skips a wait. */
+  readonly nowMs: number;
+  /** How far the wall clock of the app is ahead of the real one, in ms. */
+  readonly aheadMs: number;
+}
+
+/** The result of the task `load`. */
+export interface Loaded {
+  readonly names: readonly string[];
+  readonly hasCheck: boolean;
+  readonly ignore: readonly string[];
+}
+
+export interface Answer {
+  readonly value: unknown;
+  /** The message of the error that was thrown. Null if there was none. */
+  readonly error: string | null;
+}
+
+export type AppEvent = { readonly owner: Owner } & (
+  | { readonly kind: 'open'; readonly socket: number; readonly address: string; readonly library: string | null }
+  /** `places` has the lines of the user's code that have led here, the innermost one first. */
+  | { readonly kind: 'write'; readonly socket: number; readonly bytes: string; readonly places: readonly Place[] }
+  | { readonly kind: 'close'; readonly socket: number }
+  | { readonly kind: 'effect'; readonly effect: number; readonly name: string; readonly places: readonly Place[] }
+  | { readonly kind: 'end'; readonly answer: Answer }
+  /** An error that would have ended a real process. */
+  | { readonly kind: 'crash'; readonly error: string }
+);
+
+export interface AppAnswer {
+  readonly kind: 'ran';
+  readonly events: readonly AppEvent[];
+  /** The virtual time of the next timer of each owner. */
+  readonly timers: ReadonlyMap<Owner, number>;
+  /** True if the app is still starting, and its threads or other programs are at work. */
+  readonly isBusy: boolean;
+}

@@ -1,0 +1,28 @@
+/** Tells whether other threads of this process are working, for example on the hash of a password. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+
+const folder = '/proc/self/task';
+const hasStates = existsSync(folder);
+const mainThread = String(process.pid);
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
+const sampleMs = 3;
+
+function isRunning(thread: string): boolean {
+  try {
+    const stat = readFileSync(`${folder}/${thread}/stat`, 'latin1');
+    // The state follows the name. R is running or ready to run, and D is waiting for the disk.
+    return 'RD'.includes(stat[stat.lastIndexOf(')') + 2]!);
+  } catch {
+    // The thread has just ended.
+    return true;
+  }
+}
+
+export function areThreadsBusy(): boolean {
+  if (hasStates) return readdirSync(folder).some((thread) => thread !== mainThread && isRunning(thread));
+  // Other systems show only the CPU time, which is measured while this thread sleeps.
+  const before = process.cpuUsage();
+  Atomics.wait(sleeper, 0, 0, sampleMs);
+  const { user, system } = process.cpuUsage(before);
+  return user + system > 100 * sampleMs;
+}

@@ -1,0 +1,47 @@
+/**
+ * Finds the line of the user's code that has led to a request. The stack at the socket rarely shows it, because pools
+ * and ORMs wait in between. So each promise and callback remembers the stack on which it was made. This is slow, and
+ * only on while a story is told.
+ */
+import { createHook, executionAsyncResource } from 'node:async_hooks';
+import { userPlacesIn, type Place } from '../../../base/user-code/user-code.js';
+
+export interface Trace {
+  readonly stack: Error;
+  readonly parent: Trace | null;
+  places?: readonly Place[];
+}
+
+const framesKept = 25;
+const traces = new WeakMap<object, Trace | null>();
+let isOn = false;
+const hook = createHook({ init: (_id, _type, _trigger, resource) => void traces.set(resource, traceHere()) });
+
+export function setTracing(isTraced: boolean): void {
+  isOn = isTraced;
+  if (isOn) hook.enable();
+  else hook.disable();
+}
+
+export function traceHere(): Trace | null {
+  if (!isOn) return null;
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = framesKept;
+  const stack = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  return { stack, parent: traces.get(executionAsyncResource()) ?? null };
+}
+
+/** Makes the running callback a continuation of `trace`. */
+export function continueTrace(trace: Trace | null): void {
+  traces.set(executionAsyncResource(), trace);
+}
+
+/** Returns the user's lines in the latest stack that has any, the innermost one first. */
+export function placesOf(trace: Trace | null): readonly Place[] {
+  for (let one = trace; one !== null; one = one.parent) {
+    one.places ??= userPlacesIn(one.stack);
+    if (one.places.length > 0) return (trace!.places = one.places);
+  }
+  return [];
+}

@@ -1,0 +1,39 @@
+/** Plays many equal calls in one process, more than its pool has connections. */
+import { replayed, type Confirmed } from './pair.js';
+import type { Player } from './player.js';
+import type { Run } from './record.js';
+import { checkSuspicion } from './rule/rule.js';
+import type { Suspicion } from './rule/suspicion.js';
+import { waitSuspicion } from './rule/waits.js';
+import type { CallStory } from './story.js';
+
+/** The second size is for a pool that has room for the first one. PostgreSQL allows 100 connections. */
+export const crowdSizes = [25, 90] as const;
+
+/** @param alone A run of one such call. */
+export async function tryCrowd(
+  player: Player,
+  story: CallStory,
+  alone: Run,
+): Promise<{ run: Run; confirmed: Confirmed | null }> {
+  const order = story.calls.map((_, caller) => caller);
+  const judge = async (run: Run): Promise<Suspicion | null> => {
+    const isRefused = (caller: number): boolean =>
+      run.answers[caller]?.error !== null || JSON.stringify(run.answers[caller]) !== JSON.stringify(alone.answers[0]);
+    const hasThrown = (caller: number): boolean => run.answers[caller]?.error !== null;
+    const isStuck = run.standstills.length > 0;
+    const context = {
+      aloneMs: alone.ms,
+      postgres: player.stage.servers.postgres,
+      isRefused: isStuck ? isRefused : hasThrown,
+    };
+    const waited = waitSuspicion(run, context);
+    if (waited !== null || run.failedCheck === null) return waited;
+    // A check may be written for two calls only.
+    return (await player.play(story, { order })).failedCheck === null ? checkSuspicion(run) : null;
+  };
+  const run = await player.play(story);
+  const suspicion = await judge(run);
+  const confirmed = suspicion && (await replayed(story, suspicion, (options) => player.play(story, options), judge));
+  return { run, confirmed };
+}

@@ -1,0 +1,73 @@
+/** A gate stands between the app and one real server. The scheduler decides when each request goes through. */
+
+/** What a request can touch. Two requests whose accesses do not conflict give the same result in both orders. */
+export interface Access {
+  /** The statement or command in lower case, such as `update` or `set`. */
+  readonly verb: string;
+  /** The table, key or lock, for a story. Empty if there is none. */
+  readonly target: string;
+  /** Names of tables and keys. `anything` conflicts with every request. */
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+}
+
+export const anything = '*';
+
+export function areInConflict(one: Access, other: Access): boolean {
+  const hits = ({ writes }: Access, { reads, writes: more }: Access): boolean =>
+    writes.some((name) => name === anything || [...reads, ...more].some((it) => it === name || it === anything));
+  return hits(one, other) || hits(other, one);
+}
+
+export interface GateRequest {
+  /** The raw request, with one character for each byte. */
+  readonly bytes: string;
+  /** Redis commands with their arguments, or SQL statements with their parameters. */
+  readonly commands: readonly (readonly string[])[];
+}
+
+export interface Result {
+  /** The reply in a few words, such as "OK" or "2 rows". */
+  readonly text: string;
+  /** The code of an error, such as the SQLSTATE 40P01. Null without an error. */
+  readonly error: string | null;
+  /** True if the reply says no: nil, 0, false or no row. */
+  readonly isEmpty: boolean;
+  /** The first row of the result, by the names that the columns have in their tables. */
+  readonly row: ReadonlyMap<string, string>;
+}
+
+export interface Connection {
+  /** True while the last request has no complete reply. After `Gate.settle`, this means that it waits for a lock. */
+  readonly isWaiting: boolean;
+  /** True inside a transaction, and after a statement that takes a lock for the whole session. */
+  readonly isHolding: boolean;
+  readonly isClosed: boolean;
+  /** Adds bytes from the app. Returns the requests that are complete now. */
+  split(bytes: string): readonly GateRequest[];
+  /** Returns null if the moment of the next request cannot matter, as for a greeting. */
+  accessOf(request: GateRequest): Access | null;
+  send(request: GateRequest): void;
+  /** Returns the bytes for the app that have arrived since the last call. */
+  take(): string;
+  resultOf(request: GateRequest, reply: string): Result;
+  /** Ends the transaction and the locks of the session, as the death of its process would. The app learns nothing. */
+  release(): void;
+  close(): void;
+}
+
+export interface Gate {
+  readonly server: 'Redis' | 'PostgreSQL';
+  connect(): Connection;
+  /** Resolves when every request that was sent has its reply, or waits for another connection. */
+  settle(): Promise<void>;
+}
+
+/** Thrown if a story cannot have a result. The message is the reason. */
+export class Undecided extends Error {}
+
+/** Decodes text of the wire, and shortens it for a story. */
+export function shortText(bytes: string, most = 24): string {
+  const text = Buffer.from(bytes, 'latin1').toString().replace(/\s+/g, ' ');
+  return text.length > most ? `${text.slice(0, most - 1)}…` : text;
+}

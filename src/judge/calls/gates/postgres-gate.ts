@@ -1,0 +1,307 @@
+/** The gate to a real PostgreSQL server. `pg_blocking_pids` tells a request that waits from one that is still running. */
+import { connect, type Socket } from 'node:net';
+import type { PostgresSnapshot } from '../../../backends/postgres/postgres-snapshot.js';
+import { integerAt, messagesIn, serverErrorOf, wireMessage } from '../../../backends/postgres/postgres-wire.js';
+import { after, nowMs } from '../../../base/clock.js';
+import { LockbenchError } from '../../../contract/index.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
+import { commandsIn } from '../../real-time/postgres-conversation.js';
+import {
+  anything,
+  shortText,
+  Undecided,
+  type Access,
+  type Connection,
+  type Gate,
+  type GateRequest,
+  type Result,
+} from './gate.js';
+import { advisoryLocks, sqlAccess } from './sql-access.js';
+
+const statementLimitMs = 30_000;
+const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
+const sync = wireMessage('S', '');
+const endsTransaction = /^\s*(commit|end|rollback|abort)\b/i;
+const noRow: ReadonlyMap<string, string> = new Map();
+
+/** Shows a value of a result. The client can ask for the binary form, in which only small integers are readable. */
+function valueText(value: string): string {
+  if (!Array.from(value).some((one) => one < '\t')) return shortText(value);
+  return [1, 2, 4, 8].includes(value.length)
+    ? String(Buffer.from(value, 'latin1').readIntBE(Math.max(0, value.length - 6), Math.min(6, value.length)))
+    : '…';
+}
+
+class PostgresConnection implements Connection {
+  pid = 0;
+  isClosed = false;
+  isListening = false;
+  readonly #socket: Socket;
+  readonly #statements = new Map<string, string>();
+  /** The last description of the columns for each statement, because a prepared statement gets it only once. */
+  readonly #columns = new Map<string, string>();
+  #sql = '';
+  #isStarted = false;
+  #unsent = '';
+  #unread = '';
+  #output = '';
+  /** What the server still owes: one byte, ReadyForQuery, a number of other messages, or the end of the connection. */
+  #awaited: 'byte' | 'ready' | 'close' | number = 0;
+  #isHidden = false;
+  #isInTransaction = false;
+  #hasSessionLock = false;
+  /** True if the next statement takes the snapshot of a whole transaction. */
+  #takesSnapshot = false;
+  #written = new Set<string>();
+
+  constructor(private readonly gate: PostgresGate) {
+    this.#socket = connect({ host: gate.endpoint.host, port: gate.endpoint.port, noDelay: true }).setEncoding('latin1');
+    this.#socket.on('data', (bytes: string) => this.#receive(bytes));
+    this.#socket.on('error', () => {});
+    this.#socket.on('close', () => {
+      [this.isClosed, this.#awaited] = [true, 0];
+      gate.connections.delete(this);
+      gate.wake();
+    });
+  }
+
+  get isWaiting(): boolean {
+    return this.#awaited !== 0;
+  }
+
+  get isHolding(): boolean {
+    return this.#isInTransaction || this.#hasSessionLock;
+  }
+
+  split(bytes: string): readonly GateRequest[] {
+    this.#unsent += bytes;
+    const requests: GateRequest[] = [];
+    const cut = (length: number, commands: GateRequest['commands']): void => {
+      requests.push({ bytes: this.#unsent.slice(0, length), commands });
+      this.#unsent = this.#unsent.slice(length);
+    };
+    // The first messages of a connection have no type letter.
+    while (!this.#isStarted && this.#unsent.length >= 8) {
+      if (!this.#unsent.startsWith('\0\0')) throw this.gate.wrongProtocol();
+      if (this.#unsent.length < integerAt(this.#unsent, 0, 4)) return requests;
+      this.#isStarted = integerAt(this.#unsent, 4, 2) === 3;
+      this.gate.checkStart(this.#unsent);
+      cut(integerAt(this.#unsent, 0, 4), []);
+    }
+    let batch: ReturnType<typeof messagesIn>[number][] = [];
+    for (const message of this.#isStarted ? messagesIn(this.#unsent) : []) {
+      batch.push(message);
+      if ('PBDECd'.includes(message.type)) continue;
+      cut(
+        batch.reduce((sum, one) => sum + one.bytes.length, 0),
+        commandsIn(batch, this.#statements),
+      );
+      batch = [];
+    }
+    return requests;
+  }
+
+  accessOf({ commands }: GateRequest): Access | null {
+    const all = commands.flatMap((command): Access | [] => {
+      const [, end] = endsTransaction.exec(command[0]!) ?? [];
+      // The end of a transaction shows its writes to others, and frees its locks.
+      if (end !== undefined && this.#written.size > 0)
+        return { verb: end.toLowerCase(), target: '', reads: [], writes: [...this.#written] };
+      return sqlAccess(command, this.gate.snapshot) ?? [];
+    });
+    if (all.length === 0) return null;
+    const reads = [...all.flatMap((one) => one.reads), ...(this.#takesSnapshot ? [anything] : [])];
+    return { ...all[0]!, reads, writes: all.flatMap(({ writes }) => writes) };
+  }
+
+  send(request: GateRequest): void {
+    const { bytes, commands } = request;
+    const access = this.accessOf(request);
+    for (const name of access?.writes ?? []) this.#written.add(name);
+    this.#sql = commands.map(([sql]) => sql).join(';');
+    this.#takesSnapshot =
+      (this.#takesSnapshot && access === null) || /\b(serializable|repeatable\s+read)\b/i.test(this.#sql);
+    this.#hasSessionLock ||= access?.writes.includes(advisoryLocks) === true && /advisory_lock/i.test(this.#sql);
+    this.isListening ||= /^\s*listen\b/i.test(this.#sql);
+    this.gate.noteSql(this.#sql);
+    const messages = bytes.startsWith('\0') ? [] : messagesIn(bytes);
+    const last = messages.at(-1)?.type;
+    const parse = messages.find(({ type }) => type === 'P');
+    if (commands.length === 0 && parse !== undefined) this.#sql = parse.body.split('\0')[1]!;
+    if (last === undefined) this.#write(bytes, bytes.length === 8 ? 'byte' : bytes.length === 16 ? 'close' : 'ready');
+    // After Flush, the server answers each message before it, and does not say that it is ready.
+    else this.#write(bytes, last === 'H' ? messages.length - 1 : last === 'X' ? 'close' : 'ready');
+  }
+
+  #write(bytes: string, awaited: 'byte' | 'ready' | 'close' | number): void {
+    if (this.isClosed) return;
+    this.#awaited = awaited;
+    this.gate.isChanged = true;
+    this.#socket.write(bytes, 'latin1');
+  }
+
+  #receive(bytes: string): void {
+    if (this.#awaited === 'byte') [this.#output, this.#awaited] = [this.#output + bytes, 0];
+    else this.#unread += bytes;
+    for (const { type, body, bytes: whole } of messagesIn(this.#unread)) {
+      this.#unread = this.#unread.slice(whole.length);
+      if (!this.#isHidden || type === 'A') this.#output += whole;
+      if (type === 'K') this.pid = integerAt(body, 0, 4);
+      if (type === 'T') this.#columns.set(this.#sql, body);
+      if (type === 'Z') {
+        [this.#isInTransaction, this.#isHidden] = [body !== 'I', false];
+        if (body === 'I') this.#written = new Set();
+      }
+      // G asks for the data of COPY.
+      if (this.#awaited === 'ready' && 'ZG'.includes(type)) this.#awaited = 0;
+      else if (typeof this.#awaited === 'number' && this.#awaited > 0)
+        this.#awaited = type === 'E' ? 0 : this.#awaited - Number('123TnCIs'.includes(type));
+    }
+    if (!this.isWaiting) this.gate.wake();
+  }
+
+  take(): string {
+    const output = this.#output;
+    this.#output = '';
+    return output;
+  }
+
+  resultOf({ commands }: GateRequest, reply: string): Result {
+    const messages = messagesIn(reply);
+    const bodyOf = (type: string): string | undefined => messages.find((one) => one.type === type)?.body;
+    const [failure, data] = ['E', 'D'].map(bodyOf);
+    if (failure !== undefined) {
+      const { code, message } = serverErrorOf(failure);
+      return { text: shortText(message, 32), error: code, isEmpty: true, row: noRow };
+    }
+    const [, count] = /(\d+)\0$/.exec(bodyOf('C') ?? '') ?? [];
+    const description = bodyOf('T') ?? this.#columns.get(commands[0]?.[0] ?? '');
+    const row = data === undefined || description === undefined ? noRow : this.#rowOf(description, data);
+    const text = count === undefined ? '' : count === '0' ? 'no row' : `${count} row${count === '1' ? '' : 's'}`;
+    return { text, error: null, isEmpty: count === '0' || [...row.values()].join() === 'false', row };
+  }
+
+  #rowOf(description: string, data: string): ReadonlyMap<string, string> {
+    const row = new Map<string, string>();
+    for (let [left, at, from] = [integerAt(data, 0, 2), 2, 2]; left > 0; left -= 1) {
+      const end = description.indexOf('\0', at);
+      const table = this.gate.snapshot.relations.find(({ oid }) => oid === integerAt(description, end + 1, 4));
+      const name = table?.columns[integerAt(description, end + 5, 2) - 1] ?? shortText(description.slice(at, end));
+      const length = integerAt(data, from, 4);
+      const value = length < 0 ? 'null' : valueText(data.slice(from + 4, from + 4 + length));
+      const isBoolean = integerAt(description, end + 7, 4) === 16 && length > 0;
+      if (!row.has(name)) row.set(name, isBoolean ? String(/^[t1]$/.test(value)) : value);
+      [at, from] = [end + 19, from + 4 + Math.max(0, length)];
+    }
+    return row;
+  }
+
+  /** Sends a request of lockbench. The app gets only the notifications that come with its reply. */
+  sendHidden(bytes: string): void {
+    if (this.isWaiting || this.pid === 0) return;
+    this.#isHidden = true;
+    this.#write(bytes, 'ready');
+  }
+
+  release(): void {
+    if (this.isHolding && !this.isWaiting) this.sendHidden(releasing);
+    this.#hasSessionLock &&= this.isWaiting;
+  }
+
+  /** Forgets the session's locks without freeing them. They are from the start of the app, such as that of a leader. */
+  keepLocks(): void {
+    this.#hasSessionLock = false;
+  }
+
+  close(): void {
+    // A session that waits for a lock does not notice that its client is gone.
+    if (this.isWaiting) return void this.#socket.destroy();
+    this.#write('', 'close');
+    this.#socket.end();
+  }
+}
+
+export class PostgresGate implements Gate {
+  readonly server = 'PostgreSQL';
+  readonly connections = new Set<PostgresConnection>();
+  /** True if something was sent since the last `settle`. */
+  isChanged = false;
+  /** True if the app's SQL has read the clock of the server. */
+  readsClock = false;
+  /** True if the app has set a timeout that the clock of the server measures. */
+  hasTimeouts = false;
+  wake = (): void => {};
+
+  constructor(
+    readonly endpoint: NodeEndpoint,
+    readonly snapshot: PostgresSnapshot,
+  ) {}
+
+  connect(): Connection {
+    const connection = new PostgresConnection(this);
+    this.connections.add(connection);
+    return connection;
+  }
+
+  noteSql(sql: string): void {
+    this.readsClock ||= /\b(now|clock_timestamp|current_timestamp|statement_timestamp|localtimestamp)\b/i.test(sql);
+    this.hasTimeouts ||= /\b(lock|statement|idle_in_transaction_session|transaction)_timeout\b/i.test(sql);
+  }
+
+  /** Throws if the first message of a client names another database, whose rows would not be put back. */
+  checkStart(bytes: string): void {
+    this.noteSql(bytes.replaceAll('\0', ' '));
+    const fields = bytes.slice(8).split('\0');
+    const database = fields.find((_, at) => at % 2 === 1 && fields[at - 1] === 'database');
+    if (database === undefined || database === this.endpoint.database) return;
+    throw new LockbenchError(
+      'BAD_PLAN',
+      `the app asks for the database ${shortText(database, 64)}, but the test has only the database ${this.endpoint.database}`,
+      'Name the variables for the database and its user too, such as --env DB_HOST,DB_PORT,DB_NAME,DB_USER.',
+    );
+  }
+
+  wrongProtocol(): LockbenchError {
+    return new LockbenchError(
+      'BAD_ARGUMENT',
+      'the app sends something else than SQL to the address of PostgreSQL',
+      'A variable of --env gets the address of Redis if its name contains REDIS, or with --backend redis.',
+    );
+  }
+
+  async settle(): Promise<void> {
+    if (!this.isChanged) return;
+    await this.#waitForReplies();
+    // A notification can arrive after the reply to its COMMIT. It comes before the reply to any later message.
+    for (const one of this.connections) if (one.isListening) one.sendHidden(sync);
+    await this.#waitForReplies();
+  }
+
+  async #waitForReplies(): Promise<void> {
+    const waiting = (): PostgresConnection[] => [...this.connections].filter(({ isWaiting }) => isWaiting);
+    const untilMs = nowMs() + statementLimitMs;
+    for (let pauseMs = 2; this.isChanged && waiting().length > 0; pauseMs = Math.min(20, pauseMs + 1)) {
+      const before = waiting();
+      await new Promise<void>((resolve) => {
+        const stop = after(pauseMs, resolve);
+        this.wake = () => (stop(), resolve());
+      });
+      if (waiting().length < before.length) continue;
+      const blockers = await this.snapshot.blockers(before.map(({ pid }) => pid));
+      const isBlocked = before.every(({ pid, isWaiting }) => isWaiting && blockers.get(pid)!.length > 0);
+      // PostgreSQL ends a deadlock by itself.
+      if (isBlocked && !hasCircle(blockers)) break;
+      if (nowMs() > untilMs) throw new Undecided(`a statement has run for ${statementLimitMs / 1000} s`);
+    }
+    this.isChanged = false;
+  }
+}
+
+function hasCircle(blockers: ReadonlyMap<number, readonly number[]>): boolean {
+  const left = new Set(blockers.keys());
+  for (let size = Infinity; left.size < size;) {
+    size = left.size;
+    for (const pid of left) if (!blockers.get(pid)!.some((other) => left.has(other))) left.delete(pid);
+  }
+  return left.size > 0;
+}

@@ -1,0 +1,272 @@
+/** The gate to a real Redis server. It uses the simulated network of locks, so keys expire in virtual time. */
+import { LockbenchError } from '../../../contract/index.js';
+import { isSetup } from '../../virtual-time/command-kinds.js';
+import { epochMs, Network } from '../../virtual-time/network.js';
+import { endOfReply, readRequests, request, valueOfReply, withoutPushes } from '../../virtual-time/resp.js';
+import type { ServerLink } from '../../virtual-time/server-link.js';
+import { SimSocket } from '../../virtual-time/sim-socket.js';
+import { SimProcess, VirtualTime } from '../../virtual-time/virtual-time.js';
+import { anything, shortText, type Access, type Connection, type Gate, type GateRequest, type Result } from './gate.js';
+
+export interface KeyState {
+  readonly name: string;
+  /** Null if the key does not expire. */
+  readonly expiresInMs: number | null;
+}
+
+export interface KeyChange extends KeyState {
+  readonly isNew: boolean;
+  /** The content of the key. Null if it was deleted. */
+  readonly value: unknown;
+}
+
+const nobody = { client: null, place: null };
+const noRow: ReadonlyMap<string, string> = new Map();
+const readers: Readonly<Record<string, readonly string[]>> = {
+  string: ['GET'],
+  hash: ['HGETALL'],
+  list: ['LRANGE', '0', '-1'],
+  set: ['SMEMBERS'],
+  zset: ['ZRANGE', '0', '-1', 'WITHSCORES'],
+  stream: ['XRANGE', '-', '+'],
+};
+
+/** Collects what the simulated network sends to a client. */
+class GateSocket extends SimSocket {
+  output = '';
+  hasEnded = false;
+
+  override deliver(bytes: string): void {
+    this.output += bytes;
+  }
+
+  override hangUp(): void {
+    this.hasEnded = true;
+  }
+}
+
+class RedisConnection implements Connection {
+  readonly isHolding = false;
+  #unsent = '';
+  /** The commands since MULTI. */
+  #transaction: string[][] | null = null;
+
+  constructor(
+    private readonly gate: RedisGate,
+    private readonly socket: GateSocket,
+  ) {}
+
+  get isWaiting(): boolean {
+    return this.socket.held !== null;
+  }
+
+  get isClosed(): boolean {
+    return this.socket.hasEnded;
+  }
+
+  split(bytes: string): readonly GateRequest[] {
+    this.#unsent += bytes;
+    if (!this.#unsent.startsWith('*') && this.#unsent !== '')
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        'the app sends something else than commands of Redis to the address of Redis',
+        'A variable of --env gets the address of PostgreSQL if its name contains DATABASE, POSTGRES or PG, or with --backend postgres.',
+      );
+    const { commands, bytes: used } = readRequests(this.#unsent);
+    this.#unsent = this.#unsent.slice(used);
+    return commands.map((words) => ({ bytes: request(...words), commands: this.#commandsOf(words) }));
+  }
+
+  /** The commands of a transaction take effect with its EXEC. */
+  #commandsOf(words: readonly string[]): GateRequest['commands'] {
+    const name = words[0]!.toUpperCase();
+    const queued = this.#transaction;
+    if (name === 'SELECT') this.gate.databases.add(words[1] ?? '0');
+    if (name === 'MULTI') this.#transaction = [];
+    else if (queued === null) return isSetup(words) ? [] : [words];
+    else if (name !== 'EXEC' && name !== 'DISCARD') queued.push([...words]);
+    else this.#transaction = null;
+    return name === 'EXEC' ? queued! : [];
+  }
+
+  accessOf({ commands }: GateRequest): Access | null {
+    const all = commands.map((words) => this.gate.accessOf(words)).filter((one) => one !== null);
+    if (all.length === 0) return null;
+    const verb = [...new Set(all.map((one) => one.verb))].join(', ');
+    return {
+      verb,
+      target: all[0]!.target,
+      reads: all.flatMap(({ reads }) => reads),
+      writes: all.flatMap(({ writes }) => writes),
+    };
+  }
+
+  send({ bytes }: GateRequest): void {
+    this.gate.run(() => this.gate.network.receive(this.socket, bytes, nobody));
+  }
+
+  take(): string {
+    const { output } = this.socket;
+    this.socket.output = '';
+    return output;
+  }
+
+  resultOf(_: GateRequest, reply: string): Result {
+    const own = withoutPushes(reply);
+    if (/^[-!]/.test(own))
+      return { text: shortText(own.slice(1).trim(), 32), error: /\w+/.exec(own)![0], isEmpty: true, row: noRow };
+    const value = endOfReply(own, 0) < 0 ? null : valueOfReply(own);
+    const text = value === null ? 'nil' : shortText([value].flat(3).map(String).join(' ')) || 'empty';
+    return { text, error: null, isEmpty: /^(nil|0|empty)$/.test(text), row: noRow };
+  }
+
+  release(): void {}
+
+  close(): void {
+    this.gate.run(() => this.socket.abort());
+    this.gate.run(() => {}, 0.2);
+  }
+}
+
+export class RedisGate implements Gate {
+  readonly server = 'Redis';
+  readonly time = new VirtualTime();
+  readonly network: Network;
+  readonly databases = new Set(['0']);
+  readonly #app = new SimProcess(1);
+  /** Whether each command only reads, by its name. */
+  readonly #isReading = new Map<string, boolean>();
+  #saved = new Map<string, KeyState & { readonly database: string; readonly dump: string }>();
+
+  constructor(private readonly link: ServerLink) {
+    link.reset();
+    this.network = new Network(this.time, 1, link, 6379, () => 1);
+    this.network.delays = { usualMs: [0, 0], slowShare: 0, slowMs: [0, 0] };
+  }
+
+  connect(): Connection {
+    return new RedisConnection(
+      this,
+      this.time.runIn(this.#app, () => new GateSocket(this.network)),
+    );
+  }
+
+  settle(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** Calls `action`, and lets time pass on the server. By default, only as much as a request takes. */
+  run(action: () => void, ms = 0.1): void {
+    const { time } = this;
+    action();
+    const untilMs = time.nowMs + ms;
+    while ((time.pending()[0]?.atMs ?? Infinity) <= untilMs) time.step();
+    time.nowMs = untilMs;
+  }
+
+  /** The time in ms until a blocking command times out. */
+  get nextTimeoutMs(): number {
+    return (this.time.pending()[0]?.atMs ?? Infinity) - this.time.nowMs;
+  }
+
+  /** Sets the clock of the server, in ms since 1970. */
+  setClock(ms: number): void {
+    this.network.aheadMs = ms - epochMs - this.time.nowMs;
+  }
+
+  #call(...words: readonly (string | number)[]): unknown {
+    const reply = this.network.call(...words);
+    return reply.startsWith('-') ? null : valueOfReply(reply);
+  }
+
+  accessOf(words: readonly string[]): Access | null {
+    const verb = words[0]!.toLowerCase();
+    if (/^(time|unwatch|wait|echo|config|[ps]?unsubscribe)$/.test(verb)) return null;
+    const isScript = /^(eval|fcall)/.test(verb);
+    const isChannel = /^[ps]?(publish|subscribe)$/.test(verb);
+    const found = isChannel ? [words[1]] : this.#call('COMMAND', 'GETKEYS', ...words);
+    const keys = (Array.isArray(found) ? (found as string[]) : []).map((key) => Buffer.from(key, 'latin1').toString());
+    if (!this.#isReading.has(verb))
+      this.#isReading.set(
+        verb,
+        verb === 'watch' || /^\+?readonly\r$/m.test(this.network.call('COMMAND', 'INFO', verb)),
+      );
+    // A script can touch keys that it was not given, and a pattern can match any channel.
+    const names = keys.length === 0 || isScript || verb === 'psubscribe' ? [...keys, anything] : keys;
+    const options = verb === 'set' ? words.slice(3).filter((word) => /^[NX]X$/i.test(word)) : [];
+    const target = [
+      keys[0] === undefined ? '' : shortText(Buffer.from(keys[0]).toString('latin1'), 32),
+      ...options,
+    ].join(' ');
+    const isReading = this.#isReading.get(verb)!;
+    return {
+      verb: isScript ? 'script' : verb,
+      target,
+      reads: names,
+      writes: isReading ? [] : keys.length > 0 ? keys : names,
+    };
+  }
+
+  /** Calls `use` for each key. Meanwhile, the commands of lockbench go to the database of that key. */
+  #eachKey<T>(use: (key: KeyState, database: string) => T): readonly T[] {
+    return [...this.databases].flatMap((database) => {
+      this.link.watchedDatabase = database;
+      return this.network.keys().map((key) => use(key, database));
+    });
+  }
+
+  keys(): readonly KeyState[] {
+    return this.#eachKey(({ name, expiresInMs }) => ({ name: Buffer.from(name, 'latin1').toString(), expiresInMs }));
+  }
+
+  save(): void {
+    this.#saved = new Map(
+      this.#eachKey(
+        (key, database) =>
+          [`${database} ${key.name}`, { ...key, database, dump: String(this.#call('DUMP', key.name)) }] as const,
+      ),
+    );
+  }
+
+  restore(): void {
+    this.network.forgetChanges();
+    this.#call('FLUSHALL');
+    for (const database of new Set([...this.#saved.values()].map((one) => one.database))) {
+      this.link.watchedDatabase = database;
+      this.network.keys();
+      for (const { name, expiresInMs, dump, ...rest } of this.#saved.values())
+        if (rest.database === database) this.#call('RESTORE', name, expiresInMs ?? 0, dump);
+    }
+  }
+
+  changes(): readonly KeyChange[] {
+    const gone = new Map(this.#saved);
+    const decoded = (bytes: string): string => Buffer.from(bytes, 'latin1').toString();
+    const changed = this.#eachKey(({ name, expiresInMs }, database): KeyChange | [] => {
+      const saved = this.#saved.get(`${database} ${name}`);
+      gone.delete(`${database} ${name}`);
+      if (saved !== undefined && saved.dump === this.#call('DUMP', name)) return [];
+      return { name: decoded(name), expiresInMs, isNew: saved === undefined, value: this.#contentOf(name, decoded) };
+    });
+    return [
+      ...changed.flat(),
+      ...[...gone.values()].map(({ name, expiresInMs }) => ({
+        name: decoded(name),
+        expiresInMs,
+        isNew: false,
+        value: null,
+      })),
+    ];
+  }
+
+  #contentOf(name: string, decoded: (bytes: string) => string): unknown {
+    const type = String(this.#call('TYPE', name));
+    const [command = 'DUMP', ...rest] = readers[type] ?? [];
+    const value = this.#call(command, name, ...rest);
+    if (!Array.isArray(value)) return decoded(String(value));
+    if (type === 'stream') return (value as [string, string[]][]).map(([, fields]) => decoded(fields.join(' ')));
+    const texts = (value as string[]).map(decoded);
+    if (type !== 'hash' && type !== 'zset') return type === 'set' ? texts.sort() : texts;
+    return Object.fromEntries(texts.flatMap((text, at) => (at % 2 === 0 ? [[text, texts[at + 1]]] : [])));
+  }
+}

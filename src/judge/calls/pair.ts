@@ -1,0 +1,128 @@
+/** Two calls with their single orders. It judges their stories, and confirms a suspicion before it becomes a finding. */
+import { delay, nowMs } from '../../base/clock.js';
+import { isCallMistake } from '../../contract/finding-names.js';
+import type { CallPlan } from '../../contract/index.js';
+import { Undecided } from './gates/gate.js';
+import type { Player, PlayOptions } from './player.js';
+import type { Run } from './record.js';
+import type { Noise } from './rule/noise.js';
+import { bothOrders, judgePair } from './rule/rule.js';
+import type { Suspicion } from './rule/suspicion.js';
+import type { CallStory } from './story.js';
+
+/** A suspicion that replays have confirmed, with a run that knows its source lines. */
+export interface Confirmed {
+  readonly story: CallStory;
+  readonly run: Run;
+  readonly suspicion: Suspicion;
+  /** A run of the first call alone, with source lines. Only for a pool. */
+  readonly alone?: Run;
+  /** True if the calls ran one after the other. */
+  readonly isInTurn?: true;
+}
+
+/** A time in whole seconds differs between two runs only if they are this far apart, in ms. */
+const apartMs = 1100;
+
+export const twoWays = (what: string, where: string): Undecided =>
+  new Undecided(
+    `${what} ends in two ways from the same rows and keys, which shows in ${where}. The app may keep something in memory. Turn that off for the test, or name it in ignore`,
+  );
+
+/** Judges a story of a crowd or a pair twice more. Returns null unless both replays show the same. */
+export async function replayed(
+  story: CallStory,
+  { name }: Suspicion,
+  play: (options: PlayOptions) => Promise<Run>,
+  judge: (run: Run) => Promise<Suspicion | null>,
+): Promise<Confirmed | null> {
+  if ((await judge(await play({})))?.name !== name) return null;
+  const run = await play({ isTraced: true });
+  const suspicion = await judge(run);
+  return suspicion?.name === name ? { story, run, suspicion } : null;
+}
+
+export class Pair {
+  readonly story: CallStory;
+  readonly #orders = new Map<
+    string,
+    { run: Run; readonly options: PlayOptions; readonly atMs: number; isChecked: boolean }
+  >();
+
+  /** @param later The calls that show what a story has left behind. */
+  constructor(
+    private readonly player: Player,
+    private readonly noise: Noise,
+    { calls, isOneProcess }: Pick<CallStory, 'calls' | 'isOneProcess'>,
+    private readonly later: readonly CallPlan[],
+  ) {
+    this.story = { calls, isOneProcess, switches: [], fault: null };
+  }
+
+  async inOrder(order: readonly number[], hasLater = false): Promise<Run> {
+    const key = `${order.join()} ${hasLater}`;
+    if (!this.#orders.has(key)) {
+      const options = { order, ...(hasLater && { later: this.later }) };
+      const run = await this.player.play(this.story, options);
+      if (run.hanging !== null && !hasLater)
+        throw new Undecided(`${run.hanging} never ends, even if the calls run one after the other`);
+      this.#orders.set(key, { run, options, atMs: nowMs(), isChecked: false });
+    }
+    return this.#orders.get(key)!.run;
+  }
+
+  /** Returns a finding if `check` fails for a single order. */
+  async failedOrder(): Promise<Confirmed | null> {
+    for (const order of bothOrders) {
+      if ((await this.inOrder(order)).failedCheck === null) continue;
+      const run = await this.player.play(this.story, { order, isTraced: true });
+      const suspicion = { name: 'check-fails', atOnce: `fail the check: ${run.failedCheck}`, focus: [] } as const;
+      const story = { ...this.story, switches: order[0] === 0 ? [] : [{ caller: 0, step: 0 }] };
+      if (run.failedCheck !== null) return { story, run, suspicion, isInTurn: true };
+    }
+    return null;
+  }
+
+  judge(story: CallStory, run: Run): Promise<Suspicion | null> {
+    return judgePair(run, {
+      noise: this.noise,
+      postgres: this.player.stage.servers.postgres,
+      inOrder: (order, hasLater) => this.inOrder(order, hasLater),
+      withLater: () => this.player.play(story, { later: this.later }),
+    });
+  }
+
+  /** Plays each order that the rule has used once more, later and more slowly, and learns what differs. */
+  async #checkOrders(): Promise<void> {
+    for (const order of [...this.#orders.values()].filter(({ isChecked }) => !isChecked)) {
+      await delay(Math.max(0, order.atMs + apartMs - nowMs()));
+      const again = await this.player.play(this.story, { ...order.options, idleMs: apartMs });
+      const unstable = this.noise.learn(order.run, again);
+      if (unstable !== null) throw twoWays('one order of the calls', unstable);
+      order.isChecked = true;
+    }
+  }
+
+  /**
+   * Returns null if the suspicion was noise. Throws if it stays, but a replay does not show it.
+   * @param isCareful False for a note, which is not worth a wait or a verdict
+   */
+  async confirm(story: CallStory, run: Run, isCareful: boolean): Promise<Confirmed | null> {
+    const play = (options: PlayOptions): Promise<Run> => this.player.play(story, options);
+    await this.#checkOrders();
+    const suspicion = await this.judge(story, run);
+    if (suspicion === null) return null;
+    // A value that only this story writes can be noise, too. With other steps, a difference may be the race itself.
+    const again = await play({});
+    const stepsOf = ({ steps }: Run): string => steps.map(({ caller, access }) => `${caller}${access.verb}`).join();
+    if (stepsOf(again) === stepsOf(run)) this.noise.learn(run, again);
+    const left = await this.judge(story, run);
+    if (left === null) return null;
+    const confirmed = await replayed(story, left, play, (one) => this.judge(story, one));
+    const isGrave = isCareful && isCallMistake(left.name);
+    if (confirmed === null && isGrave) throw new Undecided('a story that had failed passed when it was played again');
+    if (confirmed?.run.hasBackground === true && left.name === 'race' && !(await this.inOrder([0, 1])).hasBackground)
+      throw new Undecided('work in the background of the app wrote during a story');
+    return confirmed;
+  }
+}

@@ -1,0 +1,259 @@
+/** Starts the app, and plays stories on it. Before each story, the rows and keys of `setup` are put back. */
+import { delay, nowMs } from '../../base/clock.js';
+import { documentPath } from '../../base/documents.js';
+import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
+import { slowLoadHint } from '../../base/user-code/lock-file.js';
+import { LockbenchError, type CallPlan } from '../../contract/index.js';
+import { background, type Answer, type Loaded, type Owner, type Task } from './app/protocol.js';
+import { Undecided } from './gates/gate.js';
+import type { LaterCall, Run, Step } from './record.js';
+import { Scheduler, type Actor } from './scheduler.js';
+import type { CallServers, CallsPlan } from './servers.js';
+import { App, Stage } from './stage.js';
+import { ids, type CallStory } from './story.js';
+
+export interface PlayOptions {
+  /** Runs only these callers, one after the other. Default: all calls at once */
+  readonly order?: readonly number[];
+  /** The calls to run afterwards. Default: none */
+  readonly later?: readonly CallPlan[];
+  /** True to find the source line of each step. Default: false */
+  readonly isTraced?: boolean;
+  /** Makes each step take time, and lets this time in ms pass at the end. It shows which values depend on the clock. */
+  readonly idleMs?: number;
+}
+
+const slowStepMs = 3;
+const backgroundMs = 65_000;
+const mostBackgroundTimers = 150;
+
+export class Player {
+  loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
+  /** True if a call has never ended, so that the processes must be replaced. */
+  isSpoiled = false;
+  readonly stage: Stage;
+  #given: unknown;
+
+  constructor(
+    private readonly plan: CallsPlan,
+    private readonly servers: CallServers,
+    signal: AbortSignal,
+  ) {
+    this.stage = new Stage(servers, signal);
+  }
+
+  async open(): Promise<void> {
+    await this.#startApps(async (first) => {
+      this.stage.begin();
+      const { value, error } = await this.#finish(
+        first,
+        await this.stage.start(first, { kind: 'setup', ids }),
+        'setup',
+      );
+      if (error !== null)
+        throw new LockbenchError(
+          'BAD_PLUGIN',
+          `${this.plan.label}: setup has thrown: ${error}`,
+          'setup runs once, on empty servers. --sql FILE creates the tables before it.',
+        );
+      this.#given = value;
+      await this.servers.postgres?.snapshot.save();
+      this.servers.redis?.save();
+    });
+  }
+
+  /** The second process loads its code at once. It reaches the servers only after `between`, like a later deployment. */
+  async #startApps(between: (first: App) => Promise<void>): Promise<void> {
+    const { stage, servers } = this;
+    const apps = [new App(servers.variables), new App(servers.variables)] as const;
+    const load: Task = { kind: 'load', file: this.plan.file, servers: [...servers.gates.keys()] };
+    stage.apps.push(...apps);
+    stage.begin();
+    apps[1].isFrozen = true;
+    const second = stage.start(apps[1], load);
+    second.catch(() => {});
+    const starting = async (): Promise<void> => {
+      this.loaded = (await this.#finish(apps[0], await stage.start(apps[0], load), 'loading the file')).value as Loaded;
+      await between(apps[0]);
+      const owner = await second;
+      apps[1].isFrozen = false;
+      await this.#finish(apps[1], owner, 'loading the file');
+    };
+    await whileLoading(this.plan.label, starting());
+    for (const connection of servers.postgres?.connections ?? []) connection.keepLocks();
+    servers.bypasses = 0;
+  }
+
+  /** Runs a task to its end. A timer fires after a tenth of its time, because the app may wait for something unseen. */
+  async #finish(app: App, owner: Owner, what: string): Promise<Answer> {
+    const { stage } = this;
+    const untilMs = nowMs() + loadLimitMs();
+    for (let [quietMs, requests] = [nowMs(), stage.requests]; ;) {
+      await stage.flow();
+      if (stage.answers.has(owner)) return stage.answers.get(owner)!;
+      if (stage.crash?.app === app)
+        throw new LockbenchError(
+          'BAD_PLUGIN',
+          `${this.plan.label}: ${what} has ended the process: ${stage.crash.error}`,
+        );
+      if (nowMs() > untilMs)
+        throw new LockbenchError(
+          'BAD_PLUGIN',
+          `${this.plan.label}: ${what} took longer than ${loadLimitMs() / 1000} s`,
+          slowLoadHint,
+        );
+      if (app.isBusy || stage.requests > requests) [quietMs, requests] = [nowMs(), stage.requests];
+      const timer = stage.nextTimer((one) => one !== background || nowMs() > quietMs + 100);
+      if (timer !== null && nowMs() - quietMs >= timer.inMs / 10) {
+        await stage.fire(timer);
+        if (timer.owner !== background) quietMs = nowMs();
+      } else {
+        await delay(2);
+        await stage.stimulate(app, { kind: 'wait' }, owner);
+      }
+    }
+  }
+
+  async #reset(isTraced: boolean): Promise<void> {
+    const { stage, servers } = this;
+    if (this.isSpoiled) {
+      await stage.endApps();
+      await servers.postgres?.snapshot.endSessions();
+      await this.#restore();
+      await this.#startApps(() => Promise.resolve());
+    }
+    // The processes count as spoiled until the story has ended well.
+    this.isSpoiled = true;
+    stage.callers.clear();
+    stage.answers.clear();
+    for (const { connection } of stage.lines) connection.release();
+    await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced })));
+    await stage.flow();
+    await this.#restore();
+    stage.begin();
+  }
+
+  async #restore(): Promise<void> {
+    this.stage.begin();
+    this.servers.redis?.restore();
+    await this.servers.postgres?.snapshot.restore();
+  }
+
+  /** @param firstProcess The process of the first call. */
+  async play(story: CallStory, options: PlayOptions = {}, firstProcess = 0): Promise<Run> {
+    const { stage, servers } = this;
+    const { order, idleMs } = options;
+    await this.#reset(options.isTraced === true);
+    const fromMs = stage.clockMs;
+    const actors = story.calls.map((call, caller) => ({
+      ...call,
+      caller,
+      app: stage.apps[story.isOneProcess ? firstProcess : caller]!,
+    }));
+    const groups = order?.map((caller) => [actors[caller]!]) ?? [actors];
+    const answers: (Answer | null)[] = actors.map(() => null);
+    let scheduler = new Scheduler(stage, actors, this.#given, calm);
+    let hanging: string | null = null;
+    for (const group of groups) {
+      scheduler = new Scheduler(
+        stage,
+        group,
+        this.#given,
+        order === undefined ? story : calm,
+        idleMs === undefined ? 0 : slowStepMs,
+      );
+      hanging ??= await scheduler.run();
+      for (const [at, owner] of scheduler.owners.entries())
+        answers[group[at]!.caller] = stage.answers.get(owner ?? -1) ?? null;
+    }
+    if (servers.bypasses > 0) throw bypassError();
+    const { forks, standstills, fault, switchedAt } = scheduler;
+    const seen = {
+      calls: story.calls,
+      answers,
+      forks: [...forks],
+      standstills: [...standstills],
+      fault,
+      switchedAt,
+      steps: [...stage.steps],
+      effects: [...stage.effects],
+      crash: stage.crash?.error ?? null,
+      hasBackground: stage.backgroundSteps.some(({ access }) => access.writes.length > 0 || access.verb === 'effect'),
+      isHolding: stage.lines.some(({ connection }) => connection.isHolding),
+      connections: Math.max(
+        ...stage.apps.map(({ lines }) => [...lines.values()].filter(({ gate }) => gate === servers.postgres).length),
+      ),
+      ms: stage.storyMs,
+    };
+    const rows = hanging === null ? await this.#rows() : [];
+    const keys = servers.redis?.changes() ?? [];
+    const isWhole = hanging === null && answers.every((one) => one !== null);
+    const failedCheck = isWhole && this.loaded.hasCheck ? await this.#check(seen) : null;
+    const later: LaterCall[] = [];
+    stage.skip(idleMs ?? 0);
+    for (const call of options.later ?? [])
+      if (hanging === null) hanging = await this.#playLater(call, actors.length, later);
+    const clock = [fromMs, stage.clockMs] as const;
+    this.isSpoiled = hanging !== null || (stage.apps[0]!.isFrozen && (await scheduler.revive()) !== null);
+    return { ...seen, rows, keys, later, failedCheck, hanging, clock };
+  }
+
+  async #rows(): Promise<Run['rows']> {
+    return (
+      (await this.servers.postgres?.snapshot.changes().catch((error: unknown) => {
+        if ((error as { code?: string }).code !== '55P03') throw error;
+        throw new Undecided('a transaction of the app keeps a table locked after its call has ended');
+      })) ?? []
+    );
+  }
+
+  async #check({ calls, answers, effects }: Pick<Run, 'calls' | 'answers' | 'effects'>): Promise<string | null> {
+    const values = answers.map((one) => (one?.error == null ? (one?.value ?? null) : { error: one.error }));
+    const app = this.stage.apps.find(({ isFrozen }) => !isFrozen)!;
+    const context = { calls, effects, answers: values, given: this.#given };
+    return (await this.#finish(app, await this.stage.start(app, { kind: 'check', context }), 'check')).error;
+  }
+
+  async #playLater(call: CallPlan, firstCaller: number, later: LaterCall[]): Promise<string | null> {
+    const { stage } = this;
+    const before = stage.effects.length;
+    const answers: Answer[] = [];
+    for (const turn of [0, 1]) {
+      const actor: Actor = { ...call, caller: firstCaller + turn, app: stage.apps[0]! };
+      const scheduler = new Scheduler(stage, [actor], this.#given, calm);
+      if ((await scheduler.run()) !== null) return call.name;
+      answers.push(stage.answers.get(scheduler.owners[0]!)!);
+    }
+    later.push({ ...call, answers, effects: stage.effects.slice(before) });
+    return null;
+  }
+
+  /** Runs a call, lets the timers of the background fire for a minute, and returns the steps of the background. */
+  async watchBackground(call: CallPlan): Promise<readonly Step[]> {
+    const { stage } = this;
+    await this.play({ ...calm, calls: [call], isOneProcess: true });
+    const first = [...stage.backgroundSteps];
+    stage.callers.clear();
+    await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced: false })));
+    for (
+      let left = mostBackgroundTimers;
+      left > 0 && stage.storyMs < backgroundMs && stage.backgroundSteps.length < 20;
+      left -= 1
+    ) {
+      const timer = stage.nextTimer(() => true);
+      if (timer === null || timer.inMs > backgroundMs) break;
+      await stage.fire(timer);
+    }
+    return [...new Set([...first, ...stage.backgroundSteps])];
+  }
+}
+
+const calm = { switches: [], fault: null } as const;
+
+function bypassError(): LockbenchError {
+  return new LockbenchError(
+    'BAD_PLAN',
+    'a call reaches its server through a native add-on or another program, which lockbench cannot control',
+    `Use a client in JavaScript. For Prisma, this is @prisma/adapter-pg. See ${documentPath('calls.md')}.`,
+  );
+}

@@ -1,0 +1,133 @@
+/** Compares two lists of items, and says in words how a story differs from the single orders. */
+import { shortText } from '../gates/gate.js';
+import type { Item } from './items.js';
+import { itemText, unknownValue } from './noise.js';
+
+export interface Difference {
+  /** Items that only the story has. */
+  readonly extra: readonly Item[];
+  /** Items that only the order has. */
+  readonly missing: readonly Item[];
+}
+
+/** What calls do, in words that follow "two calls at once". */
+export interface Contrast {
+  readonly atOnce: string;
+  /** The same for one call after the other. Follows "they". */
+  readonly inTurn: string;
+  /** The tables, keys and effects that differ. */
+  readonly focus: readonly string[];
+}
+
+export function differenceOf(story: readonly Item[], order: readonly Item[]): Difference {
+  const missing = order.map((item) => ({ item, text: itemText(item) }));
+  const extra = story.filter((item) => {
+    const text = itemText(item);
+    const at = missing.findIndex((one) => one.text === text);
+    return at < 0 || !missing.splice(at, 1);
+  });
+  return { extra, missing: missing.map(({ item }) => item) };
+}
+
+export const sizeOf = ({ extra, missing }: Difference): number => extra.length + missing.length;
+
+export function valueText(json: string | undefined): string {
+  if (json === undefined || json === 'null') return 'nothing';
+  if (json === unknownValue) return 'a value';
+  const [, label] = /^(a new row of \S+)/.exec(json) ?? [];
+  return label ?? shortText(Buffer.from(json).toString('latin1'), 48);
+}
+
+/** Returns a field of an answer or a key, such as `price: 100`. */
+export function fieldText({ fields }: Item, path: string): string {
+  return `${path === '' ? '' : `${path}: `}${valueText(fields.get(path))}`;
+}
+
+export function differingPaths(one: Item, other: Item): readonly string[] {
+  const paths = new Set([...one.fields.keys(), ...other.fields.keys()]);
+  return [...paths].filter((path) => one.fields.get(path) !== other.fields.get(path));
+}
+
+export const either = (texts: readonly string[]): string => [...new Set(texts)].join(' or ');
+const timesText = (count: number): string => ['never', 'once', 'twice'][count] ?? `${count} times`;
+const rowsText = (count: number): string => ['no row', '1 row'][count] ?? `${count} rows`;
+const isAlike = (one: Item, other: Item): boolean =>
+  one.kind === other.kind && one.source === other.source && one.row === other.row && one.change === other.change;
+
+function effectContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+  const countsOf = (isCounted: (one: Item) => boolean): number[] =>
+    [story, ...orders].map((items) => items.filter(isCounted).length);
+  const alike = countsOf((one) => isAlike(one, item));
+  const isOneName =
+    new Set([story, ...orders].flat().flatMap((one) => (isAlike(one, item) ? itemText(one) : []))).size === 1;
+  const isByKind = !isOneName && !alike.slice(1).includes(alike[0]!);
+  const [count, ...usual] = isByKind ? alike : countsOf((one) => itemText(one) === itemText(item));
+  const name = `"${isByKind ? item.source : item.name}"`;
+  return {
+    atOnce: count === 0 ? `never cause ${name}` : `cause ${name} ${timesText(count!)}`,
+    inTurn: usual.every((one) => one === 0) ? 'never cause it' : `cause it ${either(usual.map(timesText))}`,
+    focus: [item.source],
+  };
+}
+
+/** Returns a whole column of a changed row, such as `["a", "b"]` for a list. */
+function columnText(item: Item | undefined, before: Item['before'], column: string): string {
+  const all = new Map([...(before ?? []), ...(item?.fields ?? [])]);
+  const listed = [...all].filter(([path, value]) => path.startsWith(`${column}[`) && value !== 'null');
+  return valueText(listed.length === 0 ? all.get(column) : `[${listed.map(([, value]) => value).join(', ')}]`);
+}
+
+function rowContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+  const { name, row, change, before } = item;
+  const [mine, ...others] = [story, ...orders].map((items) => items.filter((one) => isAlike(one, item)));
+  const focus = [name];
+  if (change === 'changed') {
+    const paths = [mine!, ...others].flat().flatMap(({ fields }) => [...fields.keys()]);
+    const columns = [...new Set(paths.map((path) => path.replace(/\[\d+\].*/, '')))];
+    const isLike = (items: readonly Item[], column: string): boolean =>
+      columnText(items[0], before, column) === columnText(mine![0], before, column);
+    const wrong = columns.filter((column) => !others.some((items) => isLike(items, column)));
+    const shown = (wrong.length > 0 ? wrong : columns.filter((column) => !isLike(others[0]!, column))).slice(0, 2);
+    const textOf = (items: readonly Item[]): string =>
+      shown.map((column) => `${column} ${columnText(items[0], before, column)}`).join(' and ');
+    return {
+      atOnce: `leave ${name} (${row}) with ${textOf(mine!)}`,
+      inTurn: `leave ${either(others.map(textOf))}`,
+      focus,
+    };
+  }
+  const [verb, where] = change === 'added' ? ['add', `to ${name}`] : ['delete', `from ${name}${row && ` (${row})`}`];
+  if (others[0]!.length !== mine!.length) {
+    const usual = others.map(({ length }) => length).filter((count) => count !== mine!.length);
+    return {
+      atOnce: `${verb} ${rowsText(mine!.length)} ${where}`,
+      inTurn: `${verb} ${either(usual.map(rowsText))}`,
+      focus,
+    };
+  }
+  const { extra, missing } = differenceOf(mine!, others[0]!);
+  const [paths = []] = missing.map((one) => differingPaths(extra[0]!, one)).sort((a, b) => a.length - b.length);
+  const textOf = (items: readonly Item[]): string => {
+    const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!)));
+    return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} ${values.sort().join(' and ')}`;
+  };
+  const [here, there] = [textOf(mine!), textOf(others[0]!)];
+  return { atOnce: `${verb} ${here} ${where}`, inTurn: `${verb} ${here === there ? 'other rows' : there}`, focus };
+}
+
+/**
+ * Tells the gravest difference: an effect, then a changed row, then any row.
+ * @param orders The rows and effects of the single orders, the nearest one first
+ */
+export function contrastOf(
+  { extra, missing }: Difference,
+  story: readonly Item[],
+  orders: readonly (readonly Item[])[],
+): Contrast {
+  const isUnique = (item: Item): boolean => orders.every((items) => differenceOf(story, items).extra.includes(item));
+  const rankOf = (item: Item): number =>
+    (item.kind === 'effect' ? 0 : item.change === 'changed' ? 2 : 4) + Number(!isUnique(item));
+  const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b));
+  const contrast = (all[0]!.kind === 'effect' ? effectContrast : rowContrast)(all[0]!, story, orders);
+  return { ...contrast, focus: [...new Set(all.map(({ source }) => source))] };
+}

@@ -1,0 +1,89 @@
+/** Splits what a run has left behind into items with fields, so that rows, effects, keys and answers compare alike. */
+import type { Row, TableChanges } from '../../../backends/postgres/postgres-snapshot.js';
+import type { Answer } from '../app/protocol.js';
+import type { KeyChange } from '../gates/redis-gate.js';
+import type { Run } from '../record.js';
+
+/** Maps a path such as `items[0].price` to its value as JSON. */
+export type Fields = ReadonlyMap<string, string>;
+
+export interface Item {
+  readonly kind: 'row' | 'effect' | 'key' | 'answer';
+  /** The table, the call, or the name of the effect or key with `*` for each word that may vary. */
+  readonly source: string;
+  /** The table, the call, or the whole name of the effect or key. */
+  readonly name: string;
+  readonly change: 'added' | 'changed' | 'removed';
+  /** The primary key of a row of `setup`, such as "id 1". Empty for all other items. */
+  readonly row: string;
+  /** A changed row has only the fields that have changed. The words of a name have the paths `#0`, `#1` and so on. */
+  readonly fields: Fields;
+  /** The fields of a changed row before the story. */
+  readonly before?: Fields;
+  /** The primary key of a new row, if that is one column. */
+  readonly id?: string;
+}
+
+export function fieldsOf(value: unknown, path = '', fields = new Map<string, string>()): Fields {
+  if (typeof value === 'string' && /^[[{]/.test(value))
+    try {
+      return fieldsOf(JSON.parse(value), path, fields);
+    } catch {
+      // It only looks like JSON.
+    }
+  const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+  for (const [name, inner] of entries)
+    fieldsOf(inner, Array.isArray(value) ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`, fields);
+  if (entries.length === 0 && value != null) fields.set(path, JSON.stringify(value));
+  return fields;
+}
+
+function rowItems({ table: { name, primaryKey }, after, before }: TableChanges): readonly Item[] {
+  const keyOf = (row: Row): string => primaryKey.map((column) => `${column} ${String(row[column])}`).join(', ');
+  const item = { kind: 'row', source: name, name, row: '' } as const;
+  const old = new Map(before.map((row, at) => [keyOf(row) || String(at), row]));
+  const written = after.map((row): Item => {
+    const [fields, saved] = [fieldsOf(row), old.get(keyOf(row))];
+    if (saved === undefined)
+      return { ...item, change: 'added', fields, ...(primaryKey.length === 1 && { id: String(row[primaryKey[0]!]) }) };
+    old.delete(keyOf(row));
+    const earlier = fieldsOf(saved);
+    const paths = [...fields.keys(), ...earlier.keys()].filter((path) => fields.get(path) !== earlier.get(path));
+    const changed = new Map(paths.map((path) => [path, fields.get(path) ?? 'null']));
+    return { ...item, change: 'changed', row: keyOf(row), fields: changed, before: earlier };
+  });
+  const removed = [...old.values()].map((row): Item => ({
+    ...item,
+    change: 'removed',
+    row: keyOf(row),
+    fields: primaryKey.length > 0 ? new Map() : fieldsOf(row),
+  }));
+  return [...written, ...removed];
+}
+
+/** Words with a digit can be ids, and long words with many capitals can be random tokens. */
+function namedItem(kind: 'effect' | 'key', name: string, content: unknown): Item {
+  const fields = new Map<string, string>();
+  const source = name.replace(/[\w-]{20,}|[A-Za-z\d]+/g, (word) => {
+    if (!/\d|([A-Z].*){5}/.test(word)) return word;
+    fields.set(`#${fields.size}`, JSON.stringify(word));
+    return '*';
+  });
+  return { kind, source, name, change: 'added', row: '', fields: fieldsOf(content, '', fields) };
+}
+
+export const effectItem = (name: string): Item => namedItem('effect', name, null);
+
+export function keyItem({ name, value }: KeyChange): Item {
+  return { ...namedItem('key', name, value), change: value === null ? 'removed' : 'added' };
+}
+
+export function answerItem(name: string, { value, error }: Answer): Item {
+  const fields = fieldsOf(error === null ? value : { error });
+  return { kind: 'answer', source: name, name, change: 'added', row: '', fields };
+}
+
+/** Returns the rows and effects of a run. */
+export function itemsOf({ rows, effects }: Run): readonly Item[] {
+  return [...effects.map(effectItem), ...rows.flatMap(rowItems)];
+}

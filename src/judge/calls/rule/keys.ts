@@ -1,0 +1,116 @@
+/**
+ * Judges what calls leave in Redis. Many keys are caches, counters and locks, whose content may differ without harm.
+ * So a key counts directly only if it holds data, and otherwise by what later calls answer.
+ */
+import type { Run } from '../record.js';
+import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf } from './difference.js';
+import type { Item } from './items.js';
+import { itemText, type Outcome } from './noise.js';
+import { bookkeeping } from './refusals.js';
+import type { Evidence } from './rule.js';
+import type { Suspicion } from './suspicion.js';
+
+interface Order {
+  readonly order: readonly number[];
+  readonly outcome: Outcome;
+}
+
+const isWord = ([path]: readonly [string, string]): boolean => path.startsWith('#');
+const nameOf = (item: Item): string => itemText({ ...item, fields: new Map([...item.fields].filter(isWord)) });
+
+/** Returns whether calls read the key or fill it as a queue, and it is no cache of rows. */
+function holdsData({ steps, keys }: Run, { name }: Item): boolean {
+  const isCache =
+    keys.find((key) => key.name === name)!.expiresInMs !== null && steps.some(({ server }) => server === 'PostgreSQL');
+  const uses = steps.filter(({ server, access }) => server === 'Redis' && access.reads.includes(name));
+  return !isCache && uses.some(({ access }) => !access.writes.includes(name) || /[lr]push|xadd/.test(access.verb));
+}
+
+/** A key that holds data must have the content that it has in one of the orders. */
+export function keySuspicion(run: Run, story: Outcome, orders: readonly Order[]): Suspicion | null {
+  for (const key of story.keys.filter((one) => one.change !== 'removed' && holdsData(run, one))) {
+    const sameIn = ({ keys }: Outcome): readonly Item[] => keys.filter((one) => nameOf(one) === nameOf(key));
+    const others = orders.filter(({ outcome }) => sameIn(outcome).length > 0);
+    const differences = others.map(({ outcome }) => differenceOf(sameIn(story), sameIn(outcome)));
+    if (others.length === 0 || differences.some((one) => sizeOf(one) === 0)) continue;
+    const [path] = differingPaths(key, sameIn(others[0]!.outcome)[0]!);
+    const usual = others
+      .filter(({ order }, at) => at === 0 || order.length === 2)
+      .map(({ outcome }) => sameIn(outcome));
+    const isLonger = path?.startsWith('[') === true && usual[0]![0]!.fields.size !== key.fields.size;
+    const textOf = (items: readonly Item[]): string =>
+      path === undefined ? `${items.length} such keys` : isLonger ? entriesText(items[0]!) : fieldText(items[0]!, path);
+    return {
+      name: 'race',
+      atOnce: `leave the key ${key.name} with ${textOf(sameIn(story))}`,
+      inTurn: `leave ${either(usual.map(textOf))}`,
+      focus: [key.source],
+    };
+  }
+  return null;
+}
+
+function entriesText({ fields }: Item): string {
+  const count = new Set([...fields.keys()].flatMap((path) => /^\[\d+\]/.exec(path) ?? [])).size;
+  return count === 1 ? '1 entry' : `${count} entries`;
+}
+
+/**
+ * Returns the first field in which the later calls of the story differ from those of all given orders. Each later call
+ * runs twice. A text counts only if it differs both times, because the first call may just report a cold cache.
+ */
+function laterDifference(story: Outcome, orders: readonly Outcome[]): Omit<Suspicion, 'name'> | null {
+  for (const [at, { answers, effects }] of story.later.entries()) {
+    const others = orders.flatMap(({ later }) => later[at] ?? []);
+    const { name } = answers[0]!;
+    const differences = others.map((one) => differenceOf(effects, one.effects));
+    if (others.length === 0) return null;
+    if (differences.every((one) => sizeOf(one) > 0)) {
+      const { atOnce, inTurn } = contrastOf(
+        differences[0]!,
+        effects,
+        others.map((one) => one.effects),
+      );
+      return { atOnce: `make two later calls of ${name} ${atOnce}`, inTurn: `make them ${inTurn}`, focus: [] };
+    }
+    const isWrong = (path: string, turn: number): boolean =>
+      others.every((one) => one.answers[turn]!.fields.get(path) !== answers[turn]!.fields.get(path));
+    const path = differingPaths(answers[0]!, others[0]!.answers[0]!).find(
+      (one) =>
+        !bookkeeping.test(one) &&
+        isWrong(one, 0) &&
+        (isWrong(one, 1) || /^-?\d/.test(answers[0]!.fields.get(one) ?? '')),
+    );
+    if (path === undefined) continue;
+    const usual = either(others.map((one) => fieldText(one.answers[0]!, path)));
+    return {
+      atOnce: `make a later ${name} answer ${fieldText(answers[0]!, path)}`,
+      inTurn: `make it answer ${usual}`,
+      focus: [],
+    };
+  }
+  return null;
+}
+
+/** If the story has left other keys than the orders, or a lock of a session, later calls must not notice. */
+export async function laterSuspicion(
+  run: Run,
+  story: Outcome,
+  orders: readonly Order[],
+  evidence: Evidence,
+): Promise<Suspicion | null> {
+  const differences = orders.map(({ outcome }) => differenceOf(story.keys, outcome.keys));
+  if (!run.isHolding && differences.some((one) => sizeOf(one) === 0)) return null;
+  const singles: Run[] = [];
+  for (const { order } of orders) singles.push(await evidence.inOrder(order, true));
+  const again = await evidence.withLater();
+  if (singles.some(({ hanging }) => hanging !== null)) return null;
+  if (again.hanging !== null)
+    return { name: 'deadlock', atOnce: `let a later ${again.hanging} wait for ever`, focus: [] };
+  const found = laterDifference(
+    evidence.noise.outcomeOf(again),
+    singles.map((one) => evidence.noise.outcomeOf(one)),
+  );
+  const focus = differences[0]!.extra.map(({ source }) => source);
+  return found && { ...found, name: 'race', focus };
+}

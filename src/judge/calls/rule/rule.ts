@@ -1,0 +1,175 @@
+/**
+ * The rule for two calls: what they do at once must be what they do in one of the single orders. Rows and effects
+ * decide. A refused call may be missing from the order.
+ */
+import { isCallMistake } from '../../../contract/finding-names.js';
+import type { Run } from '../record.js';
+import { letterOf } from '../story.js';
+import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf, type Difference } from './difference.js';
+import { effectItem, type Item } from './items.js';
+import { keySuspicion, laterSuspicion } from './keys.js';
+import type { Noise, Outcome } from './noise.js';
+import { bookkeeping, hasWritten, isRefused } from './refusals.js';
+import type { Suspicion } from './suspicion.js';
+import { waitSuspicion, type WaitContext } from './waits.js';
+
+export interface Evidence {
+  readonly noise: Noise;
+  readonly postgres: WaitContext['postgres'];
+  /** Returns a run in which only these callers run, one after the other. */
+  inOrder(order: readonly number[], hasLater: boolean): Promise<Run>;
+  /** Returns the story again, with later calls. */
+  withLater(): Promise<Run>;
+}
+
+interface Candidate {
+  readonly order: readonly number[];
+  readonly run: Run;
+  readonly outcome: Outcome;
+  readonly difference: Difference;
+}
+
+export const bothOrders = [
+  [0, 1],
+  [1, 0],
+] as const;
+
+/** Returns the gravest thing that the rule has against a run. Null if it passes. */
+export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion | null> {
+  const { noise, postgres } = evidence;
+  const story = noise.outcomeOf(run);
+  const candidateOf = async (order: readonly number[]): Promise<Candidate> => {
+    const single = await evidence.inOrder(order, false);
+    const outcome = noise.outcomeOf(single);
+    return { order, run: single, outcome, difference: differenceOf(story.items, outcome.items) };
+  };
+  const whole = [await candidateOf(bothOrders[0]), await candidateOf(bothOrders[1])] as const;
+  const usualOf = (caller: number): readonly [Item, Item] => [
+    whole[caller]!.outcome.answers[caller]!,
+    whole[1 - caller]!.outcome.answers[caller]!,
+  ];
+  const refused = [0, 1].filter((caller) => isRefused(run, caller, story.answers[caller]!, usualOf(caller)));
+  const aloneMs = Math.max(...whole.map((one) => one.run.ms)) + (run.fault?.forMs ?? 0);
+  // A call that finds the work done is not refused, although it writes nothing.
+  const hasFailed = (caller: number): boolean =>
+    refused.includes(caller) &&
+    usualOf(caller).every(
+      (one) => story.answers[caller] == null || differingPaths(one, story.answers[caller]).length > 0,
+    );
+  const waited = waitSuspicion(run, { aloneMs, postgres, isRefused: hasFailed });
+  if (waited !== null && isCallMistake(waited.name)) return waited;
+  const candidates: Candidate[] = [...whole];
+  if (whole.every(({ difference }) => sizeOf(difference) > 0) || run.keys.length > 0) {
+    for (const caller of refused) candidates.push(await candidateOf([1 - caller]));
+    if (refused.length === 2) candidates.push(await candidateOf([]));
+  }
+  const fitting = candidates.filter(({ difference }) => sizeOf(difference) === 0);
+  const leftover = fitting.length > 0 ? null : leftoverOf(run, story, candidates, refused);
+  const isBroken = run.fault !== null && run.fault.kind !== 'pause-holder';
+  if (fitting.length === 0 && leftover === null) {
+    const nearest = whole.toSorted((a, b) => sizeOf(a.difference) - sizeOf(b.difference));
+    const orders = nearest.map(({ outcome }) => outcome.items);
+    return { name: isBroken ? 'half-done' : 'race', ...contrastOf(nearest[0]!.difference, story.items, orders) };
+  }
+  return (
+    checkSuspicion(run) ??
+    (refused.length > 0 ? null : answerSuspicion(story, whole)) ??
+    (leftover !== null || run.fault !== null
+      ? null
+      : (keySuspicion(run, story, candidates) ??
+        (await laterSuspicion(run, story, refused.length > 0 ? candidates : fitting, evidence)))) ??
+    crashSuspicion(run, whole) ??
+    (run.fault === null ? leftover : null) ??
+    waited ??
+    errorSuspicion(run, whole)
+  );
+}
+
+export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
+  return failedCheck === null ? null : { name: 'check-fails', atOnce: `fail the check: ${failedCheck}`, focus: [] };
+}
+
+/**
+ * Returns a note if the story is an order plus leftovers: rows of a table that no order touches, or what a refused call
+ * has written beside the right effects and the right rows of the other call. Null if it is more than that. After a
+ * fault, the rows of a broken call are the outcome that the user wants to hear of.
+ */
+function leftoverOf(run: Run, story: Outcome, all: readonly Candidate[], refused: readonly number[]): Suspicion | null {
+  const known = all.flatMap(({ outcome }) => outcome.items);
+  const isOfRefused = ({ source }: Item): boolean =>
+    run.steps.some(
+      ({ caller, server, text }) => server === null && refused.includes(caller) && effectItem(text).source === source,
+    );
+  const isNewKind = (item: Item): boolean =>
+    known.every(({ source }) => source !== item.source) &&
+    (item.kind === 'row' ? item.change === 'added' : isOfRefused(item));
+  const isSameRow = (one: Item, other: Item): boolean =>
+    one.change === 'changed' && one.source === other.source && one.row === other.row;
+  /** The refused call may have changed the row too, but only to values that an order has. */
+  const isThere = (wanted: Item): boolean => {
+    const found = story.items.find((one) => isSameRow(one, wanted));
+    const values = (path: string): unknown[] =>
+      known.filter((one) => isSameRow(one, wanted)).map(({ fields }) => fields.get(path));
+    return (
+      found !== undefined &&
+      [...wanted.fields.keys()].every((path) => found.fields.has(path) && values(path).includes(found.fields.get(path)))
+    );
+  };
+  const near = all
+    .toSorted((a, b) => sizeOf(a.difference) - sizeOf(b.difference))
+    .find(({ order, difference: { extra, missing } }) =>
+      order.length === 2 || run.fault !== null
+        ? missing.length === 0 && extra.every(isNewKind)
+        : missing.every(isThere) && extra.every((item) => item.kind === 'row' || isNewKind(item)),
+    );
+  if (near === undefined) return null;
+  const { atOnce, focus } = contrastOf(near.difference, story.items, [near.outcome.items]);
+  const [failed] = [0, 1].filter((caller) => !near.order.includes(caller));
+  const although = failed === undefined ? '' : `, although ${letterOf(failed)} is refused`;
+  return { name: 'leftovers', atOnce: `${atOnce}${although}`, focus };
+}
+
+/** The answers are wrong if each call changes something, and answers as only the first of the two can. */
+function answerSuspicion(story: Outcome, whole: readonly Candidate[]): Suspicion | null {
+  const [a, b] = [0, 1].map((caller) => {
+    const [first, second] = [whole[caller]!, whole[1 - caller]!].map(({ outcome }) => outcome.answers[caller]!);
+    const answer = story.answers[caller]!;
+    const paths = differingPaths(first!, second!).filter((path) => !bookkeeping.test(path));
+    const isFirst =
+      hasWritten(whole[caller]!.run, caller) &&
+      paths.every((path) => answer.fields.get(path) === first!.fields.get(path));
+    const path = paths.find((one) => answer.fields.has(one) && second!.fields.has(one)) ?? paths[0];
+    return isFirst && path !== undefined
+      ? { here: fieldText(answer, path), there: fieldText(second!, path), path }
+      : null;
+  });
+  if (a == null || b == null) return null;
+  // Two calls that each count the work of the other may both miss it. Only one of them can exclude the other, though.
+  const excludes = [0, 1].every((caller) => !hasWritten(whole[1 - caller]!.run, caller));
+  if (a.path !== b.path && !excludes) return null;
+  return {
+    name: 'race',
+    atOnce: a.here === b.here ? `both answer ${a.here}` : `answer ${a.here} and ${b.here}`,
+    inTurn: `give the second one ${either([b.there, a.there])}`,
+    focus: [],
+    showsAnswers: true,
+  };
+}
+
+function crashSuspicion({ crash }: Run, whole: readonly Candidate[]): Suspicion | null {
+  if (crash === null || whole.some(({ run }) => run.crash !== null)) return null;
+  return { name: 'crashes', atOnce: `end the process with an error that nobody handles: ${crash}`, focus: [] };
+}
+
+/** An error that no single order has does no harm to the data, but callers must expect it. */
+function errorSuspicion({ answers, fault }: Run, whole: readonly Candidate[]): Suspicion | null {
+  const caller = answers.findIndex(
+    (one, at) => one?.error != null && whole.every(({ run }) => run.answers[at]!.error === null),
+  );
+  if (caller < 0 || fault !== null) return null;
+  return {
+    name: 'throws',
+    atOnce: `let ${letterOf(caller)} throw "${answers[caller]!.error!.slice(0, 100)}"`,
+    focus: [],
+  };
+}

@@ -1,0 +1,18 @@
+import type { CallFindingName } from '../../../contract/finding-names.js';
+
+/** What the rule has against one run. It becomes a finding only if replays confirm it. */
+export interface Suspicion {
+  readonly name: CallFindingName;
+  /** What the calls do. The words follow "two calls at once". */
+  readonly atOnce: string;
+  /** What they do one after the other. The words follow "they". */
+  readonly inTurn?: string;
+  /** The tables, keys and effects that the story must show. */
+  readonly focus: readonly string[];
+  /** Number of steps after which the story has nothing more to show. Default: all */
+  readonly until?: number;
+  /** The caller that has a connection, and waits for a second one. */
+  readonly holder?: number;
+  /** True if only the answers are wrong, so that the story must show them. */
+  readonly showsAnswers?: true;
+}

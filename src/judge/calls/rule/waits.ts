@@ -1,0 +1,73 @@
+/** Judges calls that wait for each other: a deadlock, or a pool whose connections are all taken by waiting calls. */
+import { formatMs } from '../../../base/units.js';
+import { Undecided } from '../gates/gate.js';
+import type { PostgresGate } from '../gates/postgres-gate.js';
+import type { Run, Standstill } from '../record.js';
+import { isCrowd, letterOf } from '../story.js';
+import type { Suspicion } from './suspicion.js';
+
+export interface WaitContext {
+  /** The virtual time that the calls take one after the other. */
+  readonly aloneMs: number;
+  readonly postgres: Pick<PostgresGate, 'readsClock' | 'hasTimeouts'> | null;
+  isRefused(caller: number): boolean;
+}
+
+/** Calls may sleep for this long, in addition to their own time, before they count as waiting for each other. */
+const allowedMs = 1000;
+
+function endText({ answers }: Run, { ms, ended, expired }: Standstill): string {
+  if (ended === null) return ' for ever';
+  const error = answers[ended]?.error ?? null;
+  const end =
+    expired === null ? `${isCrowd({ calls: answers }) ? 'one' : letterOf(ended)} gives up` : `${expired} expires`;
+  return `, until ${end} after ${formatMs(ms)}${error === null || expired !== null ? '' : ` with "${error.slice(0, 100)}"`}`;
+}
+
+function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext): Suspicion | null {
+  for (const standstill of run.standstills) {
+    const { ms, ended, expired, waits, pool, at } = standstill;
+    const kinds = new Set(waits.values());
+    const isHarmful = ended === null || (ms > allowedMs + aloneMs && (expired !== null || context.isRefused(ended)));
+    const holder = pool.holders.find((caller) => waits.get(caller) === 'process');
+    // In a crowd, some calls lose every retry, and give up without any deadlock.
+    if (!isHarmful || (isCrowd(run) && holder === undefined && ended !== null)) continue;
+    const needsClock = postgres?.hasTimeouts === true || (postgres?.readsClock === true && kinds.has('retry'));
+    if (needsClock && (holder === undefined || kinds.has('server')))
+      throw new Undecided('the calls wait for the clock of PostgreSQL, which lockbench cannot advance');
+    const end = endText(run, standstill);
+    if (holder === undefined || pool.size === 0 || (!isCrowd(run) && pool.processes > 1))
+      return {
+        name: 'deadlock',
+        atOnce: `wait${run.fault === null ? ' for each other' : ''}${end}`,
+        focus: [],
+        until: at,
+      };
+    const connections = pool.size === 1 ? 'the only connection' : `all ${pool.size} connections`;
+    const atOnce = `take ${connections} of the pool${pool.library === null ? '' : ` of ${pool.library}`}, and wait for each other${end}`;
+    return { name: 'pool-exhausted', atOnce, focus: [], until: at, holder };
+  }
+  return null;
+}
+
+/** Returns a mistake, or a note about a deadlock that the app has survived. Null if no call has waited in vain. */
+export function waitSuspicion(run: Run, context: WaitContext): Suspicion | null {
+  const standstill = standstillOf(run, context);
+  if (standstill !== null) return standstill;
+  if (run.hanging !== null) {
+    if (context.postgres?.readsClock === true && run.steps.length > 100)
+      throw new Undecided(`${run.hanging} waits for the clock of PostgreSQL, which lockbench cannot advance`);
+    return { name: 'deadlock', atOnce: `let ${run.hanging} wait for ever`, focus: [] };
+  }
+  const victims = run.steps.filter(({ result }) => result?.error === '40P01');
+  const failed = victims.find(({ caller }) => context.isRefused(caller));
+  const victim = failed ?? victims[0];
+  if (victim === undefined || (isCrowd(run) && failed === undefined)) return null;
+  const who = isCrowd(run) ? 'one' : letterOf(victim.caller);
+  return {
+    name: failed === undefined ? 'retried-deadlock' : 'deadlock',
+    atOnce: `wait for each other, until PostgreSQL ends ${who} with "deadlock detected"${failed === undefined ? '. The app tries again with success' : ''}`,
+    focus: [],
+    until: run.steps.indexOf(victim) + 1,
+  };
+}

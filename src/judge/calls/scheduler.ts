@@ -1,0 +1,332 @@
+/**
+ * Runs calls at once, one step at a time. A call goes on until it ends or has to wait, or until the story says that
+ * it is switched out. Time passes only if no call can go on.
+ */
+import { delay } from '../../base/clock.js';
+import type { CallPlan } from '../../contract/index.js';
+import type { Owner } from './app/protocol.js';
+import { Undecided } from './gates/gate.js';
+import type { Fork, Run, Standstill, Step } from './record.js';
+import type { App, Held, Stage } from './stage.js';
+import { isCrowd, type CallStory } from './story.js';
+
+export interface Actor extends CallPlan {
+  readonly caller: number;
+  readonly app: App;
+}
+
+interface Running extends Actor {
+  /** Null until the call has started. */
+  owner: Owner | null;
+  steps: number;
+  isEnded: boolean;
+  /** How often the call has got each reply since anything else has happened. */
+  readonly repeats: Map<string, number>;
+}
+
+/** Virtual time in ms for which a story may hold back one call, so that the other one can sleep. No lease ends in it. */
+const mostHeldMs = 500;
+/** A call that gets the same reply this often, without a pause, waits in a loop. */
+const spinLimit = 5;
+/** Virtual time in ms without an ending call that is a standstill. */
+const standstillMs = 1000;
+const hangMs = 300_000;
+/** Timers of an ended call still fire within this time in ms, for work that it has not awaited. */
+const afterMs = 1000;
+/** The timers of the background stand still, unless the calls have no timer that is this near, or have waited long. */
+const nearMs = 2500;
+const longWaitMs = 30_000;
+const mostSteps = 20_000;
+/** Real time in ms for work that lockbench cannot see, before a far timer fires. */
+const patienceMs = 15;
+
+export class Scheduler {
+  readonly forks: Fork[] = [];
+  readonly switchedAt: number[] = [];
+  readonly standstills: Standstill[] = [];
+  fault: Run['fault'] = null;
+  readonly #calls: readonly Running[];
+  #last: Running;
+  /** The call that goes on through its sleeps, because the story has switched to it while it slept. */
+  #sleeper: Running | null = null;
+  #heldMs = 0;
+  /** True if the fault has killed the process of the first call. */
+  #isDead = false;
+  /** The time since a call has ended. */
+  #wait: {
+    fromMs: number;
+    at: number;
+    state: Pick<Standstill, 'at' | 'waits' | 'pool'> | null;
+    expired: string | null;
+  };
+
+  /** @param slowMs Virtual time that each step takes. */
+  constructor(
+    private readonly stage: Stage,
+    actors: readonly Actor[],
+    private readonly given: unknown,
+    private readonly story: Pick<CallStory, 'switches' | 'fault'>,
+    private readonly slowMs = 0,
+  ) {
+    this.#calls = actors.map((actor) => ({ ...actor, owner: null, steps: 0, isEnded: false, repeats: new Map() }));
+    this.#last = this.#calls[0]!;
+    this.#wait = { fromMs: stage.storyMs, at: stage.steps.length, state: null, expired: null };
+  }
+
+  get owners(): readonly (Owner | null)[] {
+    return this.#calls.map(({ owner }) => owner);
+  }
+
+  get #open(): readonly Running[] {
+    return this.#calls.filter(({ isEnded, app }) => !isEnded && !app.isFrozen);
+  }
+
+  /** Returns the name of a call that never ends. Null if all have ended. */
+  async run(): Promise<string | null> {
+    const { stage } = this;
+    const isMany = isCrowd({ calls: this.#calls });
+    if (isMany) for (const call of this.#calls) await this.#move(call);
+    for (let lingerMs = afterMs; ;) {
+      if (stage.steps.length > mostSteps) throw new Undecided(`the calls send more than ${mostSteps} requests`);
+      this.#noteEnds();
+      if (await this.#injectFault()) continue;
+      const next = isMany ? this.#oldest() : this.#choose();
+      if (next !== null) await this.#move(next);
+      else if (this.#resume()) await stage.flow();
+      else if (this.#open.length > 0) {
+        if (await this.#passTime()) continue;
+        this.#endWait(null);
+        return this.#open[0]!.name;
+      } else {
+        await stage.rest();
+        if (this.#calls.some((call) => this.#heldOf(call) !== undefined)) continue;
+        const timer = stage.nextTimer((owner) => this.owners.includes(owner));
+        // An interval never ends, so each timer uses up some of the time.
+        if (timer === null || (lingerMs -= Math.max(50, timer.inMs)) <= 0) return null;
+        await stage.fire(timer);
+      }
+    }
+  }
+
+  #heldOf({ owner }: Running, ready = this.stage.ready): Held | undefined {
+    return ready.find((held) => held.owner === owner);
+  }
+
+  #isSpinning({ repeats }: Running): boolean {
+    return [...repeats.values()].some((count) => count >= spinLimit);
+  }
+
+  #canGo(call: Running): boolean {
+    return !call.app.isFrozen && !this.#isSpinning(call) && (call.owner === null || this.#heldOf(call) !== undefined);
+  }
+
+  #oldest(): Running | null {
+    const callOf = ({ owner }: Held): Running | undefined => this.#calls.find((call) => call.owner === owner);
+    return this.stage.ready.map(callOf).find((call) => call !== undefined && !this.#isSpinning(call)) ?? null;
+  }
+
+  /** Returns whether a sleeping call can go on while the other one is held, without a timeout or an expiry. */
+  #canSleep({ owner, isEnded }: Running): boolean {
+    const timer = isEnded ? null : this.stage.nextTimer((one) => this.owners.includes(one));
+    if (timer?.owner !== owner || this.#heldMs + timer.inMs > mostHeldMs) return false;
+    return 2 * timer.inMs < this.#nextExpiryMs();
+  }
+
+  #nextExpiryMs(): number {
+    return Math.min(...(this.stage.servers.redis?.keys() ?? []).map(({ expiresInMs }) => expiresInMs ?? Infinity));
+  }
+
+  #choose(): Running | null {
+    const last = this.#last;
+    const other = this.#calls.find((call) => call !== last);
+    const goesOn =
+      this.#canGo(last) ||
+      (this.#sleeper === last && other !== undefined && this.#canGo(other) && this.#canSleep(last));
+    const usual = goesOn ? last : other !== undefined && this.#canGo(other) ? other : null;
+    const second = this.#calls.find((call) => call !== usual);
+    if (usual === null || second === undefined || this.story.fault !== null) return usual;
+    const isSleeping = !this.#canGo(second);
+    if (isSleeping && (this.#isSpinning(second) || !this.#canSleep(second))) return usual;
+    const wanted = this.story.switches[this.switchedAt.length];
+    const at = this.stage.steps.length;
+    // After a switch, the other call does at least one step.
+    if (this.switchedAt.at(-1) === at) return usual;
+    if (wanted === undefined) this.forks.push({ caller: usual.caller, step: usual.steps, at, isSleeping });
+    if (wanted?.caller !== usual.caller || wanted.step !== usual.steps) return usual;
+    this.switchedAt.push(at);
+    this.#sleeper = isSleeping ? second : null;
+    return second;
+  }
+
+  async #move(call: Running): Promise<void> {
+    const { stage } = this;
+    const { name, id, caller, app } = call;
+    const held = this.#heldOf(call);
+    this.#last = call;
+    if (call.owner === null) {
+      call.owner = await stage.start(app, { kind: 'call', name, context: { id, caller, given: this.given } }, caller);
+      return stage.flow();
+    }
+    if (held === undefined) {
+      const timer = stage.nextTimer((owner) => owner === call.owner)!;
+      this.#heldMs += Math.max(1, timer.inMs);
+      call.repeats.clear();
+      return stage.fire(timer);
+    }
+    stage.skip(this.slowMs);
+    const { access, text, result } = await stage.step(held);
+    call.steps += 1;
+    const isFutile = result !== null && access.verb !== 'effect' && (result.isEmpty || access.writes.length === 0);
+    // A failed attempt can have another token each time.
+    const key =
+      result?.isEmpty === true
+        ? `${access.verb} ${access.target}`
+        : `${text} ${result?.text} ${[...(result?.row ?? [])].join()}`;
+    if (isFutile) call.repeats.set(key, (call.repeats.get(key) ?? 0) + 1);
+    else for (const one of this.#calls) one.repeats.clear();
+  }
+
+  #noteEnds(): void {
+    for (const call of this.#calls)
+      if (!call.isEnded && this.stage.answers.has(call.owner ?? -1)) {
+        this.#endWait(call.caller);
+        call.isEnded = true;
+      }
+  }
+
+  #endWait(ended: number | null): void {
+    const { stage } = this;
+    if (ended === null) this.#noteStandstill();
+    const { fromMs, state, expired } = this.#wait;
+    if (state !== null) this.standstills.push({ ms: stage.storyMs - fromMs, ended, expired, ...state });
+    this.#wait = { fromMs: stage.storyMs, at: stage.steps.length, state: null, expired: null };
+  }
+
+  #noteStandstill(): void {
+    const { stage } = this;
+    const wait = this.#wait;
+    if (wait.state !== null || this.#open.length < 2) return;
+    const recent = stage.steps.slice(wait.at).filter(({ atMs }) => atMs > wait.fromMs);
+    const waitOf = ({ owner, caller }: Running): 'server' | 'retry' | 'process' => {
+      if (stage.lines.some(({ sent }) => sent?.held.owner === owner)) return 'server';
+      const own = stage.steps.findLast((step) => step.caller === caller);
+      return recent.some((step) => step.caller === caller) ||
+        (own?.result?.isEmpty === true && own.access.writes.length > 0)
+        ? 'retry'
+        : 'process';
+    };
+    const lines = stage.lines.filter(({ app, gate }) => app === this.#last.app && gate.server === 'PostgreSQL');
+    const busy = lines.filter(({ connection }) => connection.isHolding || connection.isWaiting);
+    const holders = busy.filter(({ sent }) => sent === null).flatMap(({ user }) => stage.callers.get(user) ?? []);
+    const processes = new Set(this.#calls.map(({ app }) => app)).size;
+    // A call that holds a lock comes before one that has only begun its transaction.
+    const hasSteps = (caller: number): number => Number(stage.steps.some((step) => step.caller === caller));
+    holders.sort((a, b) => hasSteps(b) - hasSteps(a));
+    wait.state = {
+      at: stage.steps.length,
+      waits: new Map(this.#open.map((call) => [call.caller, waitOf(call)])),
+      pool: { size: busy.length, library: busy[0]?.library ?? null, holders, processes },
+    };
+  }
+
+  /** Lets time pass until something happens. Returns false if nothing will. */
+  async #passTime(): Promise<boolean> {
+    const { stage } = this;
+    const waitedMs = stage.storyMs - this.#wait.fromMs;
+    const own = stage.nextTimer((owner) => this.owners.includes(owner));
+    const isSpinning = this.#calls.some((call) => this.#isSpinning(call));
+    const blockedMs = stage.servers.redis?.nextTimeoutMs ?? Infinity;
+    const isNear = isSpinning || Math.min(own?.inMs ?? Infinity, blockedMs) <= nearMs;
+    if (!isNear && waitedMs < standstillMs) {
+      const { requests, answers } = { requests: stage.requests, answers: stage.answers.size };
+      await delay(patienceMs);
+      await stage.rest();
+      if (stage.requests > requests || stage.answers.size > answers || this.#oldest() !== null) return true;
+    }
+    const timer = isNear && waitedMs < longWaitMs ? own : stage.nextTimer(() => true);
+    const nextMs = Math.max(0, Math.min(timer?.inMs ?? Infinity, blockedMs, isSpinning ? 1 : Infinity));
+    if (waitedMs + nextMs > hangMs) return false;
+    // In a long wait, timers fire a little late. This saves most of the polls, and lets no renewed lease end.
+    const ms = Math.max(nextMs, waitedMs < standstillMs ? 0 : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4));
+    if (waitedMs + ms >= standstillMs) {
+      this.#noteStandstill();
+      this.#wait.expired ??= this.#contestedKey(ms);
+    }
+    stage.skip(ms);
+    for (const call of this.#calls) call.repeats.clear();
+    await (timer !== null && timer.inMs <= ms ? stage.fire({ ...timer, inMs: 0 }) : stage.flow());
+    return true;
+  }
+
+  /** Returns a key that expires within `ms`, and that two calls have tried to write. */
+  #contestedKey(ms: number): string | null {
+    const writersOf = (name: string): number =>
+      new Set(this.stage.steps.filter(({ access }) => access.writes.includes(name)).map(({ caller }) => caller)).size;
+    const keys = this.stage.servers.redis?.keys() ?? [];
+    return (
+      keys.find(({ name, expiresInMs }) => (expiresInMs ?? Infinity) <= ms + 1 && writersOf(name) > 1)?.name ?? null
+    );
+  }
+
+  /** Injects the fault of the story if its moment has come. Returns true if it did. */
+  async #injectFault(): Promise<boolean> {
+    const { stage } = this;
+    const { fault } = this.story;
+    const first = this.#calls[0]!;
+    const held = this.#heldOf(first);
+    if (fault === null || this.fault !== null || first.steps !== fault.step || held === undefined) return false;
+    const at = stage.steps.length;
+    if (fault.kind === 'cut-replies') {
+      if (!('line' in held)) return false;
+      held.line.isCut = true;
+      this.fault = { kind: fault.kind, at, forMs: 0 };
+      await this.#move(first);
+      // An error that nobody handles ends the process.
+      if (stage.crash?.app === first.app) await this.#stop(first, true);
+      return true;
+    }
+    if (fault.kind === 'pause-holder' && this.#leaseMs(stage.steps) === 0) return false;
+    this.fault = { kind: fault.kind, at, forMs: await this.#stop(first, fault.kind === 'crash-holder') };
+    return true;
+  }
+
+  /** Returns the time until the first of the keys that these steps have written has expired. 0 if none will. */
+  #leaseMs(steps: readonly Step[]): number {
+    const written = new Set(steps.flatMap(({ access }) => access.writes));
+    const keys = (this.stage.servers.redis?.keys() ?? []).filter(({ name }) => written.has(name));
+    const ms = Math.min(...keys.map(({ expiresInMs }) => expiresInMs ?? Infinity));
+    return ms === Infinity ? 0 : ms + 1;
+  }
+
+  /** Freezes the process of a call until its lease has ended. Returns how long that took. */
+  async #stop({ app }: Running, isDead: boolean): Promise<number> {
+    const { stage } = this;
+    const ms = this.#leaseMs(stage.steps);
+    app.isFrozen = true;
+    this.#isDead = isDead;
+    if (isDead) for (const { connection } of app.lines.values()) connection.release();
+    stage.skip(ms);
+    this.#wait.fromMs = stage.storyMs;
+    await stage.flow();
+    return ms;
+  }
+
+  /** Ends a pause as soon as the other call has ended, or waits for a lock of the server. */
+  #resume(): boolean {
+    const { app } = this.#calls[0]!;
+    const isBlocked = this.stage.lines.some(
+      ({ sent, gate }) => sent?.isBlocked === true && gate.server === 'PostgreSQL',
+    );
+    const hasWaited = this.stage.storyMs - this.#wait.fromMs > standstillMs;
+    if (!app.isFrozen || this.#isDead || (this.#open.length > 0 && !isBlocked && !hasWaited)) return false;
+    app.isFrozen = false;
+    return true;
+  }
+
+  /** Lets a call whose process has died run to its end, so that the process can play the next story. */
+  async revive(): Promise<string | null> {
+    this.#calls[0]!.app.isFrozen = false;
+    await this.stage.flow();
+    return this.run();
+  }
+}

@@ -1,0 +1,317 @@
+/**
+ * Searches the orders of an app's calls: each call alone, all pairs with the most promising orders first, a crowd of
+ * each call, a seeded sample of orders with more switches, and faults. It ends at the first mistake.
+ */
+import { nowMs } from '../../base/clock.js';
+import { seededRandom } from '../../base/random.js';
+import { isCallMistake } from '../../contract/finding-names.js';
+import type { CallPlan, CallsCoverage, LockFinding } from '../../contract/index.js';
+import { crowdSizes, tryCrowd } from './crowd.js';
+import { rankOf } from './forks.js';
+import { Undecided } from './gates/gate.js';
+import { Pair, type Confirmed } from './pair.js';
+import type { Player } from './player.js';
+import type { Run } from './record.js';
+import { Noise } from './rule/noise.js';
+import { hasWritten } from './rule/refusals.js';
+import { bothOrders } from './rule/rule.js';
+import { callFaults, callStoryText, ids, isCrowd, type CallFault, type CallStory } from './story.js';
+import { findingOf } from './tell.js';
+import { untestedWork, warmUp } from './warm-up.js';
+
+export interface SearchOptions {
+  /** Faults whose outcomes count as mistakes. If there are any, only they are injected. */
+  readonly faults: readonly CallFault[];
+  /** Names of findings that do not count, such as `race` or `race:pay+refund`. */
+  readonly accepted: readonly string[];
+  readonly seed: number;
+  /** Number of orders to play. Default: those with up to two switches and a sample of more, within a limit of work */
+  readonly stories?: number;
+  readonly forMs?: number;
+  onProgress?(played: number, leftMs: number): void;
+}
+
+interface Task {
+  readonly rank: number;
+  readonly pair: Pair;
+  readonly story: CallStory;
+}
+
+/** The default limits of work, in requests of the app. */
+const orderWork = 15_000;
+const faultWork = 3000;
+const leastSample = 10;
+const mostSwitches = 6;
+const mostFaultNotes = 5;
+
+const callsOf = ({ calls }: CallStory): string => [...new Set(calls.map(({ name }) => name))].sort().join('+');
+
+export class CallSearch {
+  readonly findings: LockFinding[] = [];
+  /** The reason for each story without a result. */
+  readonly undecided: string[] = [];
+  /** Number of stories by their kind. */
+  readonly played: Record<string, number> = {};
+  /** Number of stories with a fault that the search knows. */
+  faultStories = 0;
+  readonly #noise: Noise;
+  readonly #alone = new Map<string, Run>();
+  readonly #pairs = new Set<Pair>();
+  readonly #reported = new Set<string>();
+  readonly #open: Task[] = [];
+  readonly #deeper: Task[] = [];
+  #notTested: readonly string[] = [];
+  #crowd = 0;
+  #endMs = Infinity;
+  #firstRequest = 0;
+
+  constructor(
+    private readonly player: Player,
+    private readonly options: SearchOptions,
+  ) {
+    this.#noise = new Noise(player.loaded.ignore);
+  }
+
+  get stories(): number {
+    return Object.values(this.played).reduce((sum, count) => sum + count, 0);
+  }
+
+  get #hasMistake(): boolean {
+    return this.findings.some(({ isMistake }) => isMistake);
+  }
+
+  get #work(): number {
+    return this.player.stage.requests - this.#firstRequest;
+  }
+
+  get coverage(): CallsCoverage {
+    const orders = this.played['orders'] ?? 0;
+    return {
+      names: this.player.loaded.names,
+      pairs: [this.#pairs.size, new Set([...this.#pairs, ...this.#open.map(({ pair }) => pair)]).size],
+      orders: [orders, orders + this.#open.length],
+      crowd: this.#crowd,
+      requests: this.#work,
+      notCompared: this.#noise.notCompared,
+      notTested: this.#notTested,
+    };
+  }
+
+  async #warmUp(names: readonly string[]): Promise<void> {
+    this.#firstRequest = this.player.stage.requests;
+    for (const name of names) this.#alone.set(name, await warmUp(this.player, this.#noise, name));
+  }
+
+  #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess'>): Pair {
+    const isWriting = ({ name }: CallPlan): number => Number(hasWritten(this.#alone.get(name)!, 0));
+    const used = [...new Set(story.calls.map(({ id }) => id))];
+    // Readers come first, because a writer may repair what the story has left.
+    const later = [...this.#alone.keys()].flatMap((name) => used.map((id) => ({ name, id })));
+    return new Pair(
+      this.player,
+      this.#noise,
+      story,
+      later.sort((a, b) => isWriting(a) - isWriting(b)),
+    );
+  }
+
+  /** Plays one given story. */
+  async replay(story: CallStory): Promise<void> {
+    await this.#warmUp(this.player.loaded.names);
+    if (isCrowd(story)) {
+      await this.#playCrowd(story);
+      return;
+    }
+    const pair = this.#pairOf(story);
+    this.#pairs.add(pair);
+    this.#report(await pair.failedOrder());
+    const run = this.#hasMistake ? null : await this.#play(pair, story, story.fault?.kind ?? 'orders');
+    if (run !== null && (run.switchedAt.length < story.switches.length || (story.fault !== null && run.fault === null)))
+      throw new Undecided('the calls never reach a step of this story. They may have changed since it was written');
+  }
+
+  async search(): Promise<void> {
+    const { player, options } = this;
+    const { names } = player.loaded;
+    this.#endMs = nowMs() + (options.forMs ?? Infinity);
+    await this.#warmUp(names);
+    const runs = [...this.#alone.values()];
+    const [failed] = runs.map(({ answers }) => answers[0]!.error).filter((error) => error !== null);
+    if (runs.every(({ answers }) => answers[0]!.error !== null))
+      throw new Undecided(`no call succeeds. ${names[0]} throws "${failed}"`);
+    if (runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length === 0))
+      throw new Undecided(
+        `no call changes a row or a key, or has an effect. ${names[0]} answers ${JSON.stringify(runs[0]!.answers[0]!.value).slice(0, 200)}`,
+      );
+    for (const isOneProcess of [false, true])
+      for (const id of ids)
+        for (const first of names)
+          for (const second of names) {
+            const pair = this.#pairOf({
+              calls: [
+                { name: first, id: ids[0] },
+                { name: second, id },
+              ],
+              isOneProcess,
+            });
+            this.#open.push({ rank: this.#rankOfPair(pair) - 1, pair, story: pair.story });
+          }
+    const starts = this.#open.map(({ pair }) => pair);
+    const isLimited = options.stories === undefined && options.forMs === undefined;
+    const mayGoOn = (): boolean => {
+      const orders = (this.played['orders'] ?? 0) + (this.played['random'] ?? 0);
+      return (
+        !this.#hasMistake &&
+        nowMs() < this.#endMs &&
+        orders < (options.stories ?? Infinity) &&
+        (!isLimited || this.#work < orderWork + 1000 * names.length)
+      );
+    };
+    while (this.#open.length > 0 && mayGoOn())
+      await this.#playTask(this.#open.sort((a, b) => a.rank - b.rank).shift()!, 'orders');
+    for (const name of names)
+      for (const size of crowdSizes) {
+        const calls = Array.from({ length: size }, () => ({ name, id: ids[0] }));
+        const run = this.#hasMistake
+          ? null
+          : await this.#playCrowd({ calls, isOneProcess: true, switches: [], fault: null });
+        if ((run?.connections ?? 0) < size) break;
+      }
+    await this.#playFaults(starts.filter((pair) => this.#rankOfPair(pair) === 0));
+    const random = seededRandom(options.seed, 'orders');
+    const sample = isLimited ? Math.max(leastSample, (this.played['orders'] ?? 0) / 4) : Infinity;
+    for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
+      await this.#playTask(this.#deeper.splice(Math.floor(random() * this.#deeper.length), 1)[0]!, 'random');
+    if (!this.#hasMistake) this.#notTested = await untestedWork(player, this.#alone);
+  }
+
+  #rankOfPair({ story: { calls, isOneProcess } }: Pair): number {
+    return (isOneProcess ? 2.2 : 0) + (calls[0]!.id === calls[1]!.id ? 0 : 0.1);
+  }
+
+  async #playTask({ pair, story }: Task, kind: string): Promise<void> {
+    if (!this.#pairs.has(pair)) this.#report(await pair.failedOrder());
+    this.#pairs.add(pair);
+    const run = this.#hasMistake ? null : await this.#play(pair, story, kind);
+    const { switches, isOneProcess } = story;
+    if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
+    const usual = [];
+    for (const order of bothOrders) usual.push(...(await pair.inOrder(order)).steps);
+    const counts = new Map<number, number>();
+    for (const fork of run.forks) {
+      const own = rankOf(run, fork, usual, isOneProcess);
+      if (own === null) continue;
+      // Pairs take turns, so that a long call cannot use up the work of the others.
+      const turn = counts.set(own, (counts.get(own) ?? 0) + 1).get(own)!;
+      const rank = own + 3 * switches.length + this.#rankOfPair(pair) + Math.min(0.9, turn / 50);
+      const next = { ...story, switches: [...switches, { caller: fork.caller, step: fork.step }] };
+      (switches.length < 2 ? this.#open : this.#deeper).push({ rank, pair, story: next });
+    }
+  }
+
+  /** Counts a story, and runs it. Returns null if it has no result. */
+  async #counted<T>(kind: string, play: () => Promise<T>): Promise<T | null> {
+    this.played[kind] = (this.played[kind] ?? 0) + 1;
+    this.options.onProgress?.(this.stories, this.#endMs - nowMs());
+    try {
+      return await play();
+    } catch (error) {
+      if (!(error instanceof Undecided)) throw error;
+      // The outcome of a fault is only a note, unless the user has asked for it.
+      if (!callFaults.some((fault) => fault === kind) || this.options.faults.length > 0)
+        this.undecided.push(error.message);
+      return null;
+    }
+  }
+
+  #play(pair: Pair, story: CallStory, kind: string): Promise<Run | null> {
+    return this.#counted(kind, async () => {
+      const run = await this.player.play(story);
+      const suspicion = story.fault !== null && run.fault === null ? null : await pair.judge(story, run);
+      if (suspicion === null) return run;
+      const draft = { story, run, suspicion };
+      if (!this.#isKnown(draft)) await this.#reportWithPool(await pair.confirm(story, run, this.#isMistake(draft)));
+      return run;
+    });
+  }
+
+  #playCrowd(story: CallStory): Promise<Run | null> {
+    return this.#counted('crowds', async () => {
+      this.#crowd = Math.max(this.#crowd, story.calls.length);
+      const { run, confirmed } = await tryCrowd(this.player, story, this.#alone.get(story.calls[0]!.name)!);
+      await this.#reportWithPool(confirmed);
+      return run;
+    });
+  }
+
+  /** Injects each fault at each step of the first call. The steps that write come first. */
+  async #playFaults(pairs: readonly Pair[]): Promise<void> {
+    const { faults } = this.options;
+    const tasks = pairs.flatMap((pair) => {
+      const { steps } = this.#alone.get(pair.story.calls[0]!.name)!;
+      const hasLease = steps.some(({ server, access }) => server === 'Redis' && access.writes.length > 0);
+      const kinds = (faults.length > 0 ? faults : callFaults).filter((kind) => hasLease || kind !== 'pause-holder');
+      return steps.flatMap(({ server, access }, step) => {
+        const isWrite = server === null || access.writes.length > 0;
+        const fitting = kinds.filter((kind) => (kind === 'cut-replies' ? server !== null && isWrite : step > 0));
+        return fitting.map((kind) => ({
+          pair,
+          rank: Number(!isWrite),
+          story: { ...pair.story, fault: { kind, step } },
+        }));
+      });
+    });
+    const untilWork = this.#work + (faults.length > 0 ? orderWork : faultWork);
+    const costly = new Set<CallFault>();
+    this.faultStories = tasks.length;
+    for (const { pair, story } of tasks.sort((a, b) => a.rank - b.rank)) {
+      if (this.#hasMistake || this.#work > untilWork || costly.has(story.fault.kind)) continue;
+      await this.#play(pair, story, story.fault.kind);
+      // A new start of the app can take many seconds, which a note is not worth more than once.
+      if (this.player.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
+    }
+  }
+
+  #isAccepted({ story, suspicion: { name } }: Confirmed): boolean {
+    return this.options.accepted.some((one) => one === name || one === `${name}:${callsOf(story)}`);
+  }
+
+  #isMistake(found: Confirmed): boolean {
+    const { fault } = found.story;
+    return (
+      isCallMistake(found.suspicion.name) &&
+      !this.#isAccepted(found) &&
+      (fault === null || this.options.faults.includes(fault.kind))
+    );
+  }
+
+  /** Notes are told once for each outcome, and accepted mistakes once for each pair. */
+  #keyOf({ story, suspicion: { name, focus, atOnce } }: Confirmed): string {
+    if (story.fault !== null) return `fault ${focus[0] ?? name} ${atOnce.startsWith('never')}`;
+    return `${name} ${isCallMistake(name) ? callsOf(story) : focus[0]}`;
+  }
+
+  #isKnown(found: Confirmed): boolean {
+    const isEnough =
+      found.story.fault !== null &&
+      [...this.#reported].filter((key) => key.startsWith('fault ')).length >= mostFaultNotes;
+    return !this.#isMistake(found) && (isEnough || this.#reported.has(this.#keyOf(found)));
+  }
+
+  async #reportWithPool(found: Confirmed | null): Promise<void> {
+    const { holder } = found?.suspicion ?? {};
+    if (found === null || holder === undefined) return this.#report(found);
+    this.#report({ ...found, alone: await this.player.play(found.story, { order: [holder], isTraced: true }) });
+  }
+
+  #report(found: Confirmed | null): void {
+    if (found === null || this.#isKnown(found)) return;
+    this.#reported.add(this.#keyOf(found));
+    const isAccepted = this.#isAccepted(found) && { isAccepted: true as const };
+    this.findings.push({
+      ...findingOf(found, callStoryText(found.story)),
+      isMistake: this.#isMistake(found),
+      ...isAccepted,
+    });
+  }
+}

@@ -1,0 +1,101 @@
+/** Starts the servers that the variables of `--env` ask for, and gives each one a gate. */
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
+import { once } from 'node:events';
+import { ServerHosts } from '../../backends/open-servers.js';
+import { PostgresSnapshot } from '../../backends/postgres/postgres-snapshot.js';
+import { runSqlFile, skippedText } from '../../backends/postgres/postgres-tables.js';
+import { serverUrl } from '../../backends/registry.js';
+import { serverVariables } from '../../base/user-code/server-variables.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { ServerLink } from '../virtual-time/server-link.js';
+import { startVirtualServers } from '../virtual-time/virtual-servers.js';
+import type { Gate } from './gates/gate.js';
+import { PostgresGate } from './gates/postgres-gate.js';
+import { RedisGate } from './gates/redis-gate.js';
+
+/** The file of calls and its servers. */
+export interface CallsPlan {
+  readonly file: string;
+  readonly label: string;
+  /** The names of the environment variables for each server. A server without any is not started. */
+  readonly variables: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
+  readonly sql: string | null;
+}
+
+export class CallServers {
+  redis: RedisGate | null = null;
+  postgres: PostgresGate | null = null;
+  /** The gates, by the addresses that the app gets. */
+  readonly gates = new Map<string, Gate>();
+  readonly variables: Record<string, string> = {};
+  readonly versions: Record<string, string> = {};
+  /** Number of times that something has reached a server without passing its gate, such as a native add-on. */
+  bypasses = 0;
+  readonly #closers: (() => unknown)[] = [];
+
+  /** @param note Receives the statements of `--sql` that were skipped. */
+  async start({ variables, sql }: CallsPlan, hasPreloadedClock: boolean, note: (text: string) => void): Promise<void> {
+    const started = await Promise.allSettled([
+      variables.redis.length > 0 && this.#startRedis(variables.redis, hasPreloadedClock),
+      variables.postgres.length > 0 && this.#startPostgres(variables.postgres, sql, note),
+    ]);
+    for (const one of started) if (one.status === 'rejected') throw one.reason;
+  }
+
+  async #startRedis(names: readonly string[], hasPreloadedClock: boolean): Promise<void> {
+    const running = await startVirtualServers(1, hasPreloadedClock);
+    this.#closers.push(() => running.close());
+    const link = await ServerLink.open(running.servers[0]!);
+    this.#closers.push(() => link.close());
+    this.versions['redis'] = running.redisVersion;
+    this.redis = new RedisGate(link);
+    await this.#publish(this.redis, names, { ...running.servers[0]!, tls: false });
+  }
+
+  async #startPostgres(names: readonly string[], sql: string | null, note: (text: string) => void): Promise<void> {
+    const hosts = new ServerHosts({
+      kind: 'process',
+      image: '',
+      persistence: 'none',
+      keyPrefix: 'calls:',
+      note: () => {},
+      otherKeyPrefixes: [],
+      sharedKeyPrefixes: [],
+    });
+    this.#closers.push(() => hosts.close());
+    const running = await (await hosts.hostFor('postgres')).provision({ kind: 'single', nodes: 1, replicas: 0 });
+    const endpoint = running.endpoints[0]!;
+    if (sql !== null) for (const text of skippedText(sql, await runSqlFile(endpoint, sql))) note(text);
+    const snapshot = await PostgresSnapshot.open(endpoint);
+    this.#closers.push(() => snapshot.close());
+    this.versions['postgres'] = running.servers[0]?.version ?? 'unknown';
+    this.postgres = new PostgresGate(endpoint, snapshot);
+    await this.#publish(this.postgres, names, endpoint);
+  }
+
+  /**
+   * Gives a gate an address. The app's sockets never connect to it. A program that does, such as a migration tool, is
+   * passed on to the server and counted.
+   */
+  async #publish(gate: Gate, names: readonly string[], endpoint: NodeEndpoint): Promise<void> {
+    const door: Server = createServer((client) => {
+      const server = connect(endpoint.port, endpoint.host);
+      client.on('data', () => void (this.bypasses += 1));
+      for (const [one, other] of [
+        [client, server],
+        [server, client],
+      ] as const)
+        one.on('error', () => other.destroy()).pipe(other);
+    });
+    this.#closers.push(() => door.close());
+    await once(door.listen(0, '127.0.0.1'), 'listening');
+    const { port } = door.address() as AddressInfo;
+    const url = serverUrl({ ...endpoint, host: '127.0.0.1', port }, gate.server === 'Redis' ? 'redis' : 'postgres');
+    this.gates.set(`127.0.0.1:${port}`, gate);
+    Object.assign(this.variables, serverVariables(names, { kind: 'single' }, [url]));
+  }
+
+  async close(): Promise<void> {
+    for (const close of this.#closers.splice(0).toReversed()) await close();
+  }
+}

@@ -1,0 +1,296 @@
+/**
+ * Connects the processes of the app with the gates. It passes on every request whose moment cannot matter, and holds
+ * the steps of calls until the scheduler lets them go.
+ */
+import { RequestChild } from '../../base/child-process.js';
+import { wallClock } from '../../base/clock.js';
+import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import type { Place } from '../../base/user-code/user-code.js';
+import { LockbenchError } from '../../contract/index.js';
+import {
+  background,
+  type Answer,
+  type AppAnswer,
+  type AppEvent,
+  type AppRequest,
+  type Owner,
+  type Stimulus,
+  type Task,
+} from './app/protocol.js';
+import { shortText, Undecided, type Access, type Connection, type Gate, type GateRequest } from './gates/gate.js';
+import type { Step } from './record.js';
+import type { CallServers } from './servers.js';
+
+/** One process of the app. */
+export class App {
+  readonly child: RequestChild<AppRequest, AppAnswer>;
+  readonly lines = new Map<number, Line>();
+  timers: AppAnswer['timers'] = new Map();
+  isBusy = false;
+  /** True while the process gets nothing, and its requests stay where they are. */
+  isFrozen = false;
+
+  constructor(variables: Readonly<Record<string, string>>) {
+    this.child = new RequestChild('the app', new URL('./app/app-main.js', import.meta.url), {
+      // Certificates slow down the start, and the app reaches no server with TLS.
+      env: { ...process.env, ...variables, NODE_EXTRA_CA_CERTS: '' },
+      quiet: true,
+      lostError: (reason) => new LockbenchError('WORKER_LOST', `a process of the app has failed: ${reason}`),
+    });
+  }
+}
+
+/** One connection of the app. */
+export interface Line {
+  readonly id: number;
+  readonly app: App;
+  readonly socket: number;
+  readonly gate: Gate;
+  readonly connection: Connection;
+  readonly library: string | null;
+  readonly queue: Held[];
+  sent: { readonly held: Held; readonly step: Step | null; isBlocked: boolean } | null;
+  /** The owner of the last request. */
+  user: Owner;
+  /** True if the connection breaks instead of the next reply. */
+  isCut: boolean;
+  /** The owner of a step whose script the server did not know. Its next request repeats that step. */
+  repeats: { readonly owner: Owner; readonly step: Step } | null;
+}
+
+/** A request or an effect that the app has started, and that has not gone through yet. */
+export type Held = {
+  readonly app: App;
+  readonly owner: Owner;
+  readonly order: number;
+  readonly places: readonly Place[];
+} & ({ readonly line: Line; readonly request: GateRequest } | { readonly effect: number; readonly name: string });
+
+const mostPasses = 20_000;
+const done = { text: '', error: null, isEmpty: false, row: new Map<string, string>() };
+
+export class Stage {
+  readonly apps: App[] = [];
+  /** Virtual time. It never goes back. */
+  nowMs = 0;
+  /** Virtual time since the start of the story. */
+  storyMs = 0;
+  /** Number of requests so far. */
+  requests = 0;
+  /** The caller of each owner whose steps are held. All other work goes through at once. */
+  readonly callers = new Map<Owner, number>();
+  readonly answers = new Map<Owner, Answer>();
+  steps: Step[] = [];
+  effects: string[] = [];
+  /** The steps of work that no call has caused. */
+  backgroundSteps: Step[] = [];
+  crash: { readonly app: App; readonly error: string } | null = null;
+  #heldEffects: Held[] = [];
+  #count = 0;
+
+  constructor(
+    readonly servers: CallServers,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  get lines(): readonly Line[] {
+    return this.apps.flatMap((app) => [...app.lines.values()]);
+  }
+
+  /** The time that the app's clock shows, in ms since 1970. */
+  get clockMs(): number {
+    return wallClock().getTime() + this.storyMs;
+  }
+
+  /** Sets the clocks of the app and of Redis back to that of PostgreSQL, and forgets the last story. */
+  begin(): void {
+    this.storyMs = 0;
+    this.servers.redis?.setClock(this.clockMs);
+    this.callers.clear();
+    [this.steps, this.effects, this.backgroundSteps, this.crash] = [[], [], [], null];
+  }
+
+  skip(ms: number): void {
+    this.nowMs += ms;
+    this.storyMs += ms;
+    this.servers.redis?.run(() => {}, ms);
+  }
+
+  /** Starts a task. With a `caller`, its steps are held. */
+  async start(app: App, task: Task, caller?: number): Promise<Owner> {
+    const owner = (this.#count += 1);
+    if (caller !== undefined) this.callers.set(owner, caller);
+    await this.stimulate(app, task, owner);
+    return owner;
+  }
+
+  async stimulate(app: App, stimulus: Stimulus, owner: Owner = background): Promise<void> {
+    this.signal.throwIfAborted();
+    const request = { kind: 'run', stimulus, owner, nowMs: this.nowMs, aheadMs: this.storyMs } as const;
+    const answer = await app.child.ask(request, loadLimitMs(), 'ran');
+    [app.timers, app.isBusy] = [answer.timers, answer.isBusy];
+    for (const event of answer.events) this.#absorb(app, event);
+  }
+
+  #absorb(app: App, event: AppEvent): void {
+    const { owner } = event;
+    switch (event.kind) {
+      case 'open': {
+        const { socket, library } = event;
+        const gate = this.servers.gates.get(event.address)!;
+        const line = { id: (this.#count += 1), app, socket, gate, connection: gate.connect(), library };
+        return void app.lines.set(socket, { ...line, queue: [], sent: null, user: owner, isCut: false, repeats: null });
+      }
+      case 'write': {
+        const line = app.lines.get(event.socket);
+        for (const request of line?.connection.split(event.bytes) ?? [])
+          line!.queue.push({ app, owner, order: (this.#count += 1), places: event.places, line: line!, request });
+        return;
+      }
+      case 'close': {
+        // What the app has written before still reaches the server, so an empty request marks the end.
+        const line = app.lines.get(event.socket);
+        if (line?.queue.length === 0) return this.#drop(line);
+        return void line?.queue.push({ app, owner, order: 0, places: [], line, request: { bytes: '', commands: [] } });
+      }
+      case 'effect':
+        return void this.#heldEffects.push({ ...event, app, order: (this.#count += 1) });
+      case 'end':
+        return void this.answers.set(owner, event.answer);
+      case 'crash':
+        this.crash ??= { app, error: event.error };
+    }
+  }
+
+  #drop(line: Line): void {
+    line.app.lines.delete(line.socket);
+    line.connection.close();
+  }
+
+  /** Returns everything that could go through now, the oldest first. A connection keeps the order of its requests. */
+  get ready(): readonly Held[] {
+    const requests = this.lines.flatMap(({ queue, sent, connection }) =>
+      sent === null && !connection.isWaiting ? queue.slice(0, 1) : [],
+    );
+    return [...requests, ...this.#heldEffects].filter(({ app }) => !app.isFrozen).sort((a, b) => a.order - b.order);
+  }
+
+  #accessOf(held: Held): Access | null {
+    if ('effect' in held) return { verb: 'effect', target: held.name, reads: [], writes: [] };
+    return held.line.connection.accessOf(held.request);
+  }
+
+  /** Lets one request or effect through. Returns null if it is no step. */
+  async #release(held: Held, access: Access | null): Promise<Step | null> {
+    const { app, owner, places } = held;
+    const line = 'line' in held ? held.line : null;
+    const caller = this.callers.get(owner);
+    const repeated = line?.repeats?.owner === owner && access !== null ? line.repeats.step : null;
+    const step: Step | null =
+      repeated ??
+      (access && {
+        caller: caller ?? -1,
+        access,
+        server: line?.gate.server ?? null,
+        connection: line?.id ?? 0,
+        text: 'line' in held ? shortText(held.request.commands.flat().join(' '), 2000) : held.name,
+        places,
+        atMs: this.storyMs,
+        result: line === null ? done : null,
+      });
+    if (step !== null && repeated === null) (caller === undefined ? this.backgroundSteps : this.steps).push(step);
+    this.requests += 1;
+    if ('effect' in held) {
+      this.#heldEffects = this.#heldEffects.filter((one) => one !== held);
+      this.effects.push(held.name);
+      await this.stimulate(app, { kind: 'effect', effect: held.effect }, owner);
+    } else if (held.line.queue.shift() && held.request.bytes === '') this.#drop(held.line);
+    else {
+      if (repeated !== null) held.line.repeats = null;
+      held.line.user = owner;
+      held.line.sent = { held, step, isBlocked: false };
+      held.line.connection.send(held.request);
+    }
+    return step;
+  }
+
+  /** Lets a step through, and runs the app until it waits again. */
+  async step(held: Held): Promise<Step> {
+    const step = await this.#release(held, this.#accessOf(held));
+    await this.flow();
+    return step!;
+  }
+
+  /** Delivers replies and passes on requests, until only steps of calls are left. */
+  async flow(): Promise<void> {
+    const known = new Set<Held>();
+    for (let [passes, hasMoved] = [0, true]; hasMoved; passes += 1) {
+      if (passes > mostPasses) throw new Undecided('work in the background of the app never rests');
+      hasMoved = false;
+      for (const gate of this.servers.gates.values()) await gate.settle();
+      const orderOf = ({ sent }: Line): number => sent?.held.order ?? 0;
+      for (const line of this.lines.toSorted((a, b) => orderOf(a) - orderOf(b)))
+        if (!line.app.isFrozen && (await this.#deliver(line))) hasMoved = true;
+      for (const held of this.ready.filter((one) => !known.has(one))) {
+        const access = this.#accessOf(held);
+        const isRepeat = 'line' in held && held.line.repeats?.owner === held.owner;
+        if (access !== null && this.callers.has(held.owner) && !isRepeat) known.add(held);
+        else [hasMoved] = [true, await this.#release(held, access)];
+      }
+      // A connection that the app has closed may have freed a lock.
+      hasMoved ||= this.servers.postgres?.isChanged === true;
+    }
+  }
+
+  async #deliver(line: Line): Promise<boolean> {
+    const { app, socket, sent, connection } = line;
+    if (!app.lines.has(socket)) return false;
+    if (sent !== null && connection.isWaiting) return !(sent.isBlocked = true);
+    const bytes = connection.take();
+    // A message that nobody has asked for, such as one of Pub/Sub, is for a call that waits in this process.
+    const waiter = [...this.callers.keys()].find((owner) => app.timers.has(owner) && !this.answers.has(owner));
+    const owner = sent?.held.owner ?? waiter ?? background;
+    line.sent = null;
+    if (sent?.step != null && 'request' in sent.held) {
+      sent.step.result = connection.resultOf(sent.held.request, bytes);
+      if (sent.isBlocked) sent.step.answeredAt = this.steps.length;
+      if (sent.step.result.error === 'NOSCRIPT') line.repeats = { owner, step: sent.step };
+    }
+    const isReset = line.isCut && sent !== null;
+    if (bytes !== '' && !isReset) await this.stimulate(app, { kind: 'data', socket, bytes }, owner);
+    if (!isReset && !connection.isClosed) return bytes !== '' || sent !== null;
+    this.#drop(line);
+    await this.stimulate(app, { kind: 'close', socket, isReset }, owner);
+    return true;
+  }
+
+  /** Returns the next timer of the given owners, in all processes that are not frozen. */
+  nextTimer(
+    isOf: (owner: Owner) => boolean,
+  ): { readonly app: App; readonly owner: Owner; readonly inMs: number } | null {
+    const timers = this.apps
+      .filter(({ isFrozen }) => !isFrozen)
+      .flatMap((app) => [...app.timers].map(([owner, atMs]) => ({ app, owner, inMs: atMs - this.nowMs })))
+      .filter(({ owner }) => isOf(owner));
+    return timers.sort((a, b) => a.inMs - b.inMs || a.owner - b.owner)[0] ?? null;
+  }
+
+  /** Lets time pass until a timer is due, and fires it. */
+  async fire({ app, owner, inMs }: NonNullable<ReturnType<Stage['nextTimer']>>): Promise<void> {
+    if (inMs > 0) this.skip(inMs);
+    await this.stimulate(app, { kind: 'timer' }, owner);
+    await this.flow();
+  }
+
+  /** Waits for the threads of all processes. */
+  async rest(): Promise<void> {
+    await Promise.all(this.apps.flatMap((app) => (app.isFrozen ? [] : this.stimulate(app, { kind: 'wait' }))));
+    await this.flow();
+  }
+
+  async endApps(): Promise<void> {
+    for (const line of this.lines) this.#drop(line);
+    this.#heldEffects = [];
+    await Promise.all(this.apps.splice(0).map(({ child }) => child.kill()));
+  }
+}

@@ -1,0 +1,80 @@
+/** A story about calls as data and as text, such as `pay:1,refund:1,switch@A.2`. */
+import { LockbenchError, type CallPlan } from '../../contract/index.js';
+
+export const callFaults = ['pause-holder', 'crash-holder', 'cut-replies'] as const;
+export type CallFault = (typeof callFaults)[number];
+
+/** Before its next step, a call that has done `step` steps lets the other call go on. */
+export interface Switch {
+  readonly caller: number;
+  readonly step: number;
+}
+
+export interface CallStory {
+  /** Two calls, or a crowd. */
+  readonly calls: readonly CallPlan[];
+  readonly isOneProcess: boolean;
+  readonly switches: readonly Switch[];
+  /** Hits the first call when it has done `step` steps. */
+  readonly fault: { readonly kind: CallFault; readonly step: number } | null;
+}
+
+export const ids = [1, 2] as const;
+const largestCrowd = 400;
+
+export function letterOf(caller: number): string {
+  return caller < 26 ? String.fromCharCode(65 + caller) : `call ${caller + 1}`;
+}
+
+export function isCrowd({ calls }: { readonly calls: readonly unknown[] }): boolean {
+  return calls.length > 2;
+}
+
+export function callStoryText(story: CallStory): string {
+  const { calls, isOneProcess, switches, fault } = story;
+  const encoded = (name: string): string =>
+    encodeURIComponent(name).replace(/[!'()*~]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
+  const names = calls.map(({ name, id }) => `${encoded(name)}:${id}`);
+  if (isCrowd(story)) return `${names[0]}x${calls.length}`;
+  return [
+    ...names,
+    ...(isOneProcess ? ['one-process'] : []),
+    ...switches.map(({ caller, step }) => `switch@${letterOf(caller)}.${step}`),
+    ...(fault === null ? [] : [`${fault.kind}@A.${fault.step}`]),
+  ].join(',');
+}
+
+export function parseCallStory(text: string): CallStory {
+  const wrong = (why: string): LockbenchError =>
+    new LockbenchError(
+      'BAD_ARGUMENT',
+      `--story: ${why}`,
+      'Copy the story from a report. Example: --story pay:1,refund:1,switch@A.2',
+    );
+  let story: CallStory = { calls: [], isOneProcess: false, switches: [], fault: null };
+  for (const part of text
+    .trim()
+    .replace(/\.$/, '')
+    .split(/\s*,\s*/)) {
+    const [, name, id, count = '1'] = /^((?:[\w.-]|%[0-9a-f]{2})+):([12])(?:x(\d+))?$/i.exec(part) ?? [];
+    const [, kind, letter, step] = /^([a-z-]+)@([AB])\.(\d+)$/.exec(part) ?? [];
+    const fault = letter === 'A' ? callFaults.find((one) => one === kind) : undefined;
+    if (Number(count) > largestCrowd) throw wrong(`a crowd has at most ${largestCrowd} calls`);
+    if (name !== undefined) {
+      const call = {
+        name: unescape(name) === name ? name : Buffer.from(unescape(name), 'latin1').toString(),
+        id: Number(id),
+      };
+      story = { ...story, calls: [...story.calls, ...Array.from({ length: Number(count) }, () => call)] };
+    } else if (part === 'one-process') story = { ...story, isOneProcess: true };
+    else if (kind === 'switch')
+      story = { ...story, switches: [...story.switches, { caller: Number(letter === 'B'), step: Number(step) }] };
+    else if (fault !== undefined) story = { ...story, fault: { kind: fault, step: Number(step) } };
+    else throw wrong(`${JSON.stringify(part)} is no call, no switch and no fault`);
+  }
+  if (story.calls.length < 2) throw wrong('a story needs two calls');
+  if (!isCrowd(story)) return story;
+  if (new Set(story.calls).size > 1 || story.switches.length > 0 || story.fault !== null)
+    throw wrong('a story has two calls, or one crowd such as pay:1x25');
+  return { ...story, isOneProcess: true };
+}

@@ -1,0 +1,192 @@
+/** Turns a confirmed suspicion into a finding: one sentence, and a short story with a column for each call. */
+import { basename, relative } from 'node:path';
+import { hideSecrets } from '../../base/passwords.js';
+import { formatMs } from '../../base/units.js';
+import type { Place } from '../../base/user-code/user-code.js';
+import type { LockFinding, StoryEvent, Trouble } from '../../contract/index.js';
+import { shortTokens } from '../findings/words.js';
+import { areInConflict, shortText } from './gates/gate.js';
+import { advisoryLocks, changesRows } from './gates/sql-access.js';
+import type { Confirmed } from './pair.js';
+import type { Run, Step } from './record.js';
+import { effectItem, itemsOf } from './rule/items.js';
+import { isCrowd, letterOf, type CallFault } from './story.js';
+
+/** With the line of the column heads, a story has 15 lines. */
+const mostLines = 14;
+const troubles: Readonly<Record<CallFault, Trouble>> = {
+  'pause-holder': 'paused',
+  'crash-holder': 'dead-process',
+  'cut-replies': 'lost-answer',
+};
+
+interface Line {
+  /** Number of steps before the line. */
+  readonly at: number;
+  readonly caller: number;
+  readonly text: string;
+  readonly kind: StoryEvent['kind'];
+  readonly place?: Place | undefined;
+  /** Lines with the lowest weight are left out first. */
+  readonly weight: number;
+}
+
+const placeText = ({ file, line }: Place): string => `${basename(file)}:${line}`;
+const stepText = ({ access: { verb, target }, server }: Step): string =>
+  server === null ? target : `${verb} ${target}`.trim();
+
+/** Returns the reply to a step. Of a row, it shows the columns that the calls change. */
+function replyText({ access, result }: Step, changed: ReadonlyMap<string, ReadonlySet<string>>): string {
+  const row = [...(result?.row ?? [])];
+  const columns = changed.get(access.target.split(' ')[0]!);
+  const isTime = (value: string): boolean => /^\d{4}-\d\d-\d\d/.test(value);
+  const shown = row
+    .filter(([name, value]) => row.length === 1 || (columns?.has(name) === true && !isTime(value)))
+    .slice(0, 2);
+  if (access.writes.includes(advisoryLocks)) return result?.error == null ? (row[0]?.[1] ?? '') : result.text;
+  return shown.length > 0 ? shown.map(([name, value]) => `${name}: ${value}`).join(', ') : (result?.text ?? '');
+}
+
+function stepLines({ run, suspicion: { focus, until } }: Confirmed, callers: readonly number[]): Line[] {
+  const changed = new Map<string, Set<string>>();
+  for (const { name, change, fields } of itemsOf(run).filter((item) => item.change === 'changed'))
+    changed.set(
+      name,
+      new Set([...(changed.get(name) ?? []), ...[...fields.keys()].map((path) => path.split(/[.[]/)[0]!), change]),
+    );
+  const lastSwitch = run.switchedAt.at(-1) ?? run.fault?.at ?? 0;
+  const seen = new Map<string, number>();
+  return run.steps.slice(0, until).flatMap((step, at): Line[] => {
+    const { caller, access, server, result, answeredAt, places } = step;
+    if (!callers.includes(caller)) return [];
+    const names = server === null ? [step.text] : [access.target.split(' ')[0]!, ...access.writes];
+    const isInFocus = names.some((name) => focus.includes(name) || focus.includes(effectItem(name).source));
+    const isFirstFocus = [names[0]!, effectItem(names[0]!).source].includes(focus[0]!);
+    const others = run.steps.filter((other) => other.caller !== caller);
+    const isContested = others.some((other) => areInConflict(access, other.access));
+    const isLock = access.writes.length > 0 && (server === 'Redis' || !changesRows(access.verb));
+    const isWaiting = answeredAt !== undefined || result === null;
+    const reply = server === null ? '' : isWaiting ? 'waits' : replyText(step, changed);
+    const text = `${stepText(step)}${reply === '' ? '' : ` → ${reply}`}`;
+    const repeats =
+      seen.set(`${caller} ${text}`, (seen.get(`${caller} ${text}`) ?? 0) + 1).get(`${caller} ${text}`)! - 1;
+    const isAtSwitch = run.switchedAt.some((one) => one === at + 1);
+    const weight =
+      3 * Number(isInFocus) +
+      2 * Number(isFirstFocus) +
+      2 * Number(isContested) +
+      Number(isLock) +
+      3 * Number(isAtSwitch || isWaiting || result.error !== null) +
+      Number(access.writes.length > 0) / 2 -
+      3 * repeats -
+      Math.abs(at - lastSwitch) / (10 * run.steps.length);
+    const line = { at, caller, text, kind: 'command', place: places[0], weight } as const;
+    if (answeredAt === undefined || answeredAt > (until ?? Infinity)) return [line];
+    const end =
+      result?.error == null ? `goes on${replyText(step, changed) && ` → ${replyText(step, changed)}`}` : result.text;
+    return [line, { at: answeredAt - 0.5, caller, text: end, kind: 'client', weight }];
+  });
+}
+
+function answerLines({ run, suspicion }: Confirmed): Line[] {
+  return run.answers.flatMap((answer, caller): Line | [] => {
+    if (answer === null || suspicion.until !== undefined || (answer.error === null && suspicion.showsAnswers !== true))
+      return [];
+    const text = answer.error === null ? `answers ${JSON.stringify(answer.value)}` : `throws ${answer.error}`;
+    const at = run.steps.findLastIndex((step) => step.caller === caller) + 0.6;
+    return { at, caller, text: shortText(Buffer.from(text).toString('latin1'), 48), kind: 'client', weight: Infinity };
+  });
+}
+
+/** Returns the fault in words, such as "A stands still for 30s". */
+function faultText(kind: CallFault, { fault }: Run): string {
+  if (kind === 'pause-holder') return `A stands still for ${formatMs(fault!.forMs)}`;
+  return kind === 'crash-holder' ? 'the process of A dies' : 'the connection of A breaks before the answer';
+}
+
+/** Returns the step at which the finding has its place: the first one after the first switch, the fault or the wait. */
+function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place | undefined {
+  const { steps, switchedAt, fault } = run;
+  if (holder !== undefined) {
+    const done = steps.slice(0, until).filter(({ caller }) => caller === holder).length;
+    return alone?.steps[done]?.places[0];
+  }
+  if (until !== undefined && fault === null) return steps[until - 1]?.places[0];
+  const at = fault?.at ?? switchedAt[0];
+  if (at === undefined) return undefined;
+  const own = (step: Step): boolean => step.caller === (fault === null ? steps[at - 1]?.caller : 0);
+  return (fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps[at - 1]))?.places[0];
+}
+
+function sentenceOf(found: Confirmed, place: Place | undefined): string {
+  const { story, run, suspicion, isInTurn } = found;
+  const { calls, isOneProcess, fault } = story;
+  const at = place === undefined ? '' : ` at ${placeText(place)}`;
+  const how = [
+    ...(calls[0]!.id === calls[1]!.id ? [] : ['for different ids']),
+    ...(isOneProcess ? ['in one process'] : []),
+  ];
+  const who = [
+    isCrowd(story) ? calls.length : 'two',
+    'calls',
+    ...(fault === null ? [isInTurn ? 'in a row' : 'at once'] : []),
+    ...how,
+  ].join(' ');
+  const condition = fault === null ? '' : `if ${faultText(fault.kind, run)}${at}, `;
+  return [
+    `${condition}${who} ${suspicion.atOnce}`,
+    ...(suspicion.inTurn === undefined
+      ? []
+      : [`${fault === null ? 'One after the other' : 'Without the fault'}, they ${suspicion.inTurn}`]),
+    ...(suspicion.holder === undefined ? [] : [`A call that has a connection asks for a second one${at}`]),
+  ].join('. ');
+}
+
+export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'isMistake'> {
+  const { story, run, suspicion } = found;
+  const { holder, until = run.steps.length } = suspicion;
+  const place = placeOf(found);
+  const waiter = run.steps.find((step) => step.caller !== (holder ?? 0))?.caller ?? 1;
+  const callers = isCrowd(story) ? [holder ?? 0, waiter] : [0, 1];
+  const fixed = { caller: callers[0]!, kind: 'trouble', place, weight: Infinity } as const;
+  const all: Line[] = [
+    ...stepLines(found, callers),
+    ...answerLines(found),
+    ...(story.fault === null ? [] : [{ ...fixed, at: run.fault!.at - 0.1, text: faultText(story.fault.kind, run) }]),
+    ...(holder === undefined ? [] : [{ ...fixed, caller: holder, at: until, text: 'waits for a second connection' }]),
+  ];
+  const kept = all
+    .toSorted((a, b) => b.weight - a.weight || a.at - b.at)
+    .slice(0, mostLines)
+    .filter(({ weight }) => weight > -1);
+  const events = kept
+    .sort((a, b) => a.at - b.at)
+    .map((line): StoryEvent => ({
+      kind: line.kind,
+      atMs: run.steps[Math.min(Math.floor(line.at), run.steps.length - 1)]?.atMs ?? 0,
+      text: hideSecrets(shortTokens(line.text)),
+      lane: callers.indexOf(line.caller),
+      line: line.place?.line ?? null,
+      ...(line.place !== undefined && { file: basename(line.place.file) }),
+    }));
+  const hasTwoIds = story.calls[0]!.id !== story.calls[1]!.id;
+  const lanes = callers.map((caller, lane) => {
+    const { name, id } = story.calls[caller]!;
+    return `${letterOf(isCrowd(story) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCrowd(story) && lane > 0 ? `, and ${story.calls.length - 2} more` : ''}`;
+  });
+  return {
+    name: suspicion.name,
+    calls: [...new Set(story.calls.map(({ name }) => name))],
+    text: hideSecrets(sentenceOf(found, place)),
+    ...(place !== undefined && { place: placeText(place), file: relative('', place.file) }),
+    story: {
+      number: 0,
+      text,
+      trouble: story.fault === null ? 'none' : troubles[story.fault.kind],
+      mistake: null,
+      events,
+      lanes,
+      stepsLeftOut: all.length - kept.length,
+    },
+  };
+}

@@ -1,0 +1,53 @@
+/** Looks at each call alone: what is noise in its outcome, whether it depends on memory, and what it leaves to others. */
+import { Undecided } from './gates/gate.js';
+import { changesRows } from './gates/sql-access.js';
+import { twoWays } from './pair.js';
+import type { Player } from './player.js';
+import type { Run } from './record.js';
+import { keyItem } from './rule/items.js';
+import type { Noise } from './rule/noise.js';
+import { ids } from './story.js';
+
+const rounds = 3;
+
+/** Plays a call several times in each process, and learns its noise. Returns the last run. */
+export async function warmUp(player: Player, noise: Noise, name: string): Promise<Run> {
+  const story = { calls: [{ name, id: ids[0] }], isOneProcess: true, switches: [], fault: null };
+  const play = async (process: number): Promise<Run> => {
+    const run = await player.play(story, { order: [0] }, process);
+    if (run.hanging === null) return run;
+    throw new Undecided(`${name} never ends, even if it runs alone`);
+  };
+  const runs: [Run, Run][] = [];
+  while (runs.length < rounds) runs.push([await play(0), await play(1)]);
+  const [first, ...others] = runs.flat();
+  const unstable =
+    noise.followsMemory(runs) ?? others.map((run) => noise.learn(first!, run)).find((one) => one !== null);
+  if (unstable != null) throw twoWays(name, unstable);
+  return others.at(-1)!;
+}
+
+/** Returns the queues that calls fill, and the tables and keys that workers in the background use. */
+export async function untestedWork(player: Player, alone: ReadonlyMap<string, Run>): Promise<readonly string[]> {
+  const found = new Set<string>();
+  for (const [name, { steps, keys }] of alone) {
+    const queues = keys.filter(({ value }) => Array.isArray(value) && value.length > 0);
+    const isPushed = (key: string): boolean =>
+      steps.some(({ access }) => access.writes.includes(key) && /[lr]push|xadd|script/.test(access.verb));
+    for (const key of queues.filter((one) => isPushed(one.name)))
+      found.add(`the work that ${name} leaves in ${keyItem(key).source}`);
+    const written = new Set(
+      steps.flatMap(({ access, server }) => (server === 'Redis' || changesRows(access.verb) ? access.writes : [])),
+    );
+    if (written.size === 0) continue;
+    const background = await player.watchBackground({ name, id: ids[0] }).catch((error: unknown) => {
+      if (error instanceof Undecided) return [];
+      throw error;
+    });
+    for (const { access } of background) {
+      const used = access.reads.find((one) => written.has(one));
+      if (used !== undefined) found.add(`work in the background on ${used}`);
+    }
+  }
+  return [...found];
+}

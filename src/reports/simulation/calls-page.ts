@@ -1,0 +1,146 @@
+/** Builds the report about the calls of an app: the verdict, its story in columns, and what was tried. */
+import { documentPath } from '../../base/documents.js';
+import { formatCount } from '../../base/units.js';
+import type { LockFinding, Simulation, Story } from '../../contract/index.js';
+import { laneLines } from '../shared/lanes.js';
+import type { Lanes, Page } from '../shared/page.js';
+import { inWords, plural } from '../shared/text.js';
+import { simulationPage } from './page.js';
+
+const mostListed = 6;
+
+function listed(names: readonly string[]): string {
+  return inWords(
+    names.length > mostListed
+      ? [...names.slice(0, mostListed - 1), `${names.length - mostListed + 1} more (see --format json)`]
+      : names,
+  );
+}
+
+function counted([played, all]: readonly [number, number], one: string, many?: string): string {
+  return `${played < all ? `${formatCount(played)} of ` : ''}${formatCount(all)} ${plural(all, one, many)}`;
+}
+
+function triedText({ calls, coverage: { singles, randomStories } }: Simulation): string {
+  const { names, orders, pairs, crowd } = calls!;
+  const all = names.length === 1 ? `${names[0]} beside itself` : `all pairs of ${names.length} calls`;
+  const more = randomStories === 0 ? '' : ` and ${formatCount(randomStories)} with more`;
+  return inWords([
+    `${pairs[0] < pairs[1] ? `${counted(pairs, 'pair')} of calls` : all} in ${counted(orders, 'order')} with up to two switches${more}`,
+    ...(crowd === 0 ? [] : [`crowds of ${crowd} calls`]),
+    ...(singles[0] === 0 ? [] : [`${counted(singles, 'story', 'stories')} with a fault`]),
+  ]);
+}
+
+function mistakeText({ calls = [], text, name }: LockFinding): string {
+  return `${inWords(calls)} ${plural(calls.length, 'is', 'are')} broken: ${text} [${name}].`;
+}
+
+function noteText({ calls = [], text, name, isAccepted }: LockFinding): string {
+  return `${isAccepted === true ? 'Accepted' : 'Note'} about ${inWords(calls)}: ${text} [${name}].`;
+}
+
+function answerOf(simulation: Simulation, command: string): readonly string[] {
+  const { strategy, findings, calls, stories } = simulation;
+  const [first] = findings;
+  if (first?.isMistake === true)
+    return [
+      mistakeText(first),
+      `To play this story again: ${command} --story ${first.story!.text}`,
+      `What the name in brackets means: ${documentPath('calls.md')}#findings`,
+      ...(calls!.names.length > 1 && stories > 1
+        ? [
+            `The search has stopped here. To look for other mistakes, add --accept ${first.name}:${first.calls!.join('+')}`,
+          ]
+        : []),
+    ];
+  const { whyUndecided, notCompared, notTested, orders } = calls!;
+  const other = findings.some(({ isAccepted }) => isAccepted) ? 'other ' : '';
+  const more = orders[0] < orders[1] ? ' --stories or --for plays more.' : '';
+  return [
+    whyUndecided !== undefined
+      ? `${strategy}: not decided, because ${whyUndecided}.`
+      : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: no ${other}mistake. This does not prove that the calls are safe.${more}`,
+    ...findings.map(noteText),
+    ...(notTested.length === 0
+      ? []
+      : [`Not tested: ${listed(notTested)}. To test a worker, make one round of it a call.`]),
+    ...(notCompared.length === 0
+      ? []
+      : [`Not compared, because it differs from run to run or is ignored: ${listed(notCompared)}.`]),
+  ];
+}
+
+function lanesOf({ lanes = [], events, stepsLeftOut = 0 }: Story, title: string, isDetail: boolean): Lanes {
+  const files = new Set(events.flatMap(({ file }) => file ?? []));
+  const [only] = files.size === 1 ? files : [];
+  const remarks = [
+    ...(only === undefined ? [] : [`lines of ${only}`]),
+    ...(stepsLeftOut === 0 ? [] : [`without ${stepsLeftOut} ${plural(stepsLeftOut, 'step')}`]),
+  ];
+  return {
+    kind: 'lanes',
+    title: `${title}${remarks.length === 0 ? '' : ` (${remarks.join(', ')})`}`,
+    isDetail,
+    heads: lanes,
+    lines: events.map(({ lane = 0, text, line, file, kind }) => ({
+      lane,
+      text,
+      place: line === null ? '' : `${only === undefined ? file : ''}:${line}`,
+      isTrouble: kind === 'trouble',
+    })),
+  };
+}
+
+const storyLines = ({ story }: LockFinding): readonly string[] => laneLines(lanesOf(story as Story, '', false), 120);
+
+/** Returns the result as plain text, for the assertion message of a user's test. */
+export function callsText(simulation: Simulation, command: string): string {
+  const [first, ...rest] = answerOf(simulation, command);
+  return [first, ...simulation.findings.filter(({ isMistake }) => isMistake).flatMap(storyLines), ...rest].join('\n');
+}
+
+export function callsPage(simulation: Simulation, exitCode: number, command: string): Page {
+  const { findings, stories, versions, strategy, isDecided, calls } = simulation;
+  const mistake = findings.find(({ isMistake }) => isMistake);
+  const answer = answerOf(simulation, command);
+  const page = simulationPage({ ...simulation, findings: [] }, exitCode, command);
+  const line = Number(mistake?.place?.split(':').at(-1));
+  const test = {
+    name: 'calls',
+    group: 'check',
+    outcome: mistake !== undefined ? 'failure' : isDecided ? 'passed' : 'skipped',
+    message: mistake === undefined && isDecided ? '' : answer[0]!,
+    evidence: mistake === undefined ? [] : storyLines(mistake),
+    ...(mistake?.file !== undefined && { place: { file: mistake.file, line } }),
+  } as const;
+  const replays = findings
+    .filter((one) => one !== mistake)
+    .map(({ name, story }) => `To play the story of ${name}: ${command} --story ${story!.text}`);
+  return {
+    ...page,
+    title: 'Calls',
+    answer,
+    intro: [
+      `Played ${counted([stories, stories], 'story', 'stories')} with ${formatCount(calls!.requests)} requests (${Object.entries(
+        versions,
+      )
+        .map(([name, version]) => (name === 'node' ? `node ${version}` : version))
+        .join(', ')}).`,
+      ...replays,
+    ],
+    blocks: findings.map((one) =>
+      lanesOf(
+        one.story as Story,
+        one === mistake ? 'What happened' : `What happened: ${one.name}`,
+        one !== mistake && stories > 1,
+      ),
+    ),
+    document: simulation,
+    suites: [{ ...page.suites[0]!, cases: [test] }],
+    csvTable: {
+      columns: ['calls', 'stories', 'mistake', 'story'],
+      rows: [[strategy, stories, mistake?.name ?? null, mistake?.story?.text ?? null]],
+    },
+  };
+}
