@@ -30,11 +30,11 @@ export default { calls: { async work({ id, effect }) { ${call} } }, ${more} };`;
 
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
   const twins = [
-    ['two-spellings', 'race', /cause "(pay back|send the parcel)" once/],
+    ['two-spellings', 'race', /cause both "pay back" and "send the parcel"/],
     ['pool-of-pg', 'pool-exhausted', /all 10 connections of the pool of pg.* a second one at pool-of-pg\.mjs:13$/],
     ['token-used-twice', 'race', /both answer status: 200/],
     ['locks-in-opposite-order', 'deadlock', /wait for each other, until . gives up/],
-    ['wrong-parent', 'race', /to lines/],
+    ['wrong-parent', 'race', /to lines whose invoice_id points to a new row of invoices/],
     ['data-in-redis', 'race', /leave the key points:1 with "105"/],
     ['lock-in-memory', 'race', /cause "ticket \* for guest \*" twice/],
   ] as const;

@@ -147,7 +147,7 @@ class PostgresConnection implements Connection {
       this.#unread = this.#unread.slice(whole.length);
       if (!this.#isHidden || type === 'A') this.#output += whole;
       if (type === 'K') this.pid = integerAt(body, 0, 4);
-      if (type === 'T') this.#columns.set(this.#sql, body);
+      if (type === 'T' && !this.#isHidden) this.#columns.set(this.#sql, body);
       if (type === 'Z') {
         [this.#isInTransaction, this.#isHidden] = [body !== 'I', false];
         if (body === 'I') this.#written = new Set();

@@ -54,6 +54,8 @@ const rowsText = (count: number): string => ['no row', '1 row'][count] ?? `${cou
 const isAlike = (one: Item, other: Item): boolean =>
   one.kind === other.kind && one.source === other.source && one.row === other.row && one.change === other.change;
 
+const has = (items: readonly Item[], item: Item): boolean => items.some((one) => itemText(one) === itemText(item));
+
 function effectContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
   const countsOf = (isCounted: (one: Item) => boolean): number[] =>
     [story, ...orders].map((items) => items.filter(isCounted).length);
@@ -63,6 +65,12 @@ function effectContrast(item: Item, story: readonly Item[], orders: readonly (re
   const isByKind = !isOneName && !alike.slice(1).includes(alike[0]!);
   const [count, ...usual] = isByKind ? alike : countsOf((one) => itemText(one) === itemText(item));
   const name = `"${isByKind ? item.source : item.name}"`;
+  const other = story.find(
+    (one) => one.kind === 'effect' && !orders.some((items) => has(items, one) && has(items, item)),
+  );
+  // Each order has one of two effects, but none has both.
+  if (count! > 0 && usual.includes(count!) && other !== undefined && itemText(other) !== itemText(item))
+    return { atOnce: `cause both ${name} and "${other.name}"`, inTurn: 'cause only one of them', focus: [item.source] };
   return {
     atOnce: count === 0 ? `never cause ${name}` : `cause ${name} ${timesText(count!)}`,
     inTurn: usual.every((one) => one === 0) ? 'never cause it' : `cause it ${either(usual.map(timesText))}`,
@@ -111,6 +119,13 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
     const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!)));
     return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} ${values.sort().join(' and ')}`;
   };
+  const [, parent] = /^a new row of (\S+)/.exec(extra[0]?.fields.get(paths[0]!) ?? '') ?? [];
+  if (parent !== undefined)
+    return {
+      atOnce: `add a row to ${name} whose ${paths[0]} points to a new row of ${parent}`,
+      inTurn: 'let it point to another one',
+      focus,
+    };
   const [here, there] = [textOf(mine!), textOf(others[0]!)];
   return { atOnce: `${verb} ${here} ${where}`, inTurn: `${verb} ${here === there ? 'other rows' : there}`, focus };
 }

@@ -7,8 +7,7 @@ import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf } f
 import type { Item } from './items.js';
 import { itemText, type Outcome } from './noise.js';
 import { bookkeeping } from './refusals.js';
-import type { Evidence } from './rule.js';
-import type { Suspicion } from './suspicion.js';
+import type { Evidence, Suspicion } from './suspicion.js';
 
 interface Order {
   readonly order: readonly number[];

@@ -1,7 +1,7 @@
 /** Tells whether a call was refused, as by "busy" or an error. A refused call may be missing from the order. */
 import { changesRows } from '../gates/sql-access.js';
 import type { Run, Step } from '../record.js';
-import type { Item } from './items.js';
+import { effectItem, type Item } from './items.js';
 import { generalPath, itemText } from './noise.js';
 
 /** Fields of answers that say how a call went, and not what it did. Calls at once change them without any harm. */
@@ -35,9 +35,31 @@ function wasTurnedDown({ steps }: Run, caller: number): boolean {
   return [...last].some(([name, result]) => result?.isEmpty === true && !/^(del|unlink|delete) /.test(name));
 }
 
-/** @param usual The answers of this call when it comes first, and when it comes second. */
-export function isRefused(run: Run, caller: number, answer: Item | null, usual: readonly [Item, Item]): boolean {
+/** Returns the changes of rows and the effects of a call, without their values. */
+function changesOf({ steps }: Run, caller: number): string {
+  const changes = steps.flatMap(({ server, access: { verb, target }, result, ...step }) => {
+    if (step.caller !== caller || server === 'Redis' || result?.isEmpty !== false) return [];
+    if (server === null) return effectItem(target).source;
+    return changesRows(verb) || /^(commit|rollback)$/.test(verb) ? `${verb} ${target}` : [];
+  });
+  return changes.sort().join();
+}
+
+/**
+ * @param usual The answers of this call when it comes first, and when it comes second.
+ * @param asFirst The single order in which it comes first.
+ */
+export function isRefused(
+  run: Run,
+  caller: number,
+  answer: Item | null,
+  usual: readonly [Item, Item],
+  asFirst: Run,
+): boolean {
   if (answer === null || run.answers[caller]!.error !== null) return true;
+  // A call that has done all of its work has not been refused, whatever it answers.
+  if (hasWritten(run, caller) && changesOf(run, caller) !== '' && changesOf(run, caller) === changesOf(asFirst, caller))
+    return false;
   if (usual.every((one) => lookOf(one) !== lookOf(answer))) return true;
   // An answer that claims nothing, as that of a cron job, leaves only the requests to look at.
   const claimsSuccess = answer.fields.size > 0 && itemText(answer) === itemText(usual[0]);

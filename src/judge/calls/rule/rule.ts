@@ -8,19 +8,10 @@ import { letterOf } from '../story.js';
 import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf, type Difference } from './difference.js';
 import { effectItem, type Item } from './items.js';
 import { keySuspicion, laterSuspicion } from './keys.js';
-import type { Noise, Outcome } from './noise.js';
+import type { Outcome } from './noise.js';
 import { bookkeeping, hasWritten, isRefused } from './refusals.js';
-import type { Suspicion } from './suspicion.js';
-import { waitSuspicion, type WaitContext } from './waits.js';
-
-export interface Evidence {
-  readonly noise: Noise;
-  readonly postgres: WaitContext['postgres'];
-  /** Returns a run in which only these callers run, one after the other. */
-  inOrder(order: readonly number[], hasLater: boolean): Promise<Run>;
-  /** Returns the story again, with later calls. */
-  withLater(): Promise<Run>;
-}
+import type { Evidence, Suspicion } from './suspicion.js';
+import { waitSuspicion } from './waits.js';
 
 interface Candidate {
   readonly order: readonly number[];
@@ -48,7 +39,9 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion
     whole[caller]!.outcome.answers[caller]!,
     whole[1 - caller]!.outcome.answers[caller]!,
   ];
-  const refused = [0, 1].filter((caller) => isRefused(run, caller, story.answers[caller]!, usualOf(caller)));
+  const refused = [0, 1].filter((caller) =>
+    isRefused(run, caller, story.answers[caller]!, usualOf(caller), whole[caller]!.run),
+  );
   const aloneMs = Math.max(...whole.map((one) => one.run.ms)) + (run.fault?.forMs ?? 0);
   // A call that finds the work done is not refused, although it writes nothing.
   const hasFailed = (caller: number): boolean =>

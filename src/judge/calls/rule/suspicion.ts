@@ -1,4 +1,17 @@
 import type { CallFindingName } from '../../../contract/finding-names.js';
+import type { PostgresGate } from '../gates/postgres-gate.js';
+import type { Run } from '../record.js';
+import type { Noise } from './noise.js';
+
+/** What the rule can ask for, besides the run that it judges. */
+export interface Evidence {
+  readonly noise: Noise;
+  readonly postgres: Pick<PostgresGate, 'readsClock' | 'hasTimeouts'> | null;
+  /** Returns a run in which only these callers run, one after the other. */
+  inOrder(order: readonly number[], hasLater: boolean): Promise<Run>;
+  /** Returns the story again, with later calls. */
+  withLater(): Promise<Run>;
+}
 
 /** What the rule has against one run. It becomes a finding only if replays confirm it. */
 export interface Suspicion {

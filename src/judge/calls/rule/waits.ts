@@ -1,15 +1,14 @@
 /** Judges calls that wait for each other: a deadlock, or a pool whose connections are all taken by waiting calls. */
 import { formatMs } from '../../../base/units.js';
 import { Undecided } from '../gates/gate.js';
-import type { PostgresGate } from '../gates/postgres-gate.js';
 import type { Run, Standstill } from '../record.js';
 import { isCrowd, letterOf } from '../story.js';
-import type { Suspicion } from './suspicion.js';
+import type { Evidence, Suspicion } from './suspicion.js';
 
-export interface WaitContext {
+interface WaitContext {
   /** The virtual time that the calls take one after the other. */
   readonly aloneMs: number;
-  readonly postgres: Pick<PostgresGate, 'readsClock' | 'hasTimeouts'> | null;
+  readonly postgres: Evidence['postgres'];
   isRefused(caller: number): boolean;
 }
 
