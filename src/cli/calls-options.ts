@@ -82,7 +82,7 @@ export function planCalls(path: string, options: RawOptions): CallsSettings {
       `--${other} is only for locks, but ${path} has calls`,
       `Leave out --${other}.`,
     );
-  const sql = parsedOption(options, 'sql') as string | null;
+  const sql = options['sql'] === undefined ? null : String(options['sql']);
   const missing = [path, ...(sql === null ? [] : [sql])].find((one) => !existsSync(one));
   if (missing !== undefined)
     throw new LockbenchError('BAD_ARGUMENT', `there is no file ${missing}`, `Paths start at ${process.cwd()}.`);
@@ -108,9 +108,9 @@ export function planCalls(path: string, options: RawOptions): CallsSettings {
     sql: sql === null ? null : resolve(sql),
     faults,
     accepted: wordsOf(options['accept']).map((text) => {
-      const [name, calls] = text.replace(/^\[|\]\.?$/g, '').split(/:(.*)/);
+      const [, name, calls, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/.exec(text)!;
       const pair = [...new Set(calls?.split('+'))].sort().join('+');
-      return `${checked('--accept', name!, callFindingNames)}${calls === undefined ? '' : `:${pair}`}`;
+      return `${checked('--accept', name!, callFindingNames)}${calls === undefined ? '' : `:${pair}${ids}`}`;
     }),
     seed: Number(parsedOption(options, 'seed') ?? 0),
     ...(story !== undefined && { story }),

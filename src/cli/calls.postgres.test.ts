@@ -30,7 +30,7 @@ export default { calls: { async work({ id, effect }) { ${call} } }, ${more} };`;
 
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
   const twins = [
-    ['two-spellings', 'race', /cause both "pay back" and "send the parcel"/],
+    ['two-spellings', 'race', /cause "pay back" once, and also cause "send the parcel" once/],
     ['pool-of-pg', 'pool-exhausted', /all 10 connections of the pool of pg.* a second one at pool-of-pg\.mjs:13$/],
     ['token-used-twice', 'race', /both answer status: 200/],
     ['locks-in-opposite-order', 'deadlock', /wait for each other, until . gives up/],

@@ -40,6 +40,8 @@ export interface LockFinding {
   readonly text?: string;
   /** The names of the calls in the story. Missing for a lock. */
   readonly calls?: readonly string[];
+  /** The value of `--accept` for only these calls and ids, such as `race:pay@one-id`. Missing for a lock. */
+  readonly accept?: string;
   /** Missing if no cure was proven. */
   readonly cure?: LockCure;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */

@@ -137,7 +137,7 @@ const table = {
       default: '',
       // Splits only at commas between two names. A stray comma stays in the name and causes an error later.
       separator: /(?<=\w\s*),(?=\s*\w)/,
-      help: 'environment variables from which your own lock reads the addresses of its servers, such as REDIS_URL, REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench sets them to the servers of the run',
+      help: 'environment variables from which your own lock or app reads the addresses of its servers, such as REDIS_URL, REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench sets them to the servers of the run',
       commands: testing,
     },
     backend: {
@@ -151,14 +151,14 @@ const table = {
     },
     sql: {
       ...text,
-      help: 'file with the SQL statements that create the tables of your own lock on PostgreSQL',
+      help: 'file with the SQL statements that create the tables of your own lock or app on PostgreSQL',
       commands: testing,
     },
     accept: {
       kind: 'texts',
       default: '',
       separator: /[\s,]+/,
-      help: 'names of findings that do not count for your own lock, such as fails-open. Reports show the name of a mistake in brackets',
+      help: 'names of findings that do not count for your own lock or calls, such as fails-open. Reports show the name of a mistake in brackets',
       commands: ['run', 'scorecard', 'simulate', 'conform', 'compare'],
     },
     topology: {

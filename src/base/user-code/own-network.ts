@@ -11,7 +11,7 @@ import threads, { BroadcastChannel, type WorkerOptions } from 'node:worker_threa
 import { LockbenchError } from '../../contract/index.js';
 import { documentPath } from '../documents.js';
 import { addressIn, isCompiling } from './connections.js';
-import { placeIn } from './user-code.js';
+import { packagesIn, placeIn } from './user-code.js';
 
 export interface NetworkRules {
   /** The addresses of the test servers, as `host:port`. */
@@ -28,11 +28,19 @@ const variableByPort: Readonly<Record<string, string>> = { 5432: 'DATABASE_URL',
 const local = /^(127\.0\.0\.1|0\.0\.0\.0|\[::\]):/;
 
 function otherServer(address: string): LockbenchError {
-  const place = placeIn(new Error());
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 50;
+  const here = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  const [place, packages] = [placeIn(here), packagesIn(here)];
+  const source = [
+    ...(place === null ? [] : [`${basename(place.file)}:${place.line}`]),
+    ...(packages.length === 0 ? [] : [`with ${packages.slice(-2).join(' in ')}`]),
+  ].join(', ');
   const variable = variableByPort[address.split(':').at(-1)!];
   return new LockbenchError(
     'OTHER_SERVER',
-    `the app connects to ${address}${place === null ? '' : ` (${basename(place.file)}:${place.line})`}, which lockbench has not started. Nothing was sent there`,
+    `the app connects to ${address}${source && ` (${source})`}, which lockbench has not started. Nothing was sent there`,
     variable === undefined
       ? `Replace this request by an effect, such as effect('charge the card', { ok: true }), or by a mock. If it is the database of your app, name its variable with --env. See ${documentPath('calls.md')}.`
       : `Name the environment variable from which your app reads this address, such as --env ${variable}.`,
@@ -96,7 +104,9 @@ export class OwnNetwork {
       return args;
     }
     this.#servers.set(address.split(':').at(-1)!, server);
-    server.once('listening', () => this.#servers.set(String((server.address() as AddressInfo).port), server));
+    server.prependOnceListener('listening', () =>
+      this.#servers.set(String((server.address() as AddressInfo).port), server),
+    );
     // Otherwise, an HTTP server could close an idle connection just when the next request is sent.
     if ('keepAliveTimeout' in server) server.keepAliveTimeout = 0;
     const callbacks = args.filter((one) => typeof one === 'function');

@@ -2,6 +2,8 @@
 import { replayed, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
 import type { Run } from './record.js';
+import { crowdSuspicion } from './rule/many.js';
+import type { Noise } from './rule/noise.js';
 import { checkSuspicion } from './rule/rule.js';
 import type { Suspicion } from './rule/suspicion.js';
 import { waitSuspicion } from './rule/waits.js';
@@ -10,13 +12,23 @@ import type { CallStory } from './story.js';
 /** The second size is for a pool that has room for the first one. PostgreSQL allows 100 connections. */
 export const crowdSizes = [25, 90] as const;
 
+/** The rows of a larger crowd are not compared, because its calls in a row would take too long. */
+const mostComparedSteps = 1500;
+
 /** @param alone A run of one such call. */
 export async function tryCrowd(
   player: Player,
+  noise: Noise,
   story: CallStory,
   alone: Run,
 ): Promise<{ run: Run; confirmed: Confirmed | null }> {
   const order = story.calls.map((_, caller) => caller);
+  const rows = new Map<boolean, Run>();
+  const inRow = async (isReversed: boolean): Promise<Run> => {
+    if (!rows.has(isReversed))
+      rows.set(isReversed, await player.play(story, { order: isReversed ? order.toReversed() : order }));
+    return rows.get(isReversed)!;
+  };
   const judge = async (run: Run): Promise<Suspicion | null> => {
     const isRefused = (caller: number): boolean =>
       run.answers[caller]?.error !== null || JSON.stringify(run.answers[caller]) !== JSON.stringify(alone.answers[0]);
@@ -28,9 +40,10 @@ export async function tryCrowd(
       isRefused: isStuck ? isRefused : hasThrown,
     };
     const waited = waitSuspicion(run, context);
-    if (waited !== null || run.failedCheck === null) return waited;
+    if (waited !== null) return waited;
     // A check may be written for two calls only.
-    return (await player.play(story, { order })).failedCheck === null ? checkSuspicion(run) : null;
+    if (run.failedCheck !== null && (await inRow(false)).failedCheck === null) return checkSuspicion(run);
+    return run.steps.length > mostComparedSteps ? null : crowdSuspicion(run, alone, noise, inRow);
   };
   const run = await player.play(story);
   const suspicion = await judge(run);

@@ -14,11 +14,14 @@ export function rankOf({ steps }: Run, fork: Fork, usual: readonly Step[], isOne
   const done = steps.slice(0, fork.at).filter(isMine);
   const rest = steps.slice(fork.at).filter(isMine);
   const hasOtherBegun = done.length < fork.at;
-  const others = [...steps.slice(fork.at), ...(hasOtherBegun ? [] : usual)].filter((step) => !isMine(step));
+  const later = steps.slice(fork.at).filter((step) => !isMine(step));
+  const possible = [...later, ...usual.filter((step) => !isMine(step))];
+  const others = hasOtherBegun ? later : possible;
   if (done.length === 0 || rest.length === 0) return null;
-  if (!conflicts(done.at(-1)!, others) || !rest.some((step) => conflicts(step, others)))
-    // In one process, calls also share memory.
-    return isOneProcess && !hasOtherBegun ? 4 : null;
+  const matters = (all: readonly Step[]): boolean =>
+    conflicts(done.at(-1)!, all) && rest.some((step) => conflicts(step, all));
+  // In one process, calls also share memory. And after a switch, the other call may take steps that it has left out.
+  if (!matters(others)) return (hasOtherBegun ? matters(possible) : isOneProcess) ? 4 : null;
   // Most races read something, and then write it.
   const read = new Set(done.flatMap(({ access }) => access.reads.filter((name) => !access.writes.includes(name))));
   const writesRead = ({ access }: Step): boolean => access.writes.some((name) => name !== anything && read.has(name));

@@ -36,6 +36,8 @@ const afterMs = 1000;
 /** The timers of the background stand still, unless the calls have no timer that is this near, or have waited long. */
 const nearMs = 2500;
 const longWaitMs = 30_000;
+/** A key that lives longer than this, in ms, is no lease that a pause could outlast. */
+const longestLeaseMs = 900_000;
 const mostSteps = 20_000;
 /** Real time in ms for work that lockbench cannot see, before a far timer fires. */
 const patienceMs = 15;
@@ -65,7 +67,7 @@ export class Scheduler {
     private readonly stage: Stage,
     actors: readonly Actor[],
     private readonly given: unknown,
-    private readonly story: Pick<CallStory, 'switches' | 'fault'>,
+    private readonly story: Pick<CallStory, 'switches' | 'fault' | 'isTogether'>,
     private readonly slowMs = 0,
   ) {
     this.#calls = actors.map((actor) => ({ ...actor, owner: null, steps: 0, isEnded: false, repeats: new Map() }));
@@ -84,7 +86,7 @@ export class Scheduler {
   /** Returns the name of a call that never ends. Null if all have ended. */
   async run(): Promise<string | null> {
     const { stage } = this;
-    const isMany = isCrowd({ calls: this.#calls });
+    const isMany = isCrowd({ calls: this.#calls }) || this.story.isTogether === true;
     if (isMany) for (const call of this.#calls) await this.#move(call);
     for (let lingerMs = afterMs; ;) {
       if (stage.steps.length > mostSteps) throw new Undecided(`the calls send more than ${mostSteps} requests`);
@@ -295,7 +297,7 @@ export class Scheduler {
     const written = new Set(steps.flatMap(({ access }) => access.writes));
     const keys = (this.stage.servers.redis?.keys() ?? []).filter(({ name }) => written.has(name));
     const ms = Math.min(...keys.map(({ expiresInMs }) => expiresInMs ?? Infinity));
-    return ms === Infinity ? 0 : ms + 1;
+    return ms > longestLeaseMs ? 0 : ms + 1;
   }
 
   /** Freezes the process of a call until its lease has ended. Returns how long that took. */

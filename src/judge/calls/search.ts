@@ -15,14 +15,23 @@ import type { Run } from './record.js';
 import { Noise } from './rule/noise.js';
 import { hasWritten } from './rule/refusals.js';
 import { bothOrders } from './rule/rule.js';
-import { callFaults, callStoryText, ids, isCrowd, type CallFault, type CallStory } from './story.js';
+import {
+  callFaults,
+  callsOf,
+  callStoryText,
+  ids,
+  isCrowd,
+  narrowName,
+  type CallFault,
+  type CallStory,
+} from './story.js';
 import { findingOf } from './tell.js';
 import { untestedWork, warmUp } from './warm-up.js';
 
 export interface SearchOptions {
   /** Faults whose outcomes count as mistakes. If there are any, only they are injected. */
   readonly faults: readonly CallFault[];
-  /** Names of findings that do not count, such as `race` or `race:pay+refund`. */
+  /** Names of findings that do not count, such as `race`, `race:pay+refund` or `race:pay@one-id`. */
   readonly accepted: readonly string[];
   readonly seed: number;
   /** Number of orders to play. Default: those with up to two switches and a sample of more, within a limit of work */
@@ -44,8 +53,6 @@ const leastSample = 10;
 const mostSwitches = 6;
 const mostFaultNotes = 5;
 
-const callsOf = ({ calls }: CallStory): string => [...new Set(calls.map(({ name }) => name))].sort().join('+');
-
 export class CallSearch {
   readonly findings: LockFinding[] = [];
   /** The reason for each story without a result. */
@@ -58,6 +65,7 @@ export class CallSearch {
   readonly #alone = new Map<string, Run>();
   readonly #pairs = new Set<Pair>();
   readonly #reported = new Set<string>();
+  readonly #postponed = new Set<string>();
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
   #notTested: readonly string[] = [];
@@ -137,12 +145,16 @@ export class CallSearch {
     await this.#warmUp(names);
     const runs = [...this.#alone.values()];
     const [failed] = runs.map(({ answers }) => answers[0]!.error).filter((error) => error !== null);
-    if (runs.every(({ answers }) => answers[0]!.error !== null))
-      throw new Undecided(`no call succeeds. ${names[0]} throws "${failed}"`);
+    const whyFailing = runs.every(({ answers }) => answers[0]!.error !== null)
+      ? `no call succeeds. ${names[0]} throws "${failed}". If this is the right answer, catch the error in the call`
+      : null;
     if (runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length === 0))
       throw new Undecided(
-        `no call changes a row or a key, or has an effect. ${names[0]} answers ${JSON.stringify(runs[0]!.answers[0]!.value).slice(0, 200)}`,
+        whyFailing ??
+          `no call changes a row or a key, or has an effect. ${names[0]} answers ${JSON.stringify(runs[0]!.answers[0]!.value).slice(0, 200)}`,
       );
+    // Calls that write and then throw, such as a failed login, can show a mistake. They cannot pass.
+    if (whyFailing !== null) this.undecided.push(whyFailing);
     for (const isOneProcess of [false, true])
       for (const id of ids)
         for (const first of names)
@@ -157,6 +169,9 @@ export class CallSearch {
             this.#open.push({ rank: this.#rankOfPair(pair) - 1, pair, story: pair.story });
           }
     const starts = this.#open.map(({ pair }) => pair);
+    // On a connection that calls share, the second call can get between two requests only if it has started with the first.
+    for (const pair of starts.filter(({ story }) => story.isOneProcess))
+      this.#open.push({ rank: this.#rankOfPair(pair), pair, story: { ...pair.story, isTogether: true } });
     const isLimited = options.stories === undefined && options.forMs === undefined;
     const mayGoOn = (): boolean => {
       const orders = (this.played['orders'] ?? 0) + (this.played['random'] ?? 0);
@@ -167,8 +182,10 @@ export class CallSearch {
         (!isLimited || this.#work < orderWork + 1000 * names.length)
       );
     };
+    const rankNow = ({ rank, story }: Task): number =>
+      rank + (this.#postponed.size > 0 && this.#postponed.has(narrowName('', story)) ? 100 : 0);
     while (this.#open.length > 0 && mayGoOn())
-      await this.#playTask(this.#open.sort((a, b) => a.rank - b.rank).shift()!, 'orders');
+      await this.#playTask(this.#open.sort((a, b) => rankNow(a) - rankNow(b)).shift()!, 'orders');
     for (const name of names)
       for (const size of crowdSizes) {
         const calls = Array.from({ length: size }, () => ({ name, id: ids[0] }));
@@ -238,7 +255,12 @@ export class CallSearch {
   #playCrowd(story: CallStory): Promise<Run | null> {
     return this.#counted('crowds', async () => {
       this.#crowd = Math.max(this.#crowd, story.calls.length);
-      const { run, confirmed } = await tryCrowd(this.player, story, this.#alone.get(story.calls[0]!.name)!);
+      const { run, confirmed } = await tryCrowd(
+        this.player,
+        this.#noise,
+        story,
+        this.#alone.get(story.calls[0]!.name)!,
+      );
       await this.#reportWithPool(confirmed);
       return run;
     });
@@ -273,7 +295,9 @@ export class CallSearch {
   }
 
   #isAccepted({ story, suspicion: { name } }: Confirmed): boolean {
-    return this.options.accepted.some((one) => one === name || one === `${name}:${callsOf(story)}`);
+    return [name, `${name}:${callsOf(story)}`, narrowName(name, story)].some((one) =>
+      this.options.accepted.includes(one),
+    );
   }
 
   #isMistake(found: Confirmed): boolean {
@@ -288,7 +312,7 @@ export class CallSearch {
   /** Notes are told once for each outcome, and accepted mistakes once for each pair. */
   #keyOf({ story, suspicion: { name, focus, atOnce } }: Confirmed): string {
     if (story.fault !== null) return `fault ${focus[0] ?? name} ${atOnce.startsWith('never')}`;
-    return `${name} ${isCallMistake(name) ? callsOf(story) : focus[0]}`;
+    return isCallMistake(name) ? narrowName(name, story) : `${name} ${focus[0]}`;
   }
 
   #isKnown(found: Confirmed): boolean {
@@ -308,6 +332,8 @@ export class CallSearch {
     if (found === null || this.#isKnown(found)) return;
     this.#reported.add(this.#keyOf(found));
     const isAccepted = this.#isAccepted(found) && { isAccepted: true as const };
+    // The other pairs come first, because further orders of this one would mostly show the same.
+    if (isAccepted && found.story.fault === null) this.#postponed.add(narrowName('', found.story));
     this.findings.push({
       ...findingOf(found, callStoryText(found.story)),
       isMistake: this.#isMistake(found),

@@ -25,7 +25,13 @@ export function simulateCalls(request: CallsRequest): Promise<Simulation> {
 function checkNames({ label, story, accepted }: CallsRequest, names: readonly string[]): void {
   const wanted = [
     ...(story?.calls.map(({ name }) => name) ?? []),
-    ...accepted.flatMap((one) => one.split(/:(.*)/)[1]?.split('+') ?? []),
+    ...accepted.flatMap(
+      (one) =>
+        one
+          .replace(/@(one-id|two-ids)$/, '')
+          .split(/:(.*)/)[1]
+          ?.split('+') ?? [],
+    ),
   ];
   const unknown = wanted.find((name) => !names.includes(name));
   if (unknown !== undefined)

@@ -14,6 +14,8 @@ export interface CallStory {
   /** Two calls, or a crowd. */
   readonly calls: readonly CallPlan[];
   readonly isOneProcess: boolean;
+  /** True if both calls start in the same moment, and their requests take turns. Such a story has no switches. */
+  readonly isTogether?: true;
   readonly switches: readonly Switch[];
   /** Hits the first call when it has done `step` steps. */
   readonly fault: { readonly kind: CallFault; readonly step: number } | null;
@@ -30,6 +32,14 @@ export function isCrowd({ calls }: { readonly calls: readonly unknown[] }): bool
   return calls.length > 2;
 }
 
+export const callsOf = ({ calls }: Pick<CallStory, 'calls'>): string =>
+  [...new Set(calls.map(({ name }) => name))].sort().join('+');
+
+/** Returns the word for `--accept` that covers a finding in this story, and as little else as possible. */
+export function narrowName(name: string, story: Pick<CallStory, 'calls'>): string {
+  return `${name}:${callsOf(story)}@${story.calls[0]!.id === story.calls[1]!.id ? 'one-id' : 'two-ids'}`;
+}
+
 export function callStoryText(story: CallStory): string {
   const { calls, isOneProcess, switches, fault } = story;
   const encoded = (name: string): string =>
@@ -38,7 +48,7 @@ export function callStoryText(story: CallStory): string {
   if (isCrowd(story)) return `${names[0]}x${calls.length}`;
   return [
     ...names,
-    ...(isOneProcess ? ['one-process'] : []),
+    ...(isOneProcess ? [story.isTogether ? 'together' : 'one-process'] : []),
     ...switches.map(({ caller, step }) => `switch@${letterOf(caller)}.${step}`),
     ...(fault === null ? [] : [`${fault.kind}@A.${fault.step}`]),
   ].join(',');
@@ -67,12 +77,15 @@ export function parseCallStory(text: string): CallStory {
       };
       story = { ...story, calls: [...story.calls, ...Array.from({ length: Number(count) }, () => call)] };
     } else if (part === 'one-process') story = { ...story, isOneProcess: true };
+    else if (part === 'together') story = { ...story, isOneProcess: true, isTogether: true };
     else if (kind === 'switch')
       story = { ...story, switches: [...story.switches, { caller: Number(letter === 'B'), step: Number(step) }] };
     else if (fault !== undefined) story = { ...story, fault: { kind: fault, step: Number(step) } };
     else throw wrong(`${JSON.stringify(part)} is no call, no switch and no fault`);
   }
   if (story.calls.length < 2) throw wrong('a story needs two calls');
+  if (story.isTogether && (story.switches.length > 0 || story.fault !== null))
+    throw wrong('a story with "together" has no switch and no fault');
   if (!isCrowd(story)) return story;
   if (new Set(story.calls).size > 1 || story.switches.length > 0 || story.fault !== null)
     throw wrong('a story has two calls, or one crowd such as pay:1x25');

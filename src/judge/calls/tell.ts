@@ -5,12 +5,11 @@ import { formatMs } from '../../base/units.js';
 import type { Place } from '../../base/user-code/user-code.js';
 import type { LockFinding, StoryEvent, Trouble } from '../../contract/index.js';
 import { shortTokens } from '../findings/words.js';
-import { areInConflict, shortText } from './gates/gate.js';
-import { advisoryLocks, changesRows } from './gates/sql-access.js';
+import { shortText } from './gates/gate.js';
 import type { Confirmed } from './pair.js';
 import type { Run, Step } from './record.js';
-import { effectItem, itemsOf } from './rule/items.js';
-import { isCrowd, letterOf, type CallFault } from './story.js';
+import { placeFinder, stepLines, type Line } from './step-lines.js';
+import { isCrowd, letterOf, narrowName, type CallFault } from './story.js';
 
 /** With the line of the column heads, a story has 15 lines. */
 const mostLines = 14;
@@ -20,73 +19,7 @@ const troubles: Readonly<Record<CallFault, Trouble>> = {
   'cut-replies': 'lost-answer',
 };
 
-interface Line {
-  /** Number of steps before the line. */
-  readonly at: number;
-  readonly caller: number;
-  readonly text: string;
-  readonly kind: StoryEvent['kind'];
-  readonly place?: Place | undefined;
-  /** Lines with the lowest weight are left out first. */
-  readonly weight: number;
-}
-
 const placeText = ({ file, line }: Place): string => `${basename(file)}:${line}`;
-const stepText = ({ access: { verb, target }, server }: Step): string =>
-  server === null ? target : `${verb} ${target}`.trim();
-
-/** Returns the reply to a step. Of a row, it shows the columns that the calls change. */
-function replyText({ access, result }: Step, changed: ReadonlyMap<string, ReadonlySet<string>>): string {
-  const row = [...(result?.row ?? [])];
-  const columns = changed.get(access.target.split(' ')[0]!);
-  const isTime = (value: string): boolean => /^\d{4}-\d\d-\d\d/.test(value);
-  const shown = row
-    .filter(([name, value]) => row.length === 1 || (columns?.has(name) === true && !isTime(value)))
-    .slice(0, 2);
-  if (access.writes.includes(advisoryLocks)) return result?.error == null ? (row[0]?.[1] ?? '') : result.text;
-  return shown.length > 0 ? shown.map(([name, value]) => `${name}: ${value}`).join(', ') : (result?.text ?? '');
-}
-
-function stepLines({ run, suspicion: { focus, until } }: Confirmed, callers: readonly number[]): Line[] {
-  const changed = new Map<string, Set<string>>();
-  for (const { name, change, fields } of itemsOf(run).filter((item) => item.change === 'changed'))
-    changed.set(
-      name,
-      new Set([...(changed.get(name) ?? []), ...[...fields.keys()].map((path) => path.split(/[.[]/)[0]!), change]),
-    );
-  const lastSwitch = run.switchedAt.at(-1) ?? run.fault?.at ?? 0;
-  const seen = new Map<string, number>();
-  return run.steps.slice(0, until).flatMap((step, at): Line[] => {
-    const { caller, access, server, result, answeredAt, places } = step;
-    if (!callers.includes(caller)) return [];
-    const names = server === null ? [step.text] : [access.target.split(' ')[0]!, ...access.writes];
-    const isInFocus = names.some((name) => focus.includes(name) || focus.includes(effectItem(name).source));
-    const isFirstFocus = [names[0]!, effectItem(names[0]!).source].includes(focus[0]!);
-    const others = run.steps.filter((other) => other.caller !== caller);
-    const isContested = others.some((other) => areInConflict(access, other.access));
-    const isLock = access.writes.length > 0 && (server === 'Redis' || !changesRows(access.verb));
-    const isWaiting = answeredAt !== undefined || result === null;
-    const reply = server === null ? '' : isWaiting ? 'waits' : replyText(step, changed);
-    const text = `${stepText(step)}${reply === '' ? '' : ` → ${reply}`}`;
-    const repeats =
-      seen.set(`${caller} ${text}`, (seen.get(`${caller} ${text}`) ?? 0) + 1).get(`${caller} ${text}`)! - 1;
-    const isAtSwitch = run.switchedAt.some((one) => one === at + 1);
-    const weight =
-      3 * Number(isInFocus) +
-      2 * Number(isFirstFocus) +
-      2 * Number(isContested) +
-      Number(isLock) +
-      3 * Number(isAtSwitch || isWaiting || result.error !== null) +
-      Number(access.writes.length > 0) / 2 -
-      3 * repeats -
-      Math.abs(at - lastSwitch) / (10 * run.steps.length);
-    const line = { at, caller, text, kind: 'command', place: places[0], weight } as const;
-    if (answeredAt === undefined || answeredAt > (until ?? Infinity)) return [line];
-    const end =
-      result?.error == null ? `goes on${replyText(step, changed) && ` → ${replyText(step, changed)}`}` : result.text;
-    return [line, { at: answeredAt - 0.5, caller, text: end, kind: 'client', weight }];
-  });
-}
 
 function answerLines({ run, suspicion }: Confirmed): Line[] {
   return run.answers.flatMap((answer, caller): Line | [] => {
@@ -107,15 +40,16 @@ function faultText(kind: CallFault, { fault }: Run): string {
 /** Returns the step at which the finding has its place: the first one after the first switch, the fault or the wait. */
 function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place | undefined {
   const { steps, switchedAt, fault } = run;
+  const find = placeFinder(run);
   if (holder !== undefined) {
     const done = steps.slice(0, until).filter(({ caller }) => caller === holder).length;
-    return alone?.steps[done]?.places[0];
+    return alone && placeFinder(alone)(alone.steps[done]);
   }
-  if (until !== undefined && fault === null) return steps[until - 1]?.places[0];
+  if (until !== undefined && fault === null) return find(steps[until - 1]);
   const at = fault?.at ?? switchedAt[0];
   if (at === undefined) return undefined;
   const own = (step: Step): boolean => step.caller === (fault === null ? steps[at - 1]?.caller : 0);
-  return (fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps[at - 1]))?.places[0];
+  return find(fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps[at - 1]));
 }
 
 function sentenceOf(found: Confirmed, place: Place | undefined): string {
@@ -177,6 +111,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
   return {
     name: suspicion.name,
     calls: [...new Set(story.calls.map(({ name }) => name))],
+    accept: narrowName(suspicion.name, story),
     text: hideSecrets(sentenceOf(found, place)),
     ...(place !== undefined && { place: placeText(place), file: relative('', place.file) }),
     story: {

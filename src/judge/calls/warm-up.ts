@@ -34,7 +34,10 @@ export async function untestedWork(player: Player, alone: ReadonlyMap<string, Ru
     const queues = keys.filter(({ value }) => Array.isArray(value) && value.length > 0);
     const isPushed = (key: string): boolean =>
       steps.some(({ access }) => access.writes.includes(key) && /[lr]push|xadd|script/.test(access.verb));
-    for (const key of queues.filter((one) => isPushed(one.name)))
+    for (const key of queues
+      .filter((one) => isPushed(one.name))
+      .sort((a, b) => b.name.localeCompare(a.name))
+      .slice(0, 1))
       found.add(`the work that ${name} leaves in ${keyItem(key).source}`);
     const written = new Set(
       steps.flatMap(({ access, server }) => (server === 'Redis' || changesRows(access.verb) ? access.writes : [])),

@@ -48,11 +48,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       mistakeText(first),
       `To play this story again: ${command} --story ${first.story!.text}`,
       `What the name in brackets means: ${documentPath('calls.md')}#findings`,
-      ...(calls!.names.length > 1 && stories > 1
-        ? [
-            `The search has stopped here. To look for other mistakes, add --accept ${first.name}:${first.calls!.join('+')}`,
-          ]
-        : []),
+      ...(stories > 1 ? [`The search has stopped here. To look for other mistakes, add --accept ${first.accept}`] : []),
     ];
   const { whyUndecided, notCompared, notTested, orders } = calls!;
   const other = findings.some(({ isAccepted }) => isAccepted) ? 'other ' : '';

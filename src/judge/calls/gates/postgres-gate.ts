@@ -111,7 +111,8 @@ class PostgresConnection implements Connection {
     });
     if (all.length === 0) return null;
     const reads = [...all.flatMap((one) => one.reads), ...(this.#takesSnapshot ? [anything] : [])];
-    return { ...all[0]!, reads, writes: all.flatMap(({ writes }) => writes) };
+    const target = `${all[0]!.target}${this.#takesSnapshot ? ' (takes the snapshot)' : ''}`;
+    return { ...all[0]!, target, reads, writes: all.flatMap(({ writes }) => writes) };
   }
 
   send(request: GateRequest): void {

@@ -48,6 +48,8 @@ class GateSocket extends SimSocket {
 class RedisConnection implements Connection {
   readonly isHolding = false;
   #unsent = '';
+  /** What the last script has done to its first key. Its reply does not tell a release from an acquisition. */
+  #scriptEffect = '';
   /** The commands since MULTI. */
   #transaction: string[][] | null = null;
 
@@ -101,8 +103,12 @@ class RedisConnection implements Connection {
     };
   }
 
-  send({ bytes }: GateRequest): void {
+  send({ bytes, commands }: GateRequest): void {
+    const [verb = '', , count, key] = commands[0] ?? [];
+    const exists = (): boolean => /^(eval|fcall)/i.test(verb) && Number(count) > 0 && this.gate.has(key!);
+    const existed = exists();
     this.gate.run(() => this.gate.network.receive(this.socket, bytes, nobody));
+    this.#scriptEffect = exists() === existed ? '' : existed ? ', deletes it' : ', sets it';
   }
 
   take(): string {
@@ -117,7 +123,7 @@ class RedisConnection implements Connection {
       return { text: shortText(own.slice(1).trim(), 32), error: /\w+/.exec(own)![0], isEmpty: true, row: noRow };
     const value = endOfReply(own, 0) < 0 ? null : valueOfReply(own);
     const text = value === null ? 'nil' : shortText([value].flat(3).map(String).join(' ')) || 'empty';
-    return { text, error: null, isEmpty: /^(nil|0|empty)$/.test(text), row: noRow };
+    return { text: `${text}${this.#scriptEffect}`, error: null, isEmpty: /^(nil|0|empty)$/.test(text), row: noRow };
   }
 
   release(): void {}
@@ -177,6 +183,10 @@ export class RedisGate implements Gate {
   #call(...words: readonly (string | number)[]): unknown {
     const reply = this.network.call(...words);
     return reply.startsWith('-') ? null : valueOfReply(reply);
+  }
+
+  has(key: string): boolean {
+    return Number(this.#call('EXISTS', key)) === 1;
   }
 
   accessOf(words: readonly string[]): Access | null {

@@ -2,6 +2,7 @@
 import { shortText } from '../gates/gate.js';
 import type { Item } from './items.js';
 import { itemText, unknownValue } from './noise.js';
+import { bookkeeping } from './refusals.js';
 
 export interface Difference {
   /** Items that only the story has. */
@@ -17,6 +18,7 @@ export interface Contrast {
   readonly inTurn: string;
   /** The tables, keys and effects that differ. */
   readonly focus: readonly string[];
+  readonly columns?: readonly string[];
 }
 
 export function differenceOf(story: readonly Item[], order: readonly Item[]): Difference {
@@ -32,7 +34,7 @@ export function differenceOf(story: readonly Item[], order: readonly Item[]): Di
 export const sizeOf = ({ extra, missing }: Difference): number => extra.length + missing.length;
 
 export function valueText(json: string | undefined): string {
-  if (json === undefined || json === 'null') return 'nothing';
+  if (json === undefined || json === 'null') return 'null';
   if (json === unknownValue) return 'a value';
   const [, label] = /^(a new row of \S+)/.exec(json) ?? [];
   return label ?? shortText(Buffer.from(json).toString('latin1'), 48);
@@ -54,8 +56,6 @@ const rowsText = (count: number): string => ['no row', '1 row'][count] ?? `${cou
 const isAlike = (one: Item, other: Item): boolean =>
   one.kind === other.kind && one.source === other.source && one.row === other.row && one.change === other.change;
 
-const has = (items: readonly Item[], item: Item): boolean => items.some((one) => itemText(one) === itemText(item));
-
 function effectContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
   const countsOf = (isCounted: (one: Item) => boolean): number[] =>
     [story, ...orders].map((items) => items.filter(isCounted).length);
@@ -65,12 +65,6 @@ function effectContrast(item: Item, story: readonly Item[], orders: readonly (re
   const isByKind = !isOneName && !alike.slice(1).includes(alike[0]!);
   const [count, ...usual] = isByKind ? alike : countsOf((one) => itemText(one) === itemText(item));
   const name = `"${isByKind ? item.source : item.name}"`;
-  const other = story.find(
-    (one) => one.kind === 'effect' && !orders.some((items) => has(items, one) && has(items, item)),
-  );
-  // Each order has one of two effects, but none has both.
-  if (count! > 0 && usual.includes(count!) && other !== undefined && itemText(other) !== itemText(item))
-    return { atOnce: `cause both ${name} and "${other.name}"`, inTurn: 'cause only one of them', focus: [item.source] };
   return {
     atOnce: count === 0 ? `never cause ${name}` : `cause ${name} ${timesText(count!)}`,
     inTurn: usual.every((one) => one === 0) ? 'never cause it' : `cause it ${either(usual.map(timesText))}`,
@@ -89,6 +83,11 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
   const { name, row, change, before } = item;
   const [mine, ...others] = [story, ...orders].map((items) => items.filter((one) => isAlike(one, item)));
   const focus = [name];
+  const isRemoved = (items: readonly Item[]): boolean =>
+    items.some((one) => one.change === 'removed' && one.source === item.source && one.row === row);
+  if (change === 'changed' && isRemoved(story)) return { atOnce: `delete ${name} (${row})`, inTurn: 'keep it', focus };
+  if (change === 'changed' && orders.every(isRemoved))
+    return { atOnce: `keep ${name} (${row})`, inTurn: 'delete it', focus };
   if (change === 'changed') {
     const paths = [mine!, ...others].flat().flatMap(({ fields }) => [...fields.keys()]);
     const columns = [...new Set(paths.map((path) => path.replace(/\[\d+\].*/, '')))];
@@ -100,8 +99,9 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
       shown.map((column) => `${column} ${columnText(items[0], before, column)}`).join(' and ');
     return {
       atOnce: `leave ${name} (${row}) with ${textOf(mine!)}`,
-      inTurn: `leave ${either(others.map(textOf))}`,
+      inTurn: `leave ${either(others.map((items, at) => (isRemoved(orders[at]!) ? 'no such row' : textOf(items))))}`,
       focus,
+      columns: shown,
     };
   }
   const [verb, where] = change === 'added' ? ['add', `to ${name}`] : ['delete', `from ${name}${row && ` (${row})`}`];
@@ -114,7 +114,12 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
     };
   }
   const { extra, missing } = differenceOf(mine!, others[0]!);
-  const [paths = []] = missing.map((one) => differingPaths(extra[0]!, one)).sort((a, b) => a.length - b.length);
+  const isLink = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith('a new row of ') === true;
+  const isOwnId = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith(`a new row of ${name} `) === true;
+  const orderOf = (path: string): number => Number(isLink(path)) + Number(isOwnId(path));
+  const [paths = []] = missing
+    .map((one) => differingPaths(extra[0]!, one).toSorted((a, b) => orderOf(a) - orderOf(b)))
+    .sort((a, b) => a.length - b.length);
   const textOf = (items: readonly Item[]): string => {
     const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!)));
     return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} ${values.sort().join(' and ')}`;
@@ -140,9 +145,24 @@ export function contrastOf(
   orders: readonly (readonly Item[])[],
 ): Contrast {
   const isUnique = (item: Item): boolean => orders.every((items) => differenceOf(story, items).extra.includes(item));
+  const isTelling = ({ change, fields }: Item): boolean =>
+    change === 'changed' && [...fields.keys()].some((path) => !bookkeeping.test(path));
   const rankOf = (item: Item): number =>
-    (item.kind === 'effect' ? 0 : item.change === 'changed' ? 2 : 4) + Number(!isUnique(item));
+    (item.kind === 'effect' ? 0 : isTelling(item) ? 2 : item.change === 'changed' ? 6 : 4) + Number(!isUnique(item));
   const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b));
-  const contrast = (all[0]!.kind === 'effect' ? effectContrast : rowContrast)(all[0]!, story, orders);
-  return { ...contrast, focus: [...new Set(all.map(({ source }) => source))] };
+  const tell = (item: Item, against: typeof orders): Contrast =>
+    (item.kind === 'effect' ? effectContrast : rowContrast)(item, story, against);
+  const focus = [...new Set(all.map(({ source }) => source))];
+  const [first, second] = orders.map(
+    (items) => differenceOf(story, items).extra.toSorted((a, b) => rankOf(a) - rankOf(b))[0],
+  );
+  if (first === undefined || second === undefined || extra.some(isUnique)) return { ...tell(all[0]!, orders), focus };
+  // Each order has a part of the outcome, but none has all of it.
+  const [one, other] = [tell(first, orders.slice(0, 1)), tell(second, orders.slice(1))];
+  return {
+    ...one,
+    atOnce: `${one.atOnce}, and also ${other.atOnce}`,
+    inTurn: 'do only one of the two',
+    focus: [first.source, ...focus],
+  };
 }

@@ -8,7 +8,7 @@ import { generalPath, itemText } from './noise.js';
 export const bookkeeping = /cache|\bhits?\b|\bmiss(es)?\b|attempt|retr(y|ies)|tries|rate.?limit|waited/i;
 
 /** Returns the form of an answer: its fields, their texts, and its status. Other numbers may be anything. */
-function lookOf({ fields }: Item): string {
+export function lookOf({ fields }: Item): string {
   const parts = [...fields]
     .filter(([path]) => !bookkeeping.test(path))
     .map(([path, value]) => {
@@ -45,6 +45,12 @@ function changesOf({ steps }: Run, caller: number): string {
   return changes.sort().join();
 }
 
+/** Returns whether a call has changed something, and has made the same kinds of changes as a call of another run. */
+export function hasDoneAll(run: Run, caller: number, other: Run, otherCaller: number): boolean {
+  const changes = changesOf(run, caller);
+  return changes !== '' && hasWritten(run, caller) && changes === changesOf(other, otherCaller);
+}
+
 /**
  * @param usual The answers of this call when it comes first, and when it comes second.
  * @param asFirst The single order in which it comes first.
@@ -56,10 +62,11 @@ export function isRefused(
   usual: readonly [Item, Item],
   asFirst: Run,
 ): boolean {
-  if (answer === null || run.answers[caller]!.error !== null) return true;
-  // A call that has done all of its work has not been refused, whatever it answers.
-  if (hasWritten(run, caller) && changesOf(run, caller) !== '' && changesOf(run, caller) === changesOf(asFirst, caller))
-    return false;
+  if (answer === null) return true;
+  const hasThrown = run.answers[caller]!.error !== null;
+  // A call that has done all of its work was not refused, unless it throws an error that it does not throw alone.
+  if (hasDoneAll(run, caller, asFirst, caller) && (!hasThrown || lookOf(answer) === lookOf(usual[0]))) return false;
+  if (hasThrown) return true;
   if (usual.every((one) => lookOf(one) !== lookOf(answer))) return true;
   // An answer that claims nothing, as that of a cron job, leaves only the requests to look at.
   const claimsSuccess = answer.fields.size > 0 && itemText(answer) === itemText(usual[0]);

@@ -151,7 +151,7 @@ function answerSuspicion(story: Outcome, whole: readonly Candidate[]): Suspicion
 
 function crashSuspicion({ crash }: Run, whole: readonly Candidate[]): Suspicion | null {
   if (crash === null || whole.some(({ run }) => run.crash !== null)) return null;
-  return { name: 'crashes', atOnce: `end the process with an error that nobody handles: ${crash}`, focus: [] };
+  return { name: 'crashes', atOnce: `crash the process with an error that nobody handles: ${crash}`, focus: [] };
 }
 
 /** An error that no single order has does no harm to the data, but callers must expect it. */

@@ -22,6 +22,8 @@ export interface Suspicion {
   readonly inTurn?: string;
   /** The tables, keys and effects that the story must show. */
   readonly focus: readonly string[];
+  /** The columns that differ, of the first table in `focus`. */
+  readonly columns?: readonly string[];
   /** Number of steps after which the story has nothing more to show. Default: all */
   readonly until?: number;
   /** The caller that has a connection, and waits for a second one. */

@@ -27,7 +27,10 @@ function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext):
   for (const standstill of run.standstills) {
     const { ms, ended, expired, waits, pool, at } = standstill;
     const kinds = new Set(waits.values());
-    const isHarmful = ended === null || (ms > allowedMs + aloneMs && (expired !== null || context.isRefused(ended)));
+    // After a fault, it is normal that a call waits for the end of a lease, or gives up.
+    const isHarmful =
+      ended === null ||
+      (run.fault === null && ms > allowedMs + aloneMs && (expired !== null || context.isRefused(ended)));
     const holder = pool.holders.find((caller) => waits.get(caller) === 'process');
     // In a crowd, some calls lose every retry, and give up without any deadlock.
     if (!isHarmful || (isCrowd(run) && holder === undefined && ended !== null)) continue;

@@ -1,0 +1,69 @@
+/**
+ * The rule for the rows and effects of a crowd. Its calls have too many orders to play, and some calls are refused. So
+ * it compares only what is equal in two opposite orders, and only if the number of successful calls rules out refusals.
+ */
+import type { Run } from '../record.js';
+import { contrastOf, differenceOf } from './difference.js';
+import type { Item } from './items.js';
+import type { Noise } from './noise.js';
+import { bookkeeping, hasDoneAll, lookOf } from './refusals.js';
+import type { Suspicion } from './suspicion.js';
+
+/** In a crowd that takes this much longer than its calls in a row, a limit for each second may let more calls pass. */
+const slowerMs = 500;
+
+/** Returns the number of calls that have done and answered what a lone call does and answers. */
+function successesOf(run: Run, alone: Run, noise: Noise): number {
+  const look = lookOf(noise.outcomeOf(alone).answers[0]!);
+  return noise
+    .outcomeOf(run)
+    .answers.filter((answer, caller) => answer !== null && lookOf(answer) === look && hasDoneAll(run, caller, alone, 0))
+    .length;
+}
+
+/**
+ * @param alone A run of one such call.
+ * @param inRow Returns a run of the same calls, one after the other.
+ */
+export async function crowdSuspicion(
+  run: Run,
+  alone: Run,
+  noise: Noise,
+  inRow: (isReversed: boolean) => Promise<Run>,
+): Promise<Suspicion | null> {
+  const successes = successesOf(run, alone, noise);
+  if (successes < 2) return null;
+  const forward = await inRow(false);
+  const usual = successesOf(forward, alone, noise);
+  const isComparable = successes > usual || successes === run.calls.length;
+  if (!isComparable || forward.hanging !== null || run.ms > forward.ms + slowerMs) return null;
+  const [story, order] = [noise.outcomeOf(run).items, noise.outcomeOf(forward).items];
+  const countOf = (items: readonly Item[], { source, change }: Item): number =>
+    items.filter((one) => one.source === source && one.change === change).length;
+  const valueOf = (items: readonly Item[], { source, row }: Item, path: string): string | undefined =>
+    items.find((one) => one.source === source && one.row === row)?.fields.get(path);
+  const wrongIn = (orders: readonly (readonly Item[])[]): Item | undefined =>
+    story.find((item) =>
+      item.change === 'changed'
+        ? [...item.fields].some(([path, value]) => {
+            const others = new Set(orders.map((items) => valueOf(items, item, path)));
+            return (
+              /^"?-?[\d.]+"?$/.test(value) &&
+              !bookkeeping.test(path) &&
+              others.size === 1 &&
+              !others.has(value) &&
+              !others.has(undefined)
+            );
+          })
+        : successes > usual &&
+          countOf(noise.outcomeOf(alone).items, item) > 0 &&
+          orders.every((items) => countOf(story, item) > countOf(items, item)),
+    );
+  if (wrongIn([order]) === undefined) return null;
+  const orders = [order, noise.outcomeOf(await inRow(true)).items];
+  const wrong = wrongIn(orders);
+  if (wrong === undefined) return null;
+  const only = (items: readonly Item[]): readonly Item[] =>
+    items.filter(({ source, row }) => source === wrong.source && row === wrong.row);
+  return { name: 'race', ...contrastOf(differenceOf(only(story), only(order)), only(story), orders.map(only)) };
+}

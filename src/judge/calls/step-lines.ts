@@ -1,0 +1,115 @@
+/** Puts the steps of a story into words, and weighs them, because a story has room for only a few of them. */
+import type { Place } from '../../base/user-code/user-code.js';
+import type { StoryEvent } from '../../contract/index.js';
+import { areInConflict } from './gates/gate.js';
+import { advisoryLocks, changesRows } from './gates/sql-access.js';
+import type { Confirmed } from './pair.js';
+import type { Run, Step } from './record.js';
+import { effectItem, itemsOf } from './rule/items.js';
+
+export interface Line {
+  /** Number of steps before the line. */
+  readonly at: number;
+  readonly caller: number;
+  readonly text: string;
+  readonly kind: StoryEvent['kind'];
+  readonly place?: Place | undefined;
+  /** Lines with the lowest weight are left out first. */
+  readonly weight: number;
+}
+
+const longestReply = 44;
+
+const tableOf = ({ access }: Step): string => access.target.split(' ')[0]!;
+const stepText = ({ access: { verb, target }, server }: Step): string =>
+  server === null ? target : `${verb} ${target}`.trim();
+
+/** Returns the columns to show for each table: those that the finding names, or else those that the calls change. */
+function columnsOf({ run, suspicion: { focus, columns } }: Confirmed): ReadonlyMap<string, readonly string[]> {
+  const all = new Map<string, readonly string[]>();
+  for (const { name, fields } of itemsOf(run).filter(({ change }) => change === 'changed'))
+    all.set(name, [...(all.get(name) ?? []), ...fields.keys()]);
+  if (columns !== undefined) all.set(focus[0]!, columns);
+  return new Map([...all].map(([name, paths]) => [name, paths.map((path) => path.split(/[.[]/)[0]!)]));
+}
+
+function replyText({ access, result }: Step, columns: readonly string[] = []): string {
+  const row = [...(result?.row ?? [])];
+  if (access.writes.includes(advisoryLocks)) return result?.error == null ? (row[0]?.[1] ?? '') : result.text;
+  const isTime = (value: string): boolean => /^\d{4}-\d\d-\d\d/.test(value);
+  const [first, second] = row
+    .filter(([name, value]) => row.length === 1 || (columns.includes(name) && !isTime(value)))
+    .map(([name, value]) => `${name}: ${value || '""'}`);
+  if (first === undefined || /^\d+ rows$/.test(result!.text)) return result?.text ?? '';
+  return second === undefined || first.length + second.length > longestReply ? first : `${first}, ${second}`;
+}
+
+/** Returns the core of a race: for each switch, the last read of the held call, and its first write afterwards. */
+function coreOf({ steps, switchedAt }: Run, isInFocus: (step: Step) => boolean): ReadonlySet<Step | undefined> {
+  return new Set(
+    switchedAt.flatMap((at) => {
+      const isOwn = (step: Step): boolean => step.caller === steps[at - 1]?.caller && isInFocus(step);
+      return [
+        steps.slice(0, at).findLast(isOwn),
+        steps.slice(at).find((step) => isOwn(step) && (step.server === null || step.access.writes.length > 0)),
+      ];
+    }),
+  );
+}
+
+/** Returns the line that tells the most about a step. A helper that sends all queries tells less than its caller. */
+export function placeFinder({ steps }: Run): (step: Step | undefined) => Place | undefined {
+  const uses = new Map<string, Set<string>>();
+  const keyOf = ({ file, line }: Place): string => `${file}:${line}`;
+  for (const step of steps)
+    for (const place of step.places)
+      uses.set(keyOf(place), (uses.get(keyOf(place)) ?? new Set()).add(effectItem(stepText(step)).source));
+  return (step) => step?.places.toSorted((a, b) => uses.get(keyOf(a))!.size - uses.get(keyOf(b))!.size)[0];
+}
+
+export function stepLines(found: Confirmed, callers: readonly number[]): Line[] {
+  const { run, suspicion } = found;
+  const { focus, until } = suspicion;
+  const columns = columnsOf(found);
+  const placeOf = placeFinder(run);
+  const isAmong = (names: readonly string[], name: string): boolean =>
+    names.includes(name) || names.includes(effectItem(name).source);
+  const nameOf = (step: Step): string => (step.server === null ? step.text : tableOf(step));
+  const isFirstFocus = (step: Step): boolean => isAmong(focus.slice(0, 1), nameOf(step));
+  const core = coreOf(run, isFirstFocus);
+  const lastSwitch = run.switchedAt.at(-1) ?? run.fault?.at ?? 0;
+  const textOf = (step: Step): string => {
+    const isWaiting = step.answeredAt !== undefined || step.result === null;
+    const reply = step.server === null ? '' : isWaiting ? 'waits' : replyText(step, columns.get(tableOf(step)));
+    return `${stepText(step)}${reply === '' ? '' : ` → ${reply}`}`;
+  };
+  const keyOf = (step: Step): string => `${step.caller} ${textOf(step)}`;
+  const seen = new Map<string, number>(
+    [...core].flatMap((step) => (step === undefined ? [] : [[keyOf(step), 1] as const])),
+  );
+  return run.steps.slice(0, until).flatMap((step, at): Line[] => {
+    const { caller, access, server, result, answeredAt } = step;
+    if (!callers.includes(caller)) return [];
+    const isInFocus = [nameOf(step), ...access.writes].some((name) => isAmong(focus, name));
+    const isContested = run.steps.some((other) => other.caller !== caller && areInConflict(access, other.access));
+    const isWrite = access.writes.length > 0;
+    const isLock = isWrite && (server === 'Redis' || !changesRows(access.verb));
+    const isAtSwitch = run.switchedAt.includes(at + 1) && core.has(undefined);
+    const repeats = core.has(step) ? 0 : (seen.get(keyOf(step)) ?? 0);
+    if (!core.has(step)) seen.set(keyOf(step), repeats + 1);
+    const weight =
+      3 * Number(isInFocus) +
+      2 * Number(isFirstFocus(step)) +
+      2 * Number(isContested) +
+      Number(isLock) +
+      3 * Number(core.has(step) || isAtSwitch || answeredAt !== undefined || result?.error !== null) +
+      Number(isWrite) / 2 -
+      3 * repeats -
+      Math.abs(at - lastSwitch) / (10 * run.steps.length);
+    const line = { at, caller, text: textOf(step), kind: 'command', place: placeOf(step), weight } as const;
+    if (answeredAt === undefined || answeredAt > (until ?? Infinity)) return [line];
+    const reply = replyText(step, columns.get(tableOf(step)));
+    const end = result?.error == null ? `goes on${reply && ` → ${reply}`}` : result.text;
+    return [line, { at: answeredAt - 0.5, caller, text: end, kind: 'client', weight }];
+  });
+}
