@@ -2,7 +2,8 @@
  * `npm run bench:calls`: tests the apps of `test-data/calls/`, and writes results/published/calls.md. Exits with 1 if a
  * verdict is wrong. Each correct app is tested again with ten times the orders.
  *
- * Further arguments name files with calls outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`.
+ * Further arguments name files with calls outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`. A fourth
+ * part is a value for `--accept`.
  * Needs Linux, because it reads the memory of processes from /proc.
  */
 import { execFileSync, spawn } from 'node:child_process';
@@ -56,8 +57,8 @@ const own = ['broken', 'correct'].flatMap((kind) =>
 );
 const rows: string[] = [];
 let right = 0;
-for (const [kind, label, path] of [...own, ...process.argv.slice(2).map((word) => word.split('='))]) {
-  const result = await simulated(path!);
+for (const [kind, label, path, accept] of [...own, ...process.argv.slice(2).map((word) => word.split('='))]) {
+  const result = await simulated(path!, ...(accept === undefined ? [] : ['--accept', accept]));
   const { stories, seconds, mb, found, calls, coverage } = result;
   const orders = String(10 * (calls!.orders[0] + coverage.randomStories));
   const longer = kind === 'correct' && path!.startsWith(folder) ? await simulated(path!, '--stories', orders) : null;
@@ -65,7 +66,7 @@ for (const [kind, label, path] of [...own, ...process.argv.slice(2).map((word) =
     kind === 'broken' ? found !== null : [result, longer ?? result].every((one) => verdictOf(one) === 'none');
   right += Number(isRight);
   const cells = [
-    label,
+    `${label}${accept === undefined ? '' : `, with \`--accept ${accept}\``}`,
     `${verdictOf(result)}${isRight ? '' : ' **(wrong)**'}`,
     found === null ? '' : found.events.length + 1,
     stories,
@@ -80,7 +81,7 @@ writeFileSync(
   join(root, 'results', 'published', 'calls.md'),
   `# Apps and the verdicts about their calls
 
-${right} of ${rows.length} apps get the right verdict from \`simulate\`, without any option. Made by \`npm run bench:calls\` on ${availableParallelism()} cores.
+${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one. Made by \`npm run bench:calls\` on ${availableParallelism()} cores.
 
 The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
 made with them in view, so expect misses with other apps. The other rows are unmodified public packages, before and after the repair of a reported race.

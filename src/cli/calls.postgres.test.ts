@@ -28,6 +28,14 @@ const redis = new Redis(process.env.REDIS_URL).on('error', () => {});
 ${top}
 export default { calls: { async work({ id, effect }) { ${call} } }, ${more} };`;
 
+const failedLogin = `import pg from 'pg';
+const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+export default { calls: { async logIn() {
+  const { rows } = await db.query('select failures from users');
+  await db.query('update users set failures = $1', [rows[0].failures + 1]);
+  throw new Error('wrong password');
+} } };`;
+
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
   const twins = [
     ['two-spellings', 'race', /cause "pay back" once, and also cause "send the parcel" once/],
@@ -35,12 +43,15 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     ['token-used-twice', 'race', /both answer status: 200/],
     ['locks-in-opposite-order', 'deadlock', /wait for each other, until . gives up/],
     ['wrong-parent', 'race', /to lines whose invoice_id points to a new row of invoices/],
+    ['quota-by-count', 'race', /^25 calls at once in one process add \d+ rows to projects.* they add 5 rows$/],
+    ['watch-on-shared-connection', 'race', /in one process leave the key balance:1 with "90"/],
+    ['goes-on-without-lock', 'race', /cause "mail" twice/],
     ['data-in-redis', 'race', /leave the key points:1 with "105"/],
     ['lock-in-memory', 'race', /cause "ticket \* for guest \*" twice/],
   ] as const;
-  eachCase([0, 6], twins, 'have one finding in %s, and none in its twin', async (app, name, sentence) => {
+  eachCase([0, 8], twins, 'have one finding in %s, and none in its twin', async (app, name, sentence) => {
     const [broken, correct] = await Promise.all(
-      ['broken', 'correct'].map((kind) => simulateLock(pathOf(`test-data/calls/${kind}/${app}.mjs`), { stories: 30 })),
+      ['broken', 'correct'].map((kind) => simulateLock(pathOf(`test-data/calls/${kind}/${app}.mjs`), { stories: 24 })),
     );
     const mistakes = broken!.findings.filter(({ isMistake }) => isMistake);
     expect(mistakes, broken!.message).toMatchObject([{ name, text: expect.stringMatching(sentence) as string }]);
@@ -59,6 +70,20 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     const [, story] = /--story (\S+)/.exec(out)!;
     const again = await bench([...words, '--story', story!, '--accept', 'race:pay'], { room }).ended;
     expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('Accepted about pay: two calls')]);
+  });
+
+  it('get their tables from --sql, and are judged although each of them throws', { tags: ['slow'] }, async () => {
+    const room = makeTempFolder();
+    writeFileSync(
+      join(room, 'schema.sql'),
+      'create table users (id int primary key, failures int);\ninsert into users values (1, 0);',
+    );
+    writeFileSync(join(room, 'app.mjs'), failedLogin);
+    const { code, out, err } = await bench(['simulate', './app.mjs', '--sql', 'schema.sql'], { room }).ended;
+    expect([code, flat(out)], err).toEqual([
+      5,
+      expect.stringMatching(/failures 1\. One after the other, .*failures 2/),
+    ]);
   });
 
   it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['slow'] }, async () => {

@@ -20,6 +20,7 @@ export interface Line {
 
 const longestReply = 44;
 
+const isTime = (value: string): boolean => /^"?\d{4}-\d\d-\d\d/.test(value);
 const tableOf = ({ access }: Step): string => access.target.split(' ')[0]!;
 const stepText = ({ access: { verb, target }, server }: Step): string =>
   server === null ? target : `${verb} ${target}`.trim();
@@ -28,7 +29,7 @@ const stepText = ({ access: { verb, target }, server }: Step): string =>
 function columnsOf({ run, suspicion: { focus, columns } }: Confirmed): ReadonlyMap<string, readonly string[]> {
   const all = new Map<string, readonly string[]>();
   for (const { name, fields } of itemsOf(run).filter(({ change }) => change === 'changed'))
-    all.set(name, [...(all.get(name) ?? []), ...fields.keys()]);
+    all.set(name, [...(all.get(name) ?? []), ...[...fields].flatMap(([path, value]) => (isTime(value) ? [] : path))]);
   if (columns !== undefined) all.set(focus[0]!, columns);
   return new Map([...all].map(([name, paths]) => [name, paths.map((path) => path.split(/[.[]/)[0]!)]));
 }
@@ -36,9 +37,8 @@ function columnsOf({ run, suspicion: { focus, columns } }: Confirmed): ReadonlyM
 function replyText({ access, result }: Step, columns: readonly string[] = []): string {
   const row = [...(result?.row ?? [])];
   if (access.writes.includes(advisoryLocks)) return result?.error == null ? (row[0]?.[1] ?? '') : result.text;
-  const isTime = (value: string): boolean => /^\d{4}-\d\d-\d\d/.test(value);
   const [first, second] = row
-    .filter(([name, value]) => row.length === 1 || (columns.includes(name) && !isTime(value)))
+    .filter(([name, value]) => columns.includes(name) || (row.length === 1 && !isTime(value)))
     .map(([name, value]) => `${name}: ${value || '""'}`);
   if (first === undefined || /^\d+ rows$/.test(result!.text)) return result?.text ?? '';
   return second === undefined || first.length + second.length > longestReply ? first : `${first}, ${second}`;

@@ -104,9 +104,14 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       ...(line.place !== undefined && { file: basename(line.place.file) }),
     }));
   const hasTwoIds = story.calls[0]!.id !== story.calls[1]!.id;
+  // A full pool sends the request of a waiting call in the context of the call that frees a connection.
+  const isMixed = run.answers.some(
+    (answer, caller) => answer?.error === null && run.steps.every((step) => step.caller !== caller),
+  );
+  const others = [isMixed ? ', and calls that get its connection' : '', `, and ${story.calls.length - 2} more`];
   const lanes = callers.map((caller, lane) => {
     const { name, id } = story.calls[caller]!;
-    return `${letterOf(isCrowd(story) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCrowd(story) && lane > 0 ? `, and ${story.calls.length - 2} more` : ''}`;
+    return `${letterOf(isCrowd(story) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCrowd(story) ? others[lane] : ''}`;
   });
   return {
     name: suspicion.name,

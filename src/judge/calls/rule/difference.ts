@@ -149,7 +149,9 @@ export function contrastOf(
     change === 'changed' && [...fields.keys()].some((path) => !bookkeeping.test(path));
   const rankOf = (item: Item): number =>
     (item.kind === 'effect' ? 0 : isTelling(item) ? 2 : item.change === 'changed' ? 6 : 4) + Number(!isUnique(item));
-  const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b));
+  // A second payment says more than a third line in a log.
+  const usualCount = (item: Item): number => orders[0]!.filter((one) => isAlike(one, item)).length;
+  const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b) || usualCount(a) - usualCount(b));
   const tell = (item: Item, against: typeof orders): Contrast =>
     (item.kind === 'effect' ? effectContrast : rowContrast)(item, story, against);
   const focus = [...new Set(all.map(({ source }) => source))];

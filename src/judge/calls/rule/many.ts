@@ -6,19 +6,24 @@ import type { Run } from '../record.js';
 import { contrastOf, differenceOf } from './difference.js';
 import type { Item } from './items.js';
 import type { Noise } from './noise.js';
-import { bookkeeping, hasDoneAll, lookOf } from './refusals.js';
+import { bookkeeping, changesOf, lookOf } from './refusals.js';
 import type { Suspicion } from './suspicion.js';
 
 /** In a crowd that takes this much longer than its calls in a row, a limit for each second may let more calls pass. */
 const slowerMs = 500;
 
-/** Returns the number of calls that have done and answered what a lone call does and answers. */
+/**
+ * Returns the number of calls that have done and answered what a lone call does and answers. It counts the changes of
+ * all calls together, because a full pool sends the request of one call in the context of another.
+ */
 function successesOf(run: Run, alone: Run, noise: Noise): number {
   const look = lookOf(noise.outcomeOf(alone).answers[0]!);
-  return noise
-    .outcomeOf(run)
-    .answers.filter((answer, caller) => answer !== null && lookOf(answer) === look && hasDoneAll(run, caller, alone, 0))
-    .length;
+  const answers = noise.outcomeOf(run).answers.filter((answer) => answer !== null && lookOf(answer) === look);
+  const [all, own] = [changesOf(run.steps), changesOf(alone.steps)];
+  const countIn = (changes: readonly string[], change: string): number =>
+    changes.filter((one) => one === change).length;
+  const counts = own.map((change) => Math.floor(countIn(all, change) / countIn(own, change)));
+  return own.length === 0 ? 0 : Math.min(answers.length, ...counts);
 }
 
 /**

@@ -35,20 +35,23 @@ function wasTurnedDown({ steps }: Run, caller: number): boolean {
   return [...last].some(([name, result]) => result?.isEmpty === true && !/^(del|unlink|delete) /.test(name));
 }
 
-/** Returns the changes of rows and the effects of a call, without their values. */
-function changesOf({ steps }: Run, caller: number): string {
-  const changes = steps.flatMap(({ server, access: { verb, target }, result, ...step }) => {
-    if (step.caller !== caller || server === 'Redis' || result?.isEmpty !== false) return [];
+/** Returns the changes of rows and the effects among these steps, without their values. */
+export function changesOf(steps: readonly Step[]): readonly string[] {
+  return steps.flatMap(({ server, access: { verb, target }, result }) => {
+    if (server === 'Redis' || result?.isEmpty !== false) return [];
     if (server === null) return effectItem(target).source;
     return changesRows(verb) || /^(commit|rollback)$/.test(verb) ? `${verb} ${target}` : [];
   });
-  return changes.sort().join();
 }
 
-/** Returns whether a call has changed something, and has made the same kinds of changes as a call of another run. */
-export function hasDoneAll(run: Run, caller: number, other: Run, otherCaller: number): boolean {
-  const changes = changesOf(run, caller);
-  return changes !== '' && hasWritten(run, caller) && changes === changesOf(other, otherCaller);
+/** Returns whether a call has changed something, and has made the same kinds of changes as in another run. */
+function hasDoneAll(run: Run, other: Run, caller: number): boolean {
+  const [here, there] = [run, other].map(({ steps }) =>
+    changesOf(steps.filter((step) => step.caller === caller))
+      .toSorted()
+      .join(),
+  );
+  return here !== '' && here === there && hasWritten(run, caller);
 }
 
 /**
@@ -65,7 +68,7 @@ export function isRefused(
   if (answer === null) return true;
   const hasThrown = run.answers[caller]!.error !== null;
   // A call that has done all of its work was not refused, unless it throws an error that it does not throw alone.
-  if (hasDoneAll(run, caller, asFirst, caller) && (!hasThrown || lookOf(answer) === lookOf(usual[0]))) return false;
+  if (hasDoneAll(run, asFirst, caller) && (!hasThrown || lookOf(answer) === lookOf(usual[0]))) return false;
   if (hasThrown) return true;
   if (usual.every((one) => lookOf(one) !== lookOf(answer))) return true;
   // An answer that claims nothing, as that of a cron job, leaves only the requests to look at.
