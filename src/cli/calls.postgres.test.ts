@@ -138,8 +138,11 @@ describe('calls on Redis', () => {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const { code, err } = await run(appWith(`await fetch('http://${address}').catch(() => {})`), '--env', 'REDIS_URL');
+    const timer = `setTimeout(() => fetch('http://${address}').catch(() => {}), 50_000);`;
+    const later = await run(appWith("await redis.incr('a')", timer), '--env', 'REDIS_URL');
     server.close();
-    expect([code, connections]).toEqual([2, 0]);
+    expect([code, later.code, connections]).toEqual([2, 0, 0]);
+    expect(flat(later.out)).toMatch(`Not tested: work in the background that got no connection to ${address}`);
     expect(flat(err)).toMatch(`connects to ${address}`);
     expect(flat(err)).toMatch('by an effect');
   });

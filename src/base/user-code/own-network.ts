@@ -18,8 +18,8 @@ export interface NetworkRules {
   readonly servers: readonly string[];
   /** Called for a connection to a test server. Returns false if it has taken over the socket. */
   onServer(socket: Socket, address: string, args: readonly unknown[]): boolean;
-  /** Receives the error that ends the run. Nothing was sent. */
-  refuse(error: LockbenchError): void;
+  /** Receives the error that ends the run. Nothing was sent. A socket also has its `address`, and never connects. */
+  refuse(error: LockbenchError, address?: string): void;
 }
 
 type Method = (this: never, ...args: unknown[]) => unknown;
@@ -124,7 +124,7 @@ export class OwnNetwork {
     const server = this.#servers.get(address.replace(local, ''));
     if (server === undefined) {
       Reflect.set(socket, 'connecting', true);
-      this.rules.refuse(otherServer(address));
+      this.rules.refuse(otherServer(address), address);
       return null;
     }
     const own = server.address();

@@ -85,6 +85,8 @@ export class Stage {
   /** The steps of work that no call has caused. */
   backgroundSteps: Step[] = [];
   crash: { readonly app: App; readonly error: string } | null = null;
+  /** The other servers that work in the background has tried to reach. */
+  readonly keptAway = new Set<string>();
   #heldEffects: Held[] = [];
   #count = 0;
 
@@ -157,6 +159,8 @@ export class Stage {
         return void this.#heldEffects.push({ ...event, app, order: (this.#count += 1) });
       case 'end':
         return void this.answers.set(owner, event.answer);
+      case 'kept-away':
+        return void this.keptAway.add(event.address);
       case 'crash':
         this.crash ??= { app, error: event.error };
     }

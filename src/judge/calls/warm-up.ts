@@ -47,10 +47,14 @@ export async function untestedWork(player: Player, alone: ReadonlyMap<string, Ru
       if (error instanceof Undecided) return [];
       throw error;
     });
-    for (const { access } of background) {
-      const used = access.reads.find((one) => written.has(one));
-      if (used !== undefined) found.add(`work in the background on ${used}`);
-    }
+    // A write also reads the tables of its foreign keys, which is no work on them.
+    const names = background.flatMap(({ access, server }) =>
+      server === 'Redis' ? access.reads : access.target.split(' ', 1),
+    );
+    for (const used of names.filter((one) => written.has(one))) found.add(`work in the background on ${used}`);
   }
-  return [...found];
+  return [
+    ...found,
+    ...[...player.stage.keptAway].map((one) => `work in the background that got no connection to ${one}`),
+  ];
 }

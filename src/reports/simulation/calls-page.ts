@@ -55,7 +55,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   const more = orders[0] < orders[1] ? ' --stories or --for plays more.' : '';
   return [
     whyUndecided !== undefined
-      ? `${strategy}: not decided, because ${whyUndecided}.`
+      ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
       : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: no ${other}mistake. This does not prove that the calls are safe.${more}`,
     ...findings.map(noteText),
     ...(notTested.length === 0

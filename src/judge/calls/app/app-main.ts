@@ -14,7 +14,15 @@ import { installClocks, real } from '../../virtual-time/virtual-globals.js';
 import { installTimers } from '../../virtual-time/virtual-timers.js';
 import { AppTime } from './app-time.js';
 import { GatedSockets } from './gated-sockets.js';
-import type { AppAnswer, AppEvent, AppRequest, Loaded, Stimulus, Task } from './protocol.js';
+import {
+  background,
+  type AppAnswer,
+  type AppEvent,
+  type AppRequest,
+  type Loaded,
+  type Stimulus,
+  type Task,
+} from './protocol.js';
 import { areThreadsBusy } from './threads.js';
 import { placesOf, setTracing, traceHere } from './tracer.js';
 
@@ -33,6 +41,8 @@ let isStarting = true;
 let refusal: LockbenchError | null = null;
 let network: OwnNetwork | null = null;
 let file: Calls;
+/** The owner of the task that has loaded the file, and the virtual time at which it has ended. */
+let loaded = { owner: background, atMs: Infinity };
 
 function uncontrolled(what: string, hint: string): void {
   refusal ??= new LockbenchError('BAD_PLAN', `${what}, which lockbench cannot control`, hint);
@@ -41,7 +51,12 @@ function uncontrolled(what: string, hint: string): void {
 function install(servers: readonly string[]): void {
   network = new OwnNetwork({
     servers,
-    refuse: (error) => void (refusal ??= error),
+    refuse(error, address) {
+      // A timer from the start of the app, as for telemetry, may fire only because lockbench has let time pass.
+      const isOfStart = [background, loaded.owner].includes(time.current.number) && time.nowMs > loaded.atMs;
+      if (address === undefined || !isOfStart) refusal ??= error;
+      else events.push({ kind: 'kept-away', owner: background, address });
+    },
     onServer(socket, address, args) {
       if ('encrypted' in socket) uncontrolled('the app connects with TLS', 'Turn off TLS for this test.');
       else sockets.take(socket, address, args);
@@ -105,6 +120,7 @@ async function resultOf(task: Task): Promise<unknown> {
   switch (task.kind) {
     case 'load':
       file = await loadCalls(task.file);
+      loaded = { owner: time.current.number, atMs: time.nowMs };
       return {
         names: Object.keys(file.calls),
         hasCheck: file.check != null,

@@ -60,6 +60,8 @@ export type AppEvent = { readonly owner: Owner } & (
   | { readonly kind: 'effect'; readonly effect: number; readonly name: string; readonly places: readonly Place[] }
   | { readonly kind: 'end'; readonly answer: Answer }
   /** An error that would have ended a real process. */
+  /** Work in the background has tried to connect to a server that is not part of the test. */
+  | { readonly kind: 'kept-away'; readonly address: string }
   | { readonly kind: 'crash'; readonly error: string }
 );
 
