@@ -88,6 +88,9 @@ made with them in view, so expect misses with other apps. The other rows are unm
 Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers. The last column is a search with ten times the
 orders, which ends earlier if no order with up to six switches is left.
 
+In Vendure, two calls for the same order have races of their own, which the public reports are not about and 3.8.2 still has: one order gets two payments, or a paid
+order is opened again. lockbench names these first, so the rows accept them. Vendure 3.6.3 has the repair of the coupon, but still the race of the stock.
+
 | app | mistake | lines of its story | stories | seconds | MB | longer search |
 | --- | --- | --: | --: | --: | --: | --- |
 ${rows.join('\n')}

@@ -45,7 +45,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/measure/record': [],
   'src/measure/workloads': ['src/measure/record'],
   'src/measure/metrics': ['src/faults/shared/completed-fault.ts', 'src/measure/record', 'src/judge/checks'],
+  'src/measure/calls': ['src/servers', 'src/backends', 'src/measure/record', 'src/judge/calls'],
   'src/measure/worker': [
+    'src/measure/calls',
     'src/servers',
     'src/backends',
     'src/measure/record',

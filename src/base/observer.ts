@@ -27,6 +27,8 @@ export interface Tick {
    * processes are found only after the measurement.
    */
   readonly violations: number | null;
+  /** True for the calls of an app, which have no violations. Default: false */
+  readonly hasCalls?: boolean;
   /** One item for each machine that runs workers. Missing if all of them run on this machine. */
   readonly machines?: readonly MachineTick[];
 }

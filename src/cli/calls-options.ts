@@ -1,13 +1,13 @@
 /** Validates the options of `lockbench simulate` and of `simulate()` for a file of calls. */
 import { existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
-import { backendOfVariables } from '../backends/registry.js';
+import { resolve } from 'node:path';
 import { nearest } from '../base/plugins.js';
 import { callFindingNames } from '../contract/finding-names.js';
 import { LockbenchError } from '../contract/index.js';
 import type { CallsRequest } from '../judge/calls/simulate-calls.js';
 import { callFaults, parseCallStory, type CallFault } from '../judge/calls/story.js';
 import type { RawOptions } from '../plan/options.js';
+import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
 import { parsedOption } from './args.js';
 
 export type CallsSettings = Omit<CallsRequest, 'signal' | 'onNote' | 'onProgress'>;
@@ -41,37 +41,6 @@ function checked<Name extends string>(option: string, name: string, known: reado
   );
 }
 
-/** Gives each variable its server. A name that says nothing, such as DB_NAME, follows `--backend` or the name before it. */
-function variablesOf(names: readonly string[], backend: unknown): CallsSettings['variables'] {
-  const variables: Record<string, string[]> = { redis: [], postgres: [] };
-  let last: unknown = null;
-  for (const name of names) {
-    last = backendOfVariables([name]) ?? (/(^|_)DB(_|$)/i.test(name) ? 'postgres' : (backend ?? last));
-    if (!/^[A-Za-z_]\w*$/.test(name))
-      throw new LockbenchError(
-        'BAD_ARGUMENT',
-        `--env takes names of variables, but got ${JSON.stringify(name.replace(/=.*/, '=…'))}`,
-        'lockbench sets their values. Example: --env DATABASE_URL,REDIS_URL',
-      );
-    if (last !== 'redis' && last !== 'postgres')
-      throw new LockbenchError(
-        'BAD_ARGUMENT',
-        `--env: the name ${name} does not say whether it is for Redis or PostgreSQL`,
-        'Calls can use these two servers. Add --backend redis or --backend postgres for such names.',
-      );
-    variables[last]!.push(name);
-  }
-  return variables as Record<'redis' | 'postgres', string[]>;
-}
-
-export function ownServersError(): LockbenchError {
-  return new LockbenchError(
-    'BAD_ARGUMENT',
-    'a test of calls empties its databases, so it runs only on servers that lockbench has started',
-    'Leave out --redis and --postgres. --env names the variables that get the addresses of these servers.',
-  );
-}
-
 export function planCalls(path: string, options: RawOptions): CallsSettings {
   if (['redis', 'postgres'].some((name) => options[name] !== undefined) || options['servers'] === 'external')
     throw ownServersError();
@@ -86,24 +55,13 @@ export function planCalls(path: string, options: RawOptions): CallsSettings {
   const missing = [path, ...(sql === null ? [] : [sql])].find((one) => !existsSync(one));
   if (missing !== undefined)
     throw new LockbenchError('BAD_ARGUMENT', `there is no file ${missing}`, `Paths start at ${process.cwd()}.`);
-  const names = wordsOf(options['env']);
-  // Without --env, the two usual names are set, so that an app never sees the address of a real database in them.
-  const variables = variablesOf(
-    names.length > 0 ? names : ['DATABASE_URL', 'REDIS_URL'],
-    parsedOption(options, 'backend'),
-  );
-  if (sql !== null && variables.postgres.length === 0)
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      '--sql needs PostgreSQL, but --env names no variable for it',
-      'Add one, such as --env DATABASE_URL.',
-    );
+  const variables = variablesOf(wordsOf(options['env']), parsedOption(options, 'backend'), sql !== null);
   const story = options['story'] === undefined ? undefined : parseCallStory(String(options['story']));
   const [stories, forMs] = [parsedOption(options, 'stories'), parsedOption(options, 'for')] as (number | null)[];
   const faults = wordsOf(options['fault']).map((name): CallFault => checked('--fault', name, callFaults));
   return {
     file: resolve(path),
-    label: basename(path).replace(/(\.calls)?\.[cm]?[jt]s$/, ''),
+    label: labelOfCalls(path),
     variables,
     sql: sql === null ? null : resolve(sql),
     faults,

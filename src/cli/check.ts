@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import {
   exitCodes,
+  LockbenchError,
   type Check,
   type CheckContext,
   type RunResult,
@@ -13,6 +14,8 @@ import {
 } from '../contract/index.js';
 import { combineVerdicts, isViolation, judgeHistory } from '../judge/checks/shared/run-checks.js';
 import { invalidity } from '../measure/metrics/run-validity.js';
+import { commandLine } from '../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
 import { nowMs } from '../base/clock.js';
 import { listPlugins, loadPlugin } from '../base/plugins.js';
 import { parseStoredPlan } from '../plan/stored-plan.js';
@@ -34,6 +37,12 @@ export async function checkCommand(args: Args): Promise<number> {
   const folder = runFolder(args, 'check');
   const reports = await chooseReports(args, true);
   const plan = readStored(join(folder, 'plan.json'), parseStoredPlan);
+  if (plan.strategies[0]!.calls !== undefined)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `${folder} is a load test of calls, which records no locks to check`,
+      `To see it again: ${commandLine(`report ${shellQuoted(folder)}`)}`,
+    );
   const result = readResult(folder);
   const rounds = readRounds(folder);
   const checks = await listPlugins<Check>('check');

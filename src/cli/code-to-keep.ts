@@ -20,22 +20,41 @@ export interface Code {
   readonly options: (typeof testOptions)[Design];
 }
 
+/** Times in ms that replace the defaults in the code. */
+export interface CodeSettings {
+  readonly retryMs?: number | undefined;
+  readonly waitMs?: number | undefined;
+}
+
 const read = (part: string): string => readFileSync(new URL(`../../../docs/code/${part}.ts`, import.meta.url), 'utf8');
+const readCompiled = (part: string): string =>
+  readFileSync(new URL(`../../docs/code/${part}.js`, import.meta.url), 'utf8').replace(
+    /^\/\/# sourceMappingURL.*/m,
+    '',
+  );
+
+export const isDesign = (name: string): name is Design => Object.hasOwn(testOptions, name);
 
 /**
- * Generates the source code of a lock and of its test.
+ * Generates the source code of a lock and of its test. For a JavaScript file, the lock is the same code without types.
  * @param installed The npm packages of the user's project. They decide the Redis client and the test runner
  */
-export function codeLike(design: Design, file: string, installed: ReadonlySet<string>): Code {
+export function codeLike(
+  design: Design,
+  file: string,
+  installed: ReadonlySet<string>,
+  { retryMs, waitMs }: CodeSettings = {},
+): Code {
+  const readPart = file.endsWith('js') ? readCompiled : read;
   const options = testOptions[design];
   const isRedis = design === 'single' || design === 'redlock';
   const client = !isRedis ? 'pg' : installed.has('redis') && !installed.has('ioredis') ? 'redis' : 'ioredis';
-  const [, title, main] = /^((?:\/\/.*\n)+)([^]*)$/.exec(read(design).replaceAll('\r\n', '\n'))!;
+  const [, title, main] = /^((?:\/\/.*\n)+)([^]*)$/.exec(readPart(design).replaceAll('\r\n', '\n'))!;
   const parts = [
-    read(client === 'redis' ? 'node-redis' : client),
-    ...(isRedis ? [read('redis-server')] : []),
+    readPart(client === 'redis' ? 'node-redis' : client),
+    ...(isRedis ? [readPart('redis-server')] : []),
     main!,
-    ...(options === null ? [] : [read('with-lock')]),
+    ...(options === null ? [] : [readPart('with-lock')]),
   ];
   const lines = parts.join('\n').split(/\r?\n/);
   const isImport = (line: string): boolean => line.startsWith('import ');
@@ -43,6 +62,8 @@ export function codeLike(design: Design, file: string, installed: ReadonlySet<st
   const body = lines
     .filter((line) => !isImport(line) && !line.startsWith('export {'))
     .join('\n')
+    .replace(/(?<=^const retryMs = )\d+/m, (usual) => String(retryMs ?? usual))
+    .replace(/(?<=\bwaitMs = )[\d_]+/, (usual) => String(waitMs ?? usual))
     // The parts are now one file, so their internal helpers no longer need `export`.
     .replace(/^export (?=function (connect|serverAt)|class PermanentError|const (store|pool)\b)/gm, '');
   return {

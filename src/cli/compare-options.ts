@@ -52,7 +52,7 @@ export async function chooseComparison(
           renameOption(named[1]),
         );
   const { seed, servers, image, persistence, keyPrefix, contenders, keyChoice } = first.plan;
-  const { ttlMs, holdMs, thinkMs, waitMs } = first.plan;
+  const { ttlMs, holdMs, holdSpread, thinkMs, waitMs } = first.plan;
   const keys = given['keys'] === undefined ? null : first.plan.keys;
   // If one lock needs a process, the other one gets a process too, so that both are measured alike.
   const isolate = first.plan.isolate === 'process' ? 'process' : second.plan.isolate;
@@ -72,6 +72,7 @@ export async function chooseComparison(
       keyChoice,
       ttlMs,
       holdMs,
+      ...(holdSpread !== undefined && { holdSpread }),
       thinkMs,
       waitMs,
       budgetMs: Number(parsedOption(args, 'budget') ?? allOptions['budget']!.default),

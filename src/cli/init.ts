@@ -5,8 +5,9 @@ import { LockbenchError, exitCodes } from '../contract/index.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
+import { parseDurationMs } from '../base/units.js';
 import { parsedOption, type Args } from './args.js';
-import { codeLike, type Design } from './code-to-keep.js';
+import { codeLike, type CodeSettings, type Design } from './code-to-keep.js';
 import { writeNewFile } from './new-file.js';
 import { print } from './terminal.js';
 
@@ -21,14 +22,33 @@ export async function initCommand(args: Args): Promise<number> {
   const hasCalls = parsedOption(args, 'calls') === true || (design === null && /\.calls\.m?js$/.test(file));
   if (hasCalls && design !== null)
     throw new LockbenchError('BAD_ARGUMENT', '--calls and --like write different files', 'Use only one of them.');
+  const settings = settingsOf(args, design);
   await print(
     hasCalls
       ? writeCalls(file || callsExample)
       : design === null
         ? writeExample(file, backend)
-        : writeCode(file, design),
+        : writeCode(file, design, settings),
   );
   return exitCodes.ok;
+}
+
+function settingsOf(args: Args, design: Design | null): CodeSettings {
+  const given = ['retry', 'wait'].find((name) => args[name] !== undefined);
+  if (given !== undefined && (design === null || design === 'unique-key'))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--${given} is a setting of the lock that --like writes`,
+      'Add --like single, --like redlock or --like postgres-lease.',
+    );
+  const retryMs = args['retry'] === undefined ? undefined : parseDurationMs(String(args['retry']));
+  if (retryMs === null || retryMs === 0)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--retry: got ${JSON.stringify(String(args['retry']))}, expected the average delay, such as 20ms`,
+      'The code adds the jitter.',
+    );
+  return { retryMs, waitMs: (parsedOption(args, 'wait') as number | null) ?? undefined };
 }
 
 function refuseExisting(...files: readonly string[]): void {
@@ -79,7 +99,7 @@ function writeCalls(file: string): string {
   return `Wrote ${printable(file)}, an example with a mistake. Try it, and then import your own code in it:\n\n  ${command}\n`;
 }
 
-function writeCode(file: string, design: Design): string {
+function writeCode(file: string, design: Design, settings: CodeSettings): string {
   if (!/\.m?ts$/.test(file))
     throw new LockbenchError(
       'BAD_ARGUMENT',
@@ -90,7 +110,7 @@ function writeCode(file: string, design: Design): string {
   refuseExisting(file, testFile);
   const versions = packagesAbove(dirname(resolve(file)));
   const installed = new Set(Object.keys(versions));
-  const { lock, test, packages, options } = codeLike(design, pathOf(file), installed);
+  const { lock, test, packages, options } = codeLike(design, pathOf(file), installed, settings);
   // ioredis 4 has only a default export. In later versions, TypeScript refuses to construct it in an ES module.
   const isIoredis4 = /^\D*4\b/.test(String(versions['ioredis']));
   writeNewFile(file, isIoredis4 ? lock.replace('import { Redis }', 'import Redis') : lock);
@@ -113,7 +133,7 @@ function writeCode(file: string, design: Design): string {
 }
 
 /** Returns the dependencies of the nearest package.json, with their versions. */
-function packagesAbove(folder: string): Readonly<Record<string, unknown>> {
+export function packagesAbove(folder: string): Readonly<Record<string, unknown>> {
   const path = join(folder, 'package.json');
   if (!existsSync(path)) return dirname(folder) === folder ? {} : packagesAbove(dirname(folder));
   try {

@@ -42,7 +42,7 @@ export async function createPlan(args: Args): Promise<PlannedRun> {
       : (await loadPlugin<Scenario>('scenario', textOption(given, 'scenario'))).options;
   const raw = { ...scenario, ...given };
   const { external, warnings } = externalServers(raw);
-  const plan = resolvePlan(raw, await catalogueFor(raw), freshSeed(), external);
+  const plan = resolvePlan(raw, await catalogueFor(raw, true), freshSeed(), external);
   refuseUnusedServers(plan);
   refuseUnusedVariables(plan, raw['env']);
   refuseLonelyMachines(plan, textOption(raw, 'join'));
@@ -93,7 +93,7 @@ async function chooseStored(given: RawOptions, path: string): Promise<PlannedRun
     );
   }
   const stored = parseStoredPlan(readPlanFile(path));
-  const plan = restorePlan(stored, await openCatalogue(storedOptions(stored)));
+  const plan = restorePlan(stored, await openCatalogue(storedOptions(stored), true));
   refuseLonelyMachines(plan, textOption(given, 'join'));
   const { external, warnings } = externalServers(given);
   if (!isDeepStrictEqual(counts(plan.external), counts(external)))

@@ -145,7 +145,7 @@ const barLeast = 6;
 const machineLimit = 8;
 
 function tickText(state: Tick): string {
-  return `${printable(state.label)}: ${timeText(state)}, ${rateText(state)}, ${errorsText(state)}${violationsText(state.violations)}${machinesText(state)}`;
+  return `${printable(state.label)}: ${timeText(state)}, ${rateText(state)}, ${errorsText(state)}${violationsText(state)}${machinesText(state)}`;
 }
 
 /** Returns the speed of each machine, such as `; app-1 210/s p50 1.2ms, app-2 95/s p50 21ms`. Empty for a local run. */
@@ -163,7 +163,7 @@ function machinesText({ machines = [] }: Tick): string {
 function tickPieces(state: Tick, columns: number): readonly Piece[] {
   const label = printable(state.label);
   const name = label.length > labelLimit ? `${label.slice(0, labelLimit - 3)}...` : label;
-  const found = violationsText(state.violations);
+  const found = violationsText(state);
   const long = ` ${timeText(state)}  ${rateText(state)}  `;
   const short = ` ${remainingText(state)}  ${formatRate(state.rateHz)}  `;
   const medium = ` ${remainingText(state)}  ${rateText(state)}  `;
@@ -237,7 +237,8 @@ function curve(ratesHz: readonly number[], width: number): string {
   return shown.map((hz) => (hz === 0 ? '·' : '▁▂▃▄▅▆▇█'[Math.ceil((8 * hz) / topHz) - 1])).join('');
 }
 
-function violationsText(violations: number | null): string {
+function violationsText({ violations, hasCalls }: Tick): string {
+  if (hasCalls === true) return 'for whole calls';
   if (violations === null) return 'not checked yet';
   return `${formatCount(violations)} ${violations === 1 ? 'violation' : 'violations'}`;
 }

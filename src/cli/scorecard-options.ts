@@ -1,7 +1,16 @@
-/** Parses the options of `lockbench scorecard` that describe the user's expected load, such as `--rate`. */
-import { LockbenchError, type Load, type Plan } from '../contract/index.js';
+/** The load of `lockbench scorecard`: the options that describe it, such as `--rate`, and the code that must carry it. */
+import { writeFileSync } from 'node:fs';
+import { join, resolve as absolute } from 'node:path';
+import { commandLine } from '../base/command-line.js';
+import { formatSettingMs } from '../base/units.js';
+import { LockbenchError, type Load, type LockSettings, type Plan } from '../contract/index.js';
+import { openCatalogue } from '../plan/catalogue.js';
+import { resolvePlan } from '../plan/resolve.js';
+import { usualWaitMs, type WrittenCode } from '../scorecard/load.js';
 import { otherOptions, type RawOptions } from '../plan/options.js';
 import { parsedOption, type Args } from './args.js';
+import { codeLike, isDesign } from './code-to-keep.js';
+import { packagesAbove } from './init.js';
 import { givenOptions } from './make-plan.js';
 
 const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms';
@@ -11,10 +20,12 @@ const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 2
  * @param resolve Parses and validates benchmark options.
  */
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
-  const { rate, hold, keys = 1, latency } = givenOptions(args);
+  const { rate, hold, keys = 1, latency, load, think, 'key-choice': choice } = givenOptions(args);
   const clients = parsedOption(args, 'clients') ?? otherOptions['clients']!.default;
   if (rate === undefined) {
-    const given = ['clients', 'hold', 'keys', 'latency'].find((name) => args[name] !== undefined);
+    const given = ['clients', 'hold', 'keys', 'key-choice', 'load', 'think', 'latency'].find(
+      (name) => args[name] !== undefined,
+    );
     if (given === undefined) return null;
     throw new LockbenchError('BAD_ARGUMENT', `--${given} describes a load, which also needs --rate`, example);
   }
@@ -24,12 +35,56 @@ export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load
       `--rate: got ${JSON.stringify(String(rate))}, expected one number of jobs per second`,
       example,
     );
-  const plan = resolve({ strategy: 'single', rate, hold, keys, latency, ttl: '24h', wait: '24h' });
+  const plan = resolve({
+    strategy: 'single',
+    rate,
+    hold,
+    keys,
+    latency,
+    load,
+    think,
+    'key-choice': choice,
+    ttl: '24h',
+    wait: '24h',
+  });
+  const { holdSpread, keyChoice, load: shape } = plan;
+  if (keyChoice === 'own')
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      'with --key-choice own, no job waits for another',
+      'Use uniform, zipf or hot.',
+    );
+  if (think !== undefined && shape !== 'bursts')
+    throw new LockbenchError('BAD_ARGUMENT', '--think is the time from one burst to the next', 'Add --load bursts.');
   return {
     clients: Number(clients),
     holdMs: plan.holdMs,
+    ...(holdSpread && { holdSpread }),
     rateHz: plan.rateHz!,
+    ...((shape === 'random' || shape === 'bursts') && { shape }),
+    ...(shape === 'bursts' && { burstMs: plan.thinkMs }),
     keys: plan.keys,
+    ...(keyChoice !== 'uniform' && { keyChoice }),
     latencyMs: plan.latencyMs,
   };
+}
+
+/** Writes the code of `init --like` for this project into a folder, without its types. Null if the lock has no such code. */
+export async function writeCode(
+  folder: string,
+  design: string,
+  { retryMs, waitMs = usualWaitMs }: LockSettings,
+  seed: number,
+): Promise<WrittenCode | null> {
+  if (!isDesign(design)) return null;
+  const file = join(folder, `${design}-code.mjs`).replace(/^(?![./])/, './');
+  const installed = new Set(Object.keys(packagesAbove(absolute())));
+  const code = codeLike(design, file, installed, { retryMs, waitMs });
+  // ioredis 4 has only a default export, which later versions have too.
+  writeFileSync(file, code.lock.replace('import { Redis }', 'import Redis'));
+  const options = Object.fromEntries(Object.entries(code.options!).map(([name, value]) => [name, String(value)]));
+  const catalogue = await openCatalogue({ ...options, strategy: file });
+  const wait = waitMs === usualWaitMs ? '' : ` --wait ${formatSettingMs(waitMs)}`;
+  const command = commandLine(`init lock.ts --like ${design} --retry ${formatSettingMs(retryMs)}${wait}`);
+  return { command, file, options, resolve: (raw) => resolvePlan(raw, catalogue, seed) };
 }

@@ -18,12 +18,12 @@ import { environment } from '../measure/run/environment.js';
 import { isSimulated } from '../scorecard/simulated-cell.js';
 import { shortagesOf } from '../scorecard/load-limits.js';
 import { runScorecard, type Scorecard } from '../scorecard/scorecard.js';
-import { isWorseThanSingle } from '../scorecard/choice.js';
+import { choose, isWorseThanSingle } from '../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../scorecard/row.js';
 import { situations, testsOf } from '../scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
-import { loadOf } from './scorecard-options.js';
+import { loadOf, writeCode } from './scorecard-options.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { prepareRun } from './run.js';
 import { prepareSimulation } from './simulate.js';
@@ -78,6 +78,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         load,
         faults: catalogue.faults,
         resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
+        writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
         out,
         file: finished,
         startedAt,
@@ -142,17 +143,19 @@ function installedLocks({ strategies }: Catalogue): readonly string[] {
 }
 
 /**
- * Returns the exit code of the scorecard. The code is not 0 if the user's lock:
+ * Returns the exit code of the scorecard. The code is not 0 if each lock has failed the last step, or if the user's lock:
  * - has a bug,
  * - could not be tested, or
  * - does worse than the simplest Redis lock (`single`) in a test.
  */
-function exitCodeOf({ rows }: Scorecard, file: string | undefined): number {
+function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number {
   if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
   if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
   const isCompared = file !== undefined && rows.some(({ strategy }) => strategy === 'single');
-  return isCompared && isWorseThanSingle(own!, rows) ? exitCodes.violation : exitCodes.ok;
+  if (isCompared && isWorseThanSingle(own!, rows)) return exitCodes.violation;
+  const hasFailed = load !== undefined && rows.some(({ confirmation }) => confirmation?.carries === false);
+  return hasFailed && choose(rows).simplest === undefined ? exitCodes.threshold : exitCodes.ok;
 }
 
 /** Returns true if some tests of a lock did not run, or if the lock never connected to the test servers. */

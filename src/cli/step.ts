@@ -69,7 +69,8 @@ export async function checkOtherServers(
   args: RawOptions,
   progress: Progress,
 ): Promise<Permission> {
-  if (step.locks.every(({ file }) => file === null)) return { allows: 'announced', known: [] };
+  if (step.locks.every(({ file, calls }) => file === null || calls !== undefined))
+    return { allows: 'announced', known: [] };
   (await import('../judge/own-lock/tables.js')).showSkipped((text) => progress.note(text));
   return (await import('./other-servers.js')).permissionFor(step, args, progress);
 }

@@ -57,3 +57,25 @@ export interface CallsCoverage {
   /** The reason why the search has no verdict. Missing if it has one. */
   readonly whyUndecided?: string;
 }
+
+/** How an app takes and releases one kind of lock on Redis. A command is its name, or the SHA-1 of its script. */
+export interface RedisLockKind {
+  /** The names of the keys, such as `order:*`. */
+  readonly pattern: string;
+  readonly take: string;
+  /** The form of the reply to a successful `take`. */
+  readonly success: 'none' | 'negative' | 'some';
+  readonly release: string;
+  /** Null if the key does not expire, or if the command names its TTL. */
+  readonly ttlMs: number | null;
+}
+
+/** What the workers of a load test get from `setup`, and from the quiet run. */
+export interface CallsRun {
+  readonly given: unknown;
+  readonly locks: readonly RedisLockKind[];
+  /** The address of each server. The workers reach the server of `backend` through their own endpoint. */
+  readonly urls: Readonly<Partial<Record<'redis' | 'postgres', string>>>;
+  /** The reason why the quiet run has failed. Null if it has not. */
+  readonly whyUnlearned: string | null;
+}

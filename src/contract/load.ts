@@ -1,12 +1,18 @@
 /** Types for simulating a lock under the traffic of a user's application. */
 
-export interface Load {
+import type { Hold, KeyChoice } from './plan.js';
+
+export interface Load extends Hold {
   readonly clients: number;
-  /** Time in ms for which each job holds the lock. */
-  readonly holdMs: number;
-  /** Jobs per second. Jobs start at even intervals, and each job locks a randomly chosen key. */
+  /** Jobs per second. */
   readonly rateHz: number;
+  /** When jobs begin. Default: at even intervals */
+  readonly shape?: 'random' | 'bursts';
+  /** The time in ms from one burst to the next. Only for bursts. */
+  readonly burstMs?: number;
   readonly keys: number;
+  /** Default: uniform */
+  readonly keyChoice?: Exclude<KeyChoice, 'own'>;
   /**
    * Round-trip time in ms to each server. The last value also applies to all remaining servers. Empty if the servers
    * run on the same machine as the clients.
@@ -18,6 +24,8 @@ export interface LockSettings {
   readonly ttlMs: number;
   /** Mean delay in ms before a client retries a busy lock. Each delay is random, from 50 % to 150 % of this value. */
   readonly retryMs: number;
+  /** Time in ms after which a job gives up. Only a real run has this limit. Default: 5 s */
+  readonly waitMs?: number;
 }
 
 /** Settings for one simulated load test. */

@@ -2,6 +2,7 @@
  * A plan holds all settings of a benchmark run, including defaults. It is stored as `plan.json`, so that the run can be
  * repeated. It contains no passwords.
  */
+import type { CallsRun } from './calls.js';
 import type { Claims, ClientName, Endpoint, BackendName, Persistence, RedisKeys, Topology } from './design.js';
 import type { FaultPlan } from './fault.js';
 import type { Options } from './options.js';
@@ -49,6 +50,17 @@ export interface RetryPlan {
   readonly limit: number | null;
 }
 
+/** Lengths of jobs: each pair has a share of the jobs from 0 to 1, and the time in ms that these jobs take at most. */
+export type HoldSpread = readonly (readonly [share: number, ms: number])[];
+
+/** How long clients hold the lock. */
+export interface Hold {
+  /** With `holdSpread`, the average. */
+  readonly holdMs: number;
+  /** Missing if all jobs have the same length. */
+  readonly holdSpread?: HoldSpread;
+}
+
 /** The default of `--retry`. */
 export const defaultRetry: RetryPlan = { kind: 'full-jitter', minMs: 5, maxMs: 500, limit: null };
 
@@ -78,6 +90,10 @@ export interface StrategyPlan {
   readonly sql?: string;
   /** Names of the known problems that the user allows with `--accept`. Missing if there are none. */
   readonly accepted?: readonly string[];
+  /** The environment variables for each server, if the file has the calls of an app. Missing for a lock. */
+  readonly calls?: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
+  /** What the workers need to make these calls. Only set during a run, and never stored. */
+  readonly callsRun?: CallsRun;
   readonly options: Options;
   readonly backend: BackendName;
   /** Name of the npm package if the lock comes from a published library. Otherwise null. */
@@ -128,7 +144,7 @@ export interface Measurement {
   >;
 }
 
-export interface Plan {
+export interface Plan extends Hold {
   readonly schemaVersion: typeof planSchemaVersion;
   /**
    * Start value for all random choices, an unsigned 32-bit integer. Runs with the same seed make the same random
@@ -180,7 +196,6 @@ export interface Plan {
   readonly operations: number | null;
 
   readonly ttlMs: number;
-  readonly holdMs: number;
   readonly thinkMs: number;
   readonly waitMs: number;
   /** Interval in ms at which holders extend their lease. Null if leases are not extended. */

@@ -2,6 +2,7 @@
  * The result of a run, as printed by `--format json` and stored in `summary.json`. Other programs read this format. If
  * the meaning of a field changes, increase `resultSchemaVersion`.
  */
+import type { CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
 import type { LockTest } from './lock-test.js';
 import type { Options } from './options.js';
@@ -10,6 +11,7 @@ import type { FaultRecord } from './fault.js';
 import type { FailureCode } from './redis.js';
 import type {
   Fencing,
+  Hold,
   Holder,
   Isolate,
   KeyChoice,
@@ -169,7 +171,7 @@ export interface MachineResult {
  * The result of one lock design. If the measurement was repeated, counts and latencies include all repetitions, and
  * rates are the median of the repetitions.
  */
-export interface RunResult {
+export interface RunResult extends Hold {
   /** Name of the lock design with the options that the user has set, such as "redlock@quorum=all". */
   readonly strategy: string;
   readonly design: string;
@@ -206,7 +208,6 @@ export interface RunResult {
   readonly fencing: Fencing;
   readonly latencyMs: readonly number[];
   readonly ttlMs: number;
-  readonly holdMs: number;
   readonly thinkMs: number;
   readonly waitMs: number;
   /** Number of granted locks after which the measurement ended. Null if the measurement ended after a fixed time. */
@@ -325,6 +326,8 @@ export interface RunResult {
     /** The error that stopped all clients from getting the lock. Missing if a client got it. */
     readonly error?: string;
   } | null;
+  /** Where the time of an app's calls went. Each call that ends without an error counts as a grant. Missing for a lock. */
+  readonly calls?: CallsLoad;
   /** Results for each client machine. Missing if all clients ran on one machine. */
   readonly machines?: readonly MachineResult[];
   readonly thresholds: readonly ThresholdResult[];

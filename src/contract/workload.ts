@@ -76,6 +76,8 @@ export interface LoadSpec {
   readonly workers: number;
   readonly workerIndex: number;
   readonly startMs: number;
+  /** The end of the warm-up. Default: `startMs` */
+  readonly openMs?: number;
   readonly random: () => number;
 }
 

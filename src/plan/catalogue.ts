@@ -32,20 +32,23 @@ export interface Catalogue {
   readonly strategies: readonly LockStrategy[];
   /** The user's own locks, by file path and optional git revision, such as `./lock.mjs@git=main`. */
   readonly files: ReadonlyMap<string, OwnFile>;
+  /** The files with the calls of an app, by their path as the user has typed it. */
+  readonly callsFiles: ReadonlySet<string>;
   readonly workloads: readonly Workload[];
   readonly shapes: readonly LoadShape[];
   readonly faults: readonly Fault[];
 }
 
-export async function openCatalogue(raw: RawOptions = {}): Promise<Catalogue> {
-  return loadCatalogue(parseOptions(raw), listPlugins);
+/** @param takesCalls True if `--strategy` may name a file with the calls of an app */
+export async function openCatalogue(raw: RawOptions = {}, takesCalls = false): Promise<Catalogue> {
+  return loadCatalogue(parseOptions(raw), takesCalls, listPlugins);
 }
 
 /**
  * Loads only the plug-ins and files that appear in the options. For an unknown name, it loads all plug-ins of that
  * kind, so that the error message can suggest a similar name.
  */
-export async function catalogueFor(raw: RawOptions): Promise<Catalogue> {
+export async function catalogueFor(raw: RawOptions, takesCalls = false): Promise<Catalogue> {
   const own = parseOptions(raw);
   const options = { ...defaultValues, ...own };
   const strategies = parseStrategies(options.strategy).map(({ name }) => name);
@@ -54,7 +57,7 @@ export async function catalogueFor(raw: RawOptions): Promise<Catalogue> {
     workload: [options.workload],
     fault: options.fault.map(parseFault).flatMap((fault) => ('name' in fault ? [fault.name] : [])),
   };
-  return loadCatalogue(own, (kind) => {
+  return loadCatalogue(own, takesCalls, (kind) => {
     const named = names[kind];
     return named === undefined ? listPlugins(kind) : choosePlugins(kind, named);
   });
@@ -67,10 +70,21 @@ function parseOptions(raw: RawOptions): GivenOptions {
 
 async function loadCatalogue(
   options: GivenOptions,
+  takesCalls: boolean,
   plugins: <T extends Named>(kind: PluginKind) => Promise<T[]>,
 ): Promise<Catalogue> {
   const files = new Map<string, OwnFile>();
-  const texts = parseStrategies(options.strategy ?? []).filter(({ name }) => isPath(name));
+  const paths = parseStrategies(options.strategy ?? []).filter(({ name }) => isPath(name));
+  const callsFiles = new Set(
+    paths.map(({ name }) => name).filter((path) => !isCommand(path) && isCallsFile(resolve(path))),
+  );
+  for (const path of takesCalls ? [] : callsFiles)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `${path} has the calls of an app, but this command needs a lock`,
+      `Test calls with ${commandLine(`simulate ${shellQuoted(path)}`)}, or measure them with ${commandLine(`--strategy ${shellQuoted(path)}`)}`,
+    );
+  const texts = paths.filter(({ name }) => !callsFiles.has(name));
   for (const key of new Set(texts.map(fileKey))) {
     const same = texts.filter((text) => fileKey(text) === key);
     files.set(key, await withProtocol(await describe(same, options), options));
@@ -81,7 +95,7 @@ async function loadCatalogue(
     plugins<LoadShape>('load shape'),
     plugins<Fault>('fault'),
   ]);
-  return { strategies, files, workloads, shapes, faults };
+  return { strategies, files, callsFiles, workloads, shapes, faults };
 }
 
 async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
@@ -105,12 +119,6 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
 async function describe(texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
   const path = texts[0].name;
   const own = isCommand(path) ? path : resolve(path);
-  if (!isCommand(path) && isCallsFile(own))
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      `${path} has the calls of an app, but this command needs a lock`,
-      `Test calls with ${commandLine(`simulate ${shellQuoted(path)}`)}`,
-    );
   const name = revisionOf(texts[0]);
   if (name === undefined) return { file: own, strategy: await describeStrategyFile({ path, file: own, texts, given }) };
   const { checkOut, errorInCopy, fileIn } = await import('./revisions/checkout.js');

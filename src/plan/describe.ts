@@ -7,13 +7,26 @@ export function describePlan(plan: Plan): string[] {
   const duration = `${formatSettingMs(plan.durationMs)}${plan.strategies.length > 1 ? ' for each lock' : ''}`;
   const length = plan.operations === null ? duration : `${plan.operations} acquired locks`;
   const retries = [...new Set(plan.strategies.map((strategy) => formatRetry(strategy.retry)))].join(', ');
-  return [
-    `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
+  const hasCalls = plan.strategies[0]!.calls !== undefined;
+  const rate = `${plan.rateHz}${plan.rampToHz === undefined ? '' : `, rising to ${plan.rampToHz}`}`;
+  const pace = plan.load === 'rate' ? '' : ` (--load ${plan.load})`;
+  const ofCalls = `${clientsText(plan)
+    .replace(/locks\b/, 'ids')
+    .replace(/(one|the same) lock/, 'one id')}. ${
+    plan.rateHz === null
+      ? `Each client pauses for ${formatSettingMs(plan.thinkMs)} between two calls`
+      : `Together, they start ${rate} calls per second${pace}`
+  }`;
+  const ofLocks = [
     `${clientsText(plan)}. ` +
       (plan.rateHz === null
         ? `Each client holds a lock for ${holdText(plan)} and then pauses for ${formatSettingMs(plan.thinkMs)}`
-        : `Together, they ask for ${plan.rateHz}${plan.rampToHz === undefined ? '' : `, rising to ${plan.rampToHz}`} locks per second and hold each lock for ${holdText(plan)}`),
+        : `Together, they ask for ${rate} locks per second${pace} and hold each lock for ${holdText(plan)}`),
     `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : ''}`,
+  ];
+  return [
+    `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
+    ...(hasCalls ? [ofCalls] : ofLocks),
     `${formatSettingMs(plan.warmupMs)} warm-up, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
     ...(plan.extendEveryMs === null
@@ -58,7 +71,7 @@ function hotText({ measurements }: Plan): string {
 function clientsText({ workers, machines = 1, contenders, isolate, measurements, keys, keyChoice }: Plan): string {
   const clients = workers * contenders;
   const [one, many] = isolate === 'process' ? ['process', 'processes'] : ['thread', 'threads'];
-  const text = `${clients} ${clients === 1 ? 'client' : 'clients'} in ${workers} ${workers === 1 ? one : many}${machines === 1 ? '' : ` on ${machines} machines`}`;
+  const text = `${clients} ${clients === 1 ? 'client' : 'clients'} in ${workers} ${workers === 1 ? one : many}${machines === 1 ? '' : ` on ${machines} machines`}${workers === 1 ? '' : ` (--contenders ${contenders} in each)`}`;
   if (measurements.length > 1) return text;
   const sameLock = clients === 1 ? 'one lock' : 'the same lock';
   const locks = keys === 1 ? sameLock : `${keys} locks (--key-choice ${keyChoice})`;

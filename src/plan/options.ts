@@ -291,7 +291,7 @@ const table = {
       default: 4,
       min: 1,
       max: 4096,
-      help: 'number of clients in each worker',
+      help: 'number of clients in each worker. A run has this number times --workers',
       ...comparable,
     },
     keys: {
@@ -315,11 +315,20 @@ const table = {
       choices: ['hot', 'uniform', 'zipf', 'own'],
       help: 'how clients choose one of several locks. hot: usually the same lock; uniform: every lock equally often; zipf: some locks more often than others; own: each client has its own lock',
       ...comparable,
+      commands: [...comparing, 'scorecard'],
     },
     load: {
       kind: 'text',
       default: 'closed',
-      help: 'when clients ask for locks. closed: each client pauses for --think after a release and then asks again; rate: all clients together ask --rate times per second',
+      help: 'when clients ask for locks. closed: each client pauses for --think after a release and then asks again; rate: all clients together ask --rate times per second, at even intervals; random: the same at random moments; bursts: the same, but all at once after each pause of --think',
+      defaultText: 'closed, or rate with --rate',
+      commands: ['run', 'scorecard'],
+      byCommand: {
+        scorecard: {
+          help: 'with --rate: whether jobs begin at even intervals (rate), at random moments (random) or all at once (bursts)',
+          defaultText: 'rate',
+        },
+      },
     },
     rate: {
       kind: 'number',
@@ -363,11 +372,12 @@ const table = {
     hold: {
       ...duration,
       default: 2,
-      help: 'how long a client holds a lock before it releases it',
+      help: 'how long a client holds a lock before it releases it. Also a range, such as 10ms..50ms, or percentiles, such as p50=30ms,p99=800ms',
+      otherTexts: '^(p[0-9]|min|median|max)|[.][.]',
       byCommand: {
         compare: { default: 0 },
         calibrate: { default: 0 },
-        scorecard: { help: 'with --rate: how long a job takes' },
+        scorecard: { help: 'with --rate: how long a job takes, such as 20ms, 10ms..50ms or p50=30ms,p99=800ms' },
       },
       ...comparable,
       commands: [...comparing, 'scorecard'],
@@ -375,21 +385,34 @@ const table = {
     think: {
       ...duration,
       default: 10,
-      help: 'how long a client pauses after a release before it asks for the next lock',
-      byCommand: { compare: { default: 0 }, calibrate: { default: 0 } },
+      help: 'how long a client pauses after a release before it asks for the next lock. With --load bursts: the time from one burst to the next, 1s by default',
+      byCommand: {
+        compare: { default: 0 },
+        calibrate: { default: 0 },
+        scorecard: { help: 'with --load bursts: the time from one burst to the next', default: 1000 },
+      },
       ...comparable,
+      commands: [...comparing, 'scorecard'],
     },
     wait: {
       ...duration,
       default: 5000,
       help: 'how long a client waits for a busy lock before it gives up',
       ...comparable,
+      commands: [...comparing, 'init'],
     },
     retry: {
       kind: 'text',
       default: 'full-jitter:5ms-500ms',
       help: 'delay before a client asks again for a busy lock: always the same (fixed:200ms), random (uniform:0-500ms), or random with a limit that doubles after each try (full-jitter:5ms-500ms)',
       ...comparable,
+      commands: [...comparing, 'init'],
+      byCommand: {
+        init: {
+          help: 'with --like: the average delay before the code asks again for a busy lock',
+          defaultText: '20ms',
+        },
+      },
     },
     retries: {
       kind: 'integer',

@@ -19,6 +19,7 @@ import type { Catalogue } from './catalogue.js';
 import { backendOfModule, moduleOn } from './module-backend.js';
 import { parseField, defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { Problems } from './problems.js';
+import { callsStrategy } from './resolve-calls.js';
 import { clientFor, clientsOf } from './resolve-client.js';
 import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
@@ -95,6 +96,7 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
     ({ backend, client, topology }) =>
       client === null && (topology.kind === 'none' || clientsOf({ backend }).length === 0),
   );
+  if (plans.some(({ calls }) => calls !== undefined)) return;
   const modules = plans.filter(({ env }) => env !== undefined);
   if (given.backend !== undefined && modules.length === 0)
     problems.refuse(
@@ -131,6 +133,7 @@ function resolveStrategy(
   catalogue: Catalogue,
   problems: Problems,
 ): StrategyPlan | null {
+  if (catalogue.callsFiles.has(text.name)) return callsStrategy(resolve(text.name), given);
   const found = isPath(text.name) ? catalogue.files.get(fileKey(text)) : undefined;
   const design = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
   if (design === undefined) return null;

@@ -13,12 +13,14 @@ import {
 } from '../contract/index.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
 import { extendIntervalFor, minExtendIntervalMs } from '../base/keep-alive.js';
+import { parseHold } from '../base/hold.js';
 import type { Catalogue } from './catalogue.js';
 import { chooseMeasurements } from './measurements.js';
 import { hasMixedUnits, minMsWithoutUnit, missingUnits, mixedUnits } from './missing-units.js';
 import { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import { checkFaults, clusterConnects, resolveFaults, type ChosenFault } from './resolve-faults.js';
+import { callsDefaults, checkCalls } from './resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { resolveThresholds } from './resolve-thresholds.js';
@@ -31,6 +33,7 @@ const settlingMs = 1000;
 /** Default warm-up in ms if a run has several measurements. It is short, because each measurement repeats it. */
 const shortWarmupMs = 300;
 const usualRampMs = 60_000;
+const usualBurstMs = 1000;
 const maxLatencyMs = 10_000;
 /**
  * Maximum length of the option `--key-prefix` for PostgreSQL. Names of PostgreSQL sessions contain the prefix, and
@@ -42,10 +45,19 @@ const maxContenders = 65_535;
 export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number, external: Addresses = {}): Plan {
   const problems = new Problems();
   const { first, last } = splitRamp(raw['rate']);
-  const chosen = readOptions({ ...raw, rate: first }, problems);
+  const hold = raw['hold'] === undefined ? null : parseHold(String(raw['hold']));
+  if (typeof hold === 'string') problems.add('--hold', String(raw['hold']), hold);
+  const typed = readOptions({ ...raw, rate: first, ...(hold !== null && { hold: undefined }) }, problems);
+  const chosen = {
+    ...callsDefaults(typed, catalogue),
+    ...(typed.load === 'bursts' && { think: usualBurstMs }),
+    ...typed,
+  };
   const rampToHz = readOptions({ rate: last }, problems).rate;
   if (rampToHz !== undefined && rampToHz <= chosen.rate!)
     problems.add('--rate', String(raw['rate']), 'a ramp from a low rate to a higher one, such as 100..5000');
+  if (rampToHz !== undefined && chosen.load === 'bursts')
+    problems.refuse('--load', 'bursts', 'a ramp cannot have bursts. Use several rates, such as --rate 100,200,400');
   if (rampToHz !== undefined && chosen.operations !== undefined)
     problems.refuse('--operations', String(chosen.operations), 'a ramp needs a fixed length. Use --duration');
   const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems);
@@ -61,6 +73,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const isolate = resolveIsolate(given, faults, catalogue, problems);
   const servers = resolveServers(given, external, problems);
   const strategies = resolveStrategies(given, catalogue, problems, external);
+  checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, faults, external, problems);
   if (machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
   if (servers === 'external' && !options['allow-global-keys']) refuseGlobalKeys(strategies, problems);
   const latencyMs = resolveLatency(options.latency, strategies, problems);
@@ -107,7 +120,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     warmupMs: options.warmup,
     operations: given.operations ?? null,
     ttlMs: options.ttl,
-    holdMs: options.hold,
+    ...(typeof hold === 'object' && hold !== null ? hold : { holdMs: options.hold }),
     thinkMs: options.think,
     waitMs: options.wait,
     extendEveryMs,
@@ -143,7 +156,11 @@ function resolveLoad(given: GivenOptions, catalogue: Catalogue, problems: Proble
   if (shape?.open === true && rateHz === null)
     problems.refuse('--load', load, 'the number of lock requests per second is missing. Add it, such as --rate 500');
   if (shape?.open === false && rateHz !== null)
-    problems.refuse('--rate', String(rateHz), `--rate works only with --load rate, but --load ${load} is set`);
+    problems.refuse(
+      '--rate',
+      String(rateHz),
+      `--rate works only with --load rate, random or bursts, but --load ${load} is set`,
+    );
   return { load, rateHz };
 }
 

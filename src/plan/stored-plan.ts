@@ -11,6 +11,7 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { addressesOf, backendOf, planWithEarlierNames, type Engine } from '../base/earlier-names.js';
+import { holdOption } from '../base/hold.js';
 import { omit } from '../base/omit.js';
 import { parseJson } from './parse-json.js';
 import { Problems } from './problems.js';
@@ -107,9 +108,14 @@ function measurementsOf(
 }
 
 export function storedOptions(plan: Plan): RawOptions {
+  const { calls, backend } = plan.strategies[0]!;
   return {
     strategy: plan.strategies.map(strategyText),
-    env: plan.strategies.find(({ env }) => env !== undefined)?.env,
+    env:
+      calls === undefined
+        ? plan.strategies.find(({ env }) => env !== undefined)?.env
+        : [...calls.redis, ...calls.postgres],
+    backend: calls && backend,
     sql: plan.strategies.find(({ sql }) => sql !== undefined)?.sql,
     accept: plan.strategies[0]?.accepted,
     seed: plan.seed,
@@ -136,7 +142,7 @@ export function storedOptions(plan: Plan): RawOptions {
     warmup: plan.warmupMs,
     operations: plan.operations ?? undefined,
     ttl: plan.ttlMs,
-    hold: plan.holdMs,
+    hold: plan.holdSpread === undefined ? plan.holdMs : holdOption(plan),
     think: plan.thinkMs,
     wait: plan.waitMs,
     'extend-every': plan.extendEveryMs ?? undefined,

@@ -3,6 +3,7 @@
  * combinations of these values.
  */
 import { LockbenchError, type Settings, type VariedOption } from '../contract/index.js';
+import { hasPercentiles } from '../base/hold.js';
 import { hasMixedUnits, mixedUnits } from './missing-units.js';
 import { runOptions, type RawOptions } from './options.js';
 import { Problems } from './problems.js';
@@ -14,7 +15,7 @@ const maxRuns = 1000;
 export function variedOptions(given: RawOptions): readonly VariedOption[] {
   return Object.entries(runOptions).flatMap(([name, { kind, severalValues }]) => {
     const value = given[name];
-    if (value === undefined || severalValues === undefined) return [];
+    if (value === undefined || severalValues === undefined || hasPercentiles(String(value))) return [];
     const isRepeated = Array.isArray(value);
     const texts = severalValues === 'repeated' ? [value].flat() : isRepeated ? [] : String(value).split(',');
     const values = [...new Set(texts.map((text) => String(text).trim()))];

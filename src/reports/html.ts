@@ -1,7 +1,7 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
 import { shellQuoted } from '../base/shell-text.js';
 import { commandLine, splitAtCommand } from '../base/command-line.js';
-import type { Block, Finding, Page, Question, Reporter, Timeline, Trend } from './shared/page.js';
+import type { Block, Finding, Page, Question, Reporter, Table, Timeline, Trend } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
 import { percentileChart, trendChart } from './html/curves.js';
@@ -36,7 +36,10 @@ export default {
       block.kind === 'timeline' ||
       (block.kind === 'findings' &&
         (outcome === 'failed' || block.findings.some(({ level }) => level === 'protected')));
-    const first = open.filter(isFirst).sort((a, b) => Number(a.kind === 'timeline') - Number(b.kind === 'timeline'));
+    const first = open.filter(isFirst);
+    const isTimeline = (block: Block): boolean => block.kind === 'timeline';
+    // For a ramp, the curve against the rate says more than the one over time.
+    const [charts, isRamp] = [chartsOf(page, labels), page.trends !== undefined && first.some(isTimeline)];
     const others = [...open.filter((block) => !first.includes(block)), ...blocks.filter(isFolded)];
     const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
@@ -59,8 +62,10 @@ export default {
             ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
           </header>
           ${questions.length === 0 ? nothing : html`<div class="questions">${questions.map(questionOf)}</div>`}
-          ${first.map((block) => blockOf(block, labels))} ${calmCharts(page, labels)} ${chartsOf(page, labels)}
-          ${others.map((block) => blockOf(block, labels))} ${everyFigure(page, labels)}
+          ${first.filter((block) => !isTimeline(block)).map((block) => blockOf(block, labels))}
+          ${isRamp ? charts : nothing} ${first.filter(isTimeline).map((block) => blockOf(block, labels))}
+          ${calmCharts(page, labels)} ${isRamp ? nothing : charts} ${others.map((block) => blockOf(block, labels))}
+          ${everyFigure(page, labels)}
           ${
             intro.length === 0
               ? nothing
@@ -117,7 +122,9 @@ function section(title: string, content: Part, hint = ''): Part {
 function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
   const hints = [
     one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
-    (one.outages ?? []).length === 0 ? '' : 'In a red area, no client got a lock.',
+    (one.outages ?? []).length === 0
+      ? ''
+      : `In a red area, ${one.hasCalls === true ? 'no call succeeded' : 'no client got a lock'}.`,
     one.isJoined === true ? 'All rounds stand in a row, without the times between them.' : '',
   ];
   return section(
@@ -140,7 +147,10 @@ function calmCharts({ overTime = [] }: Page, labels: readonly string[]): readonl
   ];
 }
 
-function chartsOf({ histograms, shares = [], trends = [] }: Page, labels: readonly string[]): readonly Part[] {
+function chartsOf(
+  { histograms, shares = [], trends = [], hasCalls }: Page,
+  labels: readonly string[],
+): readonly Part[] {
   if (trends.length > 0) {
     const drawn = (of: readonly Trend[], suffix: (others: string) => string): readonly Part[] =>
       of.map((trend) => section(`${trend.title}${suffix(trend.others)}`, trendChart(trend), trend.hint));
@@ -163,7 +173,7 @@ function chartsOf({ histograms, shares = [], trends = [] }: Page, labels: readon
     'Lower is better. At 99 %, one of 100 attempts took longer than the curve shows. Both axes are logarithmic.';
   const latencies = (
     [
-      ['How long clients wait for the lock', 'wait'],
+      [hasCalls === true ? 'How long calls take' : 'How long clients wait for the lock', 'wait'],
       ['How long it takes to get a free lock', 'acquire'],
     ] as const
   ).flatMap(([title, latency]) => {
@@ -178,6 +188,15 @@ function chartsOf({ histograms, shares = [], trends = [] }: Page, labels: readon
   return [...latencies, section('How many locks each client gets', sharesChart(shares, labels), shareHint + waitHint)];
 }
 
+function legendOf(legend: NonNullable<Table['legend']>): Part {
+  const items = legend.map(({ cell: { text, level, isGood }, meaning }) => {
+    const look = level ?? (isGood === true ? 'good' : null);
+    return html`<dt><b class="${look === null ? '' : `pill ${look}`}">${text}</b></dt>
+      <dd>${meaning}</dd>`;
+  });
+  return html`<dl class="legend" aria-label="Legend">${items}</dl>`;
+}
+
 function blockOf(block: Block, labels: readonly string[]): Part {
   switch (block.kind) {
     case 'table':
@@ -189,6 +208,7 @@ function blockOf(block: Block, labels: readonly string[]): Part {
         : html`<div class="card ${isLong(block) ? 'long' : ''}" tabindex="0" role="group" aria-label="Results">
               ${isLong(block) ? filterOf('Filter the results') : nothing} ${tableOf(block, labels)}
             </div>
+            ${block.legend === undefined ? nothing : legendOf(block.legend)}
             ${block.remarks.map((remark) => html`<p class="hint">${remark}</p>`)}`;
     case 'matrix':
       return section('Verdicts', matrixOf(block));

@@ -15,6 +15,14 @@ export interface Choice {
   readonly fenced: readonly ScorecardRow[];
 }
 
+/** Maximum number of locks in one recommendation. */
+export const mostNamed = 3;
+
+/** Returns the first lock for which `init --like` has code. */
+export function withCode(rows: readonly ScorecardRow[]): ScorecardRow | undefined {
+  return rows.find(({ strategy }) => ['single', 'redlock', 'postgres-lease'].includes(strategy));
+}
+
 /** Test results in which two clients never changed the same data. */
 const safeOutcomes: ReadonlySet<ScorecardCell['outcome']> = new Set(['held', 'refused', 'no lock']);
 
@@ -96,6 +104,7 @@ function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   const { hasMistake, lockTest, freeLockUs, underLoad } = row;
   // A failed load test counts only if it was simulated. Real-time results depend on the speed of this machine.
   if (hasMistake || freeLockUs === null || (underLoad?.carries === false && underLoad.time === 'virtual')) return false;
+  if (row.confirmation?.carries === false) return false;
   if (lockTest === undefined) return true;
   return (
     lockTest.untested.length === 0 &&

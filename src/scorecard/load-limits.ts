@@ -1,4 +1,6 @@
 /** Calculates whether a workload is feasible, and which TTL and retry delays suit it, without running a lock. */
+import { longestJobMs } from '../base/hold.js';
+import { hottestShare } from '../base/keys.js';
 import type { Load } from '../contract/index.js';
 
 export interface Shortage {
@@ -12,8 +14,13 @@ export interface Shortage {
 /** Checks whether there are enough lock keys and clients for the requested rate. Each running job needs one of each. */
 export function shortagesOf(load: Load): readonly Shortage[] {
   const jobsAtOnce = (load.rateHz * load.holdMs) / 1000;
+  const { keyChoice = 'uniform', keys, clients } = load;
+  // With a popular key, the load is like an even one on fewer keys.
+  const places = { keys: keyChoice === 'uniform' ? keys : 1 / hottestShare(keyChoice, keys), clients };
   return (['keys', 'clients'] as const).flatMap((of) =>
-    jobsAtOnce < load[of] ? [] : { of, mostHz: (1000 * load[of]) / load.holdMs, needed: Math.floor(jobsAtOnce) + 1 },
+    jobsAtOnce < places[of]
+      ? []
+      : { of, mostHz: (1000 * places[of]) / load.holdMs, needed: Math.floor(jobsAtOnce) + 1 },
   );
 }
 
@@ -32,9 +39,11 @@ function occupiedMs({ holdMs, latencyMs }: Load): number {
 /** Assumed longest process pause in ms, such as for garbage collection. A recommended TTL must outlast it. */
 export const assumedPauseMs = 1_000;
 
-/** Returns a TTL that covers twice the usual job duration plus one process pause. */
+/** Returns the length of the job that a TTL must outlast: the longest one, or one of twice the average length. */
+export const coveredJobMs = (load: Load): number => Math.max(2 * load.holdMs, longestJobMs(load));
+
 export function ttlFor(load: Load): number {
-  return roundUp(2 * occupiedMs(load) + assumedPauseMs);
+  return roundUp(coveredJobMs(load) + 2 * Math.max(0, ...load.latencyMs) + assumedPauseMs);
 }
 
 /** Returns five retry delays in ms that are worth testing for this workload, the shortest first. */

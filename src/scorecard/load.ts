@@ -1,6 +1,8 @@
 /** Tests locks under the workload that the user describes, and chooses a TTL and a retry delay. */
 import { availableParallelism } from 'node:os';
 import { commandLine } from '../base/command-line.js';
+import { holdOption, longestJobMs } from '../base/hold.js';
+import { omit } from '../base/omit.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { rateReached } from '../measure/metrics/run-validity.js';
@@ -16,7 +18,7 @@ import {
 import { checkSimulation } from '../judge/virtual-time/simulate.js';
 import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
-import { retryDelaysFor, ttlFor } from './load-limits.js';
+import { retryDelaysFor, roundUp, ttlFor } from './load-limits.js';
 import type { LockTests } from '../measure/run/own-locks.js';
 import { reasonOf } from './cell.js';
 import type { Resolve } from './tests.js';
@@ -44,10 +46,28 @@ export interface Tuning extends LockSettings {
   readonly delays: readonly (LoadFigures & Pick<LockSettings, 'retryMs'>)[];
   /** Simulation result when a lock holder crashes. Null if that simulation failed or would need too many jobs. */
   readonly afterCrash: LoadFigures | null;
-  readonly inRealTime: LoadResult;
+  readonly inRealTime: Confirmation;
+}
+
+/** The last step before a lock is recommended: a real run with the chosen settings. */
+export interface Confirmation extends LoadResult {
+  /** The command that writes the code that has run. Missing if the lock has no such code, and has run itself. */
+  readonly code?: string;
+  /** Number of jobs, and of those that did not get their lock. Missing if nothing was measured. */
+  readonly jobs?: readonly [all: number, failed: number];
+}
+
+/** The code that `init --like` writes for a lock, in a file that can run. */
+export interface WrittenCode {
+  readonly command: string;
+  readonly file: string;
+  readonly options: Readonly<Record<string, string>>;
+  readonly resolve: Resolve;
 }
 
 export interface LoadOptions {
+  /** Resolves with null if `init --like` has no code for this lock. */
+  writeCode(strategy: string, settings: LockSettings): Promise<WrittenCode | null>;
   readonly load: Load;
   readonly resolve: Resolve;
   readonly lockTests: LockTests;
@@ -64,6 +84,11 @@ const mostJobs = 10_000;
 const equalFactor = 1.25;
 /** Maximum job duration in ms for a real-time test. With longer jobs, the test would take too long. */
 const longestRealJobMs = 500;
+/** After a long job, some jobs still wait at the end of a run. It has kept up if this share has run. */
+const keptUpShare = 0.9;
+export const usualWaitMs = 5000;
+/** Limits for the length of the last run in ms. The lower one gives a job the time to give up. */
+const [leastLastRunMs, mostLastRunMs] = [8000, 30_000];
 
 /** Returns the TTL and the retry delay with which all locks are compared. */
 export function usualSettings(load: Load): LockSettings {
@@ -74,24 +99,44 @@ export function retryText(retryMs: number): string {
   return `uniform:${formatSettingMs(retryMs / 2)}-${formatSettingMs(1.5 * retryMs)}`;
 }
 
-function runOptionsOf({ backend }: StrategyPlan, load: Load, { ttlMs, retryMs }: LockSettings): Record<string, string> {
+function runOptionsOf(
+  { backend }: StrategyPlan,
+  load: Load,
+  { ttlMs, retryMs, waitMs }: LockSettings,
+): Record<string, string> {
   const workers = [4, 3, 2, 1].find((count) => count <= availableParallelism() && load.clients % count === 0)!;
   return {
     workers: String(workers),
     contenders: String(load.clients / workers),
     keys: String(load.keys),
-    hold: formatSettingMs(load.holdMs),
+    ...((load.keyChoice ?? 'uniform') !== 'uniform' && { 'key-choice': load.keyChoice }),
+    hold: holdOption(load),
     ...(load.latencyMs.length === 0 ? {} : { latency: load.latencyMs.map(formatSettingMs).join() }),
     ttl: formatSettingMs(ttlMs),
     retry: retryText(retryMs),
+    ...(waitMs !== undefined && waitMs !== usualWaitMs && { wait: formatSettingMs(waitMs) }),
     ...(backend === 'redis' ? {} : { persistence: 'always' }),
   };
 }
 
-function emptyResult(strategy: string, { load, resolve }: LoadOptions, settings: LockSettings): LoadResult {
-  const options = { rate: String(load.rateHz), ...runOptionsOf(resolve({ strategy }).strategies[0], load, settings) };
+function paceOf({ rateHz, shape, burstMs }: Load): Record<string, string> {
+  return {
+    rate: String(rateHz),
+    ...(shape && { load: shape }),
+    ...(burstMs !== undefined && { think: formatSettingMs(burstMs) }),
+  };
+}
+
+function commandOf(strategy: string, options: Readonly<Record<string, string>>): string {
   const words = Object.entries(options).map(([name, value]) => `--${name} ${value}`);
-  const command = commandLine(`--strategy ${shellQuoted(strategy)} ${words.join(' ')}`);
+  return commandLine(`--strategy ${shellQuoted(strategy)} ${words.join(' ')}`);
+}
+
+function emptyResult(strategy: string, { load, resolve }: LoadOptions, settings: LockSettings): LoadResult {
+  const command = commandOf(strategy, {
+    ...paceOf(load),
+    ...runOptionsOf(resolve({ strategy }).strategies[0], load, settings),
+  });
   return {
     time: 'real',
     carries: null,
@@ -123,6 +168,8 @@ async function inVirtualTime<T>(
   }
 }
 
+const isSmall = ({ resources }: RunResult): boolean => ['generator', 'machine'].includes(resources.limitedBy);
+
 function jobsFor({ clients }: Load): number {
   return Math.max(usualJobs, 5 * clients);
 }
@@ -153,11 +200,10 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
     signal.aborted
       ? undefined
       : (await runBenchmark(resolve({ ...usual, ...more }), { out, signal, lockTests, control: false })).runs[0];
-  const isSmall = ({ resources }: RunResult): boolean => ['generator', 'machine'].includes(resources.limitedBy);
   try {
     // A 99th percentile needs about 1,000 jobs. Run long enough for that, but between 3 and 10 seconds.
     const seconds = Math.ceil(Math.min(10, Math.max(3, 1_100 / load.rateHz, load.holdMs / 50)));
-    const paced = await run({ rate: String(load.rateHz), duration: `${seconds}s` });
+    const paced = await run({ ...paceOf(load), duration: `${seconds}s` });
     const most = await run({ think: '0', duration: `${Math.ceil(Math.max(2, load.holdMs / 50))}s` });
     if (paced === undefined || most === undefined || signal.aborted) return { ...empty, why: 'nothing was measured' };
     const known = { ...empty, mostHz: most.throughputHz, isLowerBound: isSmall(most) };
@@ -191,7 +237,49 @@ export async function tune(strategy: string, options: LoadOptions): Promise<Tuni
     const crashJobs = Math.ceil((2 * ttlMs * load.rateHz) / 1000) + load.keys;
     const crashed =
       crashJobs > mostJobs ? '' : await play({ ttlMs, retryMs, jobs: Math.max(crashJobs, 100), hasCrash: true });
-    return { strategy, ttlMs, retryMs, delays, afterCrash: typeof crashed === 'string' ? null : crashed };
+    const longestWaitMs = delays.find((one) => one.retryMs === retryMs)!.waitUs.max / 1000;
+    const waitMs = Math.max(usualWaitMs, roundUp(2 * longestWaitMs));
+    return { strategy, ttlMs, retryMs, waitMs, delays, afterCrash: typeof crashed === 'string' ? null : crashed };
   });
-  return tuned && { ...tuned, inRealTime: await inRealTime(strategy, options, tuned) };
+  return tuned && { ...tuned, inRealTime: await confirm(strategy, options, tuned) };
+}
+
+/** Runs the load with the code that the user would get. A single job that gives up is a failure. */
+export async function confirm(strategy: string, options: LoadOptions, settings: LockSettings): Promise<Confirmation> {
+  const { load, out, signal, lockTests } = options;
+  let known: Confirmation = emptyResult(strategy, options, settings);
+  const neededMs = Math.max(leastLastRunMs, 3 * longestJobMs(load), 2 * (load.burstMs ?? 0), 20_000 / load.rateHz);
+  if (neededMs > mostLastRunMs)
+    return { ...known, why: `this load needs a run of more than ${mostLastRunMs / 1000} s` };
+  try {
+    const code = await options.writeCode(strategy, settings);
+    const usual = runOptionsOf(options.resolve({ strategy }).strategies[0], load, settings);
+    const duration = `${Math.ceil(Math.max(neededMs / 1000, Math.min(12, 1100 / load.rateHz)))}s`;
+    // The code has its own retry delay.
+    const all = { ...code?.options, ...paceOf(load), ...(code === null ? usual : omit(usual, 'retry')), duration };
+    if (code !== null) known = { ...known, code: code.command, command: commandOf(code.file, all) };
+    const plan = (code ?? options).resolve({ ...all, strategy: code?.file ?? strategy, warmup: '500ms' });
+    const [run] = (await runBenchmark(plan, { out, signal, lockTests, control: false, searches: false })).runs;
+    if (run === undefined || signal.aborted) return { ...known, why: 'nothing was measured' };
+    // Jobs that still wait at the end of the run have not failed.
+    const failed = run.attempts - run.grants - run.cancelled;
+    const measured = {
+      ...known,
+      jobs: [run.attempts, failed] as const,
+      waitUs: { p50: run.waitUs.p50, p99: run.waitUs.p99 },
+    };
+    const hasKeptUp = rateReached(run) || run.grants >= keptUpShare * run.attempts;
+    if (failed === 0 && hasKeptUp) return { ...measured, carries: true };
+    if (isSmall(run)) return { ...measured, why: 'this machine is too small or too busy for the load' };
+    return {
+      ...measured,
+      carries: false,
+      why:
+        failed > 0
+          ? `${failed} of ${run.attempts} jobs did not get their lock`
+          : `only ${run.grants} of ${run.attempts} jobs had run at its end`,
+    };
+  } catch (error) {
+    return { ...known, why: reasonOf(error) };
+  }
 }

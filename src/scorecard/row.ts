@@ -1,6 +1,6 @@
 import type { BackendName, LockTest, TopologyKind } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
-import type { LoadResult } from './load.js';
+import type { Confirmation, LoadResult } from './load.js';
 
 /** All test results for one lock, shown as one row of the scorecard table. */
 export interface ScorecardRow {
@@ -22,6 +22,8 @@ export interface ScorecardRow {
   readonly breaksWithoutFault?: string;
   /** Result under the user's workload. Missing if no workload was tested. */
   readonly underLoad?: LoadResult;
+  /** Result of the real run before the recommendation. Missing if the lock was no candidate. */
+  readonly confirmation?: Confirmation;
   /** One test result for each selected fault that applies to this lock. */
   readonly cells: readonly ScorecardCell[];
 }

@@ -10,8 +10,8 @@ import { makeFolder } from '../measure/record/run-folder.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './cell.js';
-import { choose } from './choice.js';
-import { tryLoad, tune, type LoadResult, type Tuning } from './load.js';
+import { confirmChoice } from './last-step.js';
+import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { mistakesOf, type ScorecardRow } from './row.js';
 import { situations, testsOf, type Resolve, type Test } from './tests.js';
 import { isSimulated } from './simulated-cell.js';
@@ -31,7 +31,7 @@ export interface Scorecard {
   readonly tuning?: Tuning;
 }
 
-export interface ScorecardOptions {
+export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   readonly strategies: readonly string[];
   readonly faults: readonly Fault[];
   resolve: Resolve;
@@ -118,7 +118,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const others = open.filter((test) => !isInVirtualTime(test)).map(stepOf);
   const lanes = [simulated, ...Array<Iterable<Step<ScorecardCell>>>(atOnce).fill(others.values())];
   await runSteps(lanes, { finished: cells.size, observer, signal });
-  const rows = strategies.map((strategy): ScorecardRow => {
+  const tested = strategies.map((strategy): ScorecardRow => {
     const [{ topology, claims, backend }] = resolve({ strategy }).strategies;
     const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
     const [why, breaksWithoutFault, loaded] = [missing.get(strategy), withoutFault(strategy), underLoad.get(strategy)];
@@ -141,11 +141,10 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
         .map((test) => cells.get(test) ?? emptyCell(test, interrupted)),
     };
   });
-  const { simplest } = choose(rows);
-  // Do not tune a user's own lock, because its settings are in its code.
-  const isTuned = load !== null && simplest !== undefined && simplest.lockTest === undefined && !signal.aborted;
-  if (isTuned) observer.phase(`choosing a TTL and a retry delay for ${simplest.strategy}`);
-  const tuning = isTuned ? await tune(simplest.strategy, { ...options, load, lockTests }) : null;
+  const { rows, tuning } =
+    load === null
+      ? { rows: tested, tuning: null }
+      : await confirmChoice(tested, { ...options, load, lockTests }, observer);
   return {
     schemaVersion: 1,
     startedAt: options.startedAt.toISOString(),

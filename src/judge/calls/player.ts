@@ -10,7 +10,7 @@ import type { LaterCall, Run, Step } from './record.js';
 import { Scheduler, type Actor } from './scheduler.js';
 import type { CallServers, CallsPlan } from './servers.js';
 import { App, Stage } from './stage.js';
-import { ids, type CallStory } from './story.js';
+import { ids as usualIds, type CallStory } from './story.js';
 
 export interface PlayOptions {
   /** Runs only these callers, one after the other. Default: all calls at once */
@@ -42,7 +42,7 @@ export class Player {
     this.stage = new Stage(servers, signal);
   }
 
-  async open(): Promise<void> {
+  async open(ids: readonly number[] = usualIds): Promise<void> {
     await this.#startApps(async (first) => {
       this.stage.begin();
       const { value, error } = await this.#finish(

@@ -3,7 +3,7 @@ import type { TableChanges } from '../../backends/postgres/postgres-snapshot.js'
 import type { Place } from '../../base/user-code/user-code.js';
 import type { CallPlan } from '../../contract/index.js';
 import type { Answer } from './app/protocol.js';
-import type { Access, Gate, Result } from './gates/gate.js';
+import type { Access, Gate, GateRequest, Result } from './gates/gate.js';
 import type { KeyChange } from './gates/redis-gate.js';
 import type { CallFault } from './story.js';
 
@@ -15,7 +15,9 @@ export interface Step {
   readonly server: Gate['server'] | null;
   /** Identifies the connection. 0 for an effect. */
   readonly connection: number;
-  /** The commands with their arguments. */
+  /** The commands with their arguments. Empty for an effect. */
+  readonly commands: GateRequest['commands'];
+  /** The same as a short text, or the name of the effect. */
   readonly text: string;
   readonly places: readonly Place[];
   /** Virtual time since the start of the story. */

@@ -16,8 +16,13 @@ export interface CallsRequest extends CallsPlan, SearchOptions {
 }
 
 export function simulateCalls(request: CallsRequest): Promise<Simulation> {
-  return simulateOn(request, false).catch((error: unknown) => {
-    if (wantsPreloadedClock(error) && clockShimAvailable().available) return simulateOn(request, true);
+  return withClock((hasPreloadedClock) => simulateOn(request, hasPreloadedClock));
+}
+
+/** Runs `use` again with a preloaded clock, if Redis needs that. */
+export function withClock<T>(use: (hasPreloadedClock: boolean) => Promise<T>): Promise<T> {
+  return use(false).catch((error: unknown) => {
+    if (wantsPreloadedClock(error) && clockShimAvailable().available) return use(true);
     throw error;
   });
 }

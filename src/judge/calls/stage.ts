@@ -197,6 +197,7 @@ export class Stage {
         access,
         server: line?.gate.server ?? null,
         connection: line?.id ?? 0,
+        commands: 'line' in held ? held.request.commands : [],
         text: 'line' in held ? shortText(held.request.commands.flat().join(' '), 2000) : held.name,
         places,
         atMs: this.storyMs,

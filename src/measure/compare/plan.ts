@@ -14,7 +14,7 @@ export interface SidePlan extends StrategyPlan {
   readonly commit: string | null;
 }
 
-type CommonSettings = 'seed' | 'contenders' | 'keyChoice' | 'ttlMs' | 'holdMs' | 'thinkMs' | 'waitMs';
+type CommonSettings = 'seed' | 'contenders' | 'keyChoice' | 'ttlMs' | 'holdMs' | 'holdSpread' | 'thinkMs' | 'waitMs';
 type ServerSettings = 'servers' | 'image' | 'persistence' | 'external' | 'keyPrefix';
 
 /** Settings of a comparison. Contains no passwords, so it can be stored in the result file. */

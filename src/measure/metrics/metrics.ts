@@ -146,6 +146,16 @@ export const metrics: readonly Metric[] = [
   refused('busy', 'because the lock was busy until the client gave up'),
   refused('tooLate', 'because the servers answered too late'),
   refused('unreachable', 'because too few servers answered'),
+  {
+    name: 'overruns',
+    help: 'for a file of calls: how often a call held a lock for longer than its TTL',
+    unit: 'count',
+    field: null,
+    of: ({ calls }) =>
+      calls?.locks.some(({ ttlMs }) => ttlMs !== null) === true
+        ? calls.locks.reduce((total, { overruns }) => total + overruns, 0)
+        : 'this run has no calls with a recognised lock that has a TTL',
+  },
   ...costNames.map(costMetric),
 ];
 
@@ -303,6 +313,8 @@ function trialsViolated(run: RunResult): number | string {
 }
 
 function violations(run: RunResult): number | string {
+  if (run.calls !== undefined)
+    return run.verdicts.find(({ check }) => check === 'check')?.violations ?? 'the calls have no check that has run';
   const count = violationsOrUndecided(run);
   if (count === 'undecided')
     return 'no violation was found, but lockbench could not decide whether two clients held the lock at the same time';

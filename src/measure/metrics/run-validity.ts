@@ -8,8 +8,10 @@ import { because } from '../../judge/checks/shared/verdict.js';
 const reachedShare = 0.99;
 const fewOperations = 2;
 
-export function rateReached({ load, durationMs }: RunResult): boolean {
-  const { targetHz, achievedHz } = load;
+export function rateReached({ load, durationMs, attempts }: RunResult): boolean {
+  const { achievedHz, shape } = load;
+  // In an uneven load, the number of requests that were due differs from the average.
+  const targetHz = load.targetHz === null || shape === 'rate' ? load.targetHz : (1000 * attempts) / durationMs;
   // A run with a rising request rate is meant to overload the lock, so it need not reach its target rate.
   if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;

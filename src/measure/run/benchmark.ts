@@ -7,6 +7,7 @@ import {
   LockbenchError,
   exitCodes,
   type Addresses,
+  type CallsRun,
   type Environment,
   type LoadShape,
   type Plan,
@@ -30,7 +31,7 @@ import { RunStore } from '../record/run-folder.js';
 import type { Machines } from '../machines/machines.js';
 import { killWorkers, startWorkers } from '../worker/start-workers.js';
 import { runGeneration, type Contestant } from './by-turns.js';
-import type { ServersAfterRun } from './collect.js';
+import type { CollectedRound, ServersAfterRun } from './collect.js';
 import type { MeasuredRound } from './measure.js';
 import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
@@ -62,6 +63,8 @@ export interface BenchmarkOptions extends RunOptions {
    * broken lock. Default: true
    */
   readonly control?: boolean;
+  /** Whether to search a lock file for mistakes before it is measured. Default: true */
+  readonly searches?: boolean;
 }
 
 /**
@@ -92,7 +95,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   const { servers: kind, image, persistence } = given;
   const external = options.external ?? given.external;
   const hosts = new ServerHosts({ kind, image, persistence, ...keys, note: warn, external, clients: given });
-  const benchmark = new Benchmark(context, hosts, options.lockTests ?? new Map());
+  const benchmark = new Benchmark(context, hosts, options.lockTests ?? new Map(), options.searches ?? true);
   let failure: LockbenchError | null = null;
   try {
     await benchmark.run();
@@ -110,7 +113,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   } finally {
     await hosts.close();
   }
-  if (existsSync(store.logFile)) observer.note(`the output of your lock is in ${store.logFile}`);
+  if (existsSync(store.logFile)) observer.note(`the output of your code is in ${store.logFile}`);
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
   store.writeJson('plan.json', planWithEarlierNames(given));
   const { conclude } = await lateModules();
@@ -119,7 +122,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     warnings,
     failure,
     endedEarly: benchmark.endedEarly,
-    control: options.control ?? true,
+    control: (options.control ?? true) && given.strategies[0].calls === undefined,
     interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,
   });
 }
@@ -156,6 +159,7 @@ class Benchmark {
     private readonly context: BenchmarkContext,
     private readonly hosts: ServerHosts,
     public lockTests: LockTests,
+    private readonly searches: boolean,
   ) {
     this.#clock = new RunClock(context.plan);
   }
@@ -203,8 +207,12 @@ class Benchmark {
       const placed = await placeContestants(plan, strategies, servers, faults);
       contestants = placed;
       if (signal.aborted) return;
-      this.lockTests = await testOwnLocks(plan, placed, this.lockTests, observer, signal);
-      contestants = placed.map((one) => ({ ...one, strategy: withTest(one.strategy, this.lockTests) }));
+      const callsRun = strategies[0].calls && (await this.#prepareCalls(placed[0], servers));
+      if (this.searches) this.lockTests = await testOwnLocks(plan, placed, this.lockTests, observer, signal);
+      contestants = placed.map((one) => ({
+        ...one,
+        strategy: { ...withTest(one.strategy, this.lockTests), ...(callsRun && { callsRun }) },
+      }));
       const isLong = plan.operations === null && plan.durationMs >= longRunMs;
       if (isLong) observer.event?.(`the figures of each second are written to ${this.context.store.where}/seconds.csv`);
       observer.phase(`${labels}: measuring`);
@@ -239,6 +247,15 @@ class Benchmark {
     }
   }
 
+  async #prepareCalls({ strategy, servers }: Contestant, { second }: ServersInUse): Promise<CallsRun> {
+    const { plan, observer, signal } = this.context;
+    const endpoints = {
+      [strategy.backend]: servers.endpoints[0],
+      ...(second && { [second.backend]: second.servers.endpoints[0] }),
+    };
+    return (await import('../calls/prepare.js')).prepareCalls(strategy, plan.keys, endpoints, observer, signal);
+  }
+
   #addFree({ label }: StrategyPlan, generation: number, round: MeasuredRound): void {
     const window = windowOf(round);
     if (this.context.signal.aborted && (window.result.locks === 0 || window.result.windowMs < leastFreeMs)) return;
@@ -254,7 +271,7 @@ class Benchmark {
   async #collect(
     contestants: readonly Contestant[],
     rounds: ReadonlyMap<string, readonly MeasuredRound[]>,
-    { all }: ServersInUse,
+    { all, second }: ServersInUse,
   ): Promise<void> {
     this.context.observer.phase('collecting the records');
     const { collect } = await lateModules();
@@ -270,11 +287,14 @@ class Benchmark {
           faults: withoutUnusedServers(round.measured.faults, strategy, servers, test),
         },
       }));
-      const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
+      const found =
+        strategy.topology.kind === 'none' || strategy.calls !== undefined
+          ? null
+          : await unlessForbidden(servers.keysLeft(keyPrefix));
       const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);
       const hasWaiters = measured.some((round) => round.measured.reports.some(({ stillWaiting }) => stillWaiting > 0));
       const unreachable = await servers.unreachable();
-      this.serversOf.set(strategy.label, servers.servers);
+      this.serversOf.set(strategy.label, [...servers.servers, ...(second?.servers.servers ?? [])]);
       for (const round of measured) {
         // Keys that the lock left on the servers are counted only once, after the last measurement.
         const left: ServersAfterRun = {
@@ -289,7 +309,7 @@ class Benchmark {
     }
   }
 
-  async #judge(strategy: StrategyPlan, data: RoundData): Promise<void> {
+  async #judge(strategy: StrategyPlan, data: CollectedRound): Promise<void> {
     const { store } = this.context;
     const { judgeRound } = await lateModules();
     const { clientOptions } = data.round;
@@ -350,6 +370,7 @@ function groupsOf({ seed, strategies, repeat: repeats, faults }: Plan): readonly
 
 /** Returns text such as "starting 5 independent Redis servers". Empty if the strategies need no servers. */
 function serversText(strategies: readonly StrategyPlan[], hosts: ServerHosts): string {
+  if (strategies[0].calls !== undefined) return 'starting its servers';
   const used = strategies.filter(({ topology }) => topology.kind !== 'none');
   const listed = (verb: string, isExternal: boolean): string[] => {
     const texts = used.filter(({ backend }) => hosts.isExternal(backend) === isExternal).map(describeServers);

@@ -1,6 +1,7 @@
 import type { GrantRows, History, NodeFailure } from '../../contract/index.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import type { CallsTally } from '../calls/session.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
@@ -19,7 +20,15 @@ import { resourcesUsed } from './usage.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
-export function collect({ spec, shared, measured, ...otherFields }: MeasuredRound, left: ServersAfterRun): RoundData {
+export interface CollectedRound extends RoundData {
+  /** What each worker has counted about the calls of an app. Empty for a lock. */
+  readonly calls: readonly CallsTally[];
+}
+
+export function collect(
+  { spec, shared, measured, ...otherFields }: MeasuredRound,
+  left: ServersAfterRun,
+): CollectedRound {
   const { reports } = measured;
   const columns = shared.workers.map(workerColumns);
   const nodeFailures = mergeNodeFailures(reports.map((report) => report.nodeFailures));
@@ -90,7 +99,7 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
       dropped: total((report) => report.backlog.dropped),
     },
     orphans: orphans.result(),
-    unheld: unheld.result(),
+    unheld: spec.strategy.calls === undefined ? unheld.result() : null,
     resources: resourcesUsed({
       ...measured,
       windowMs: (closeNs - openNs) / 1e6,
@@ -106,6 +115,7 @@ export function collect({ spec, shared, measured, ...otherFields }: MeasuredRoun
     folder: basename(spec.historyFolder!),
     history,
     kept,
+    calls: reports.flatMap(({ calls }) => calls ?? []),
     histograms: mergeHistograms(columns.map((worker) => worker.histograms)),
     machines: machineRounds(spec.plan, columns),
   };

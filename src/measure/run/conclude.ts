@@ -15,6 +15,7 @@ import {
   latencyNames,
   type StoredHistograms,
 } from '../../contract/index.js';
+import { longestJobMs } from '../../base/hold.js';
 import { listPlugins } from '../../base/plugins.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
@@ -22,7 +23,8 @@ import { countHarm, countRefused } from '../../judge/checks/shared/resource-oper
 import { contextOf, judgeHistory, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { hasLostTooManyServers, invalidity, rateReached } from '../metrics/run-validity.js';
 import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
-import type { Round, RoundData } from '../record/round.js';
+import type { Round } from '../record/round.js';
+import type { CollectedRound } from './collect.js';
 import { comparisonsOf } from './ranking.js';
 import { detectionPower } from './detection.js';
 import { durabilityOf } from './durability.js';
@@ -64,18 +66,22 @@ export function contextOfRound(
 }
 
 export async function judgeRound(
-  { plan, workload }: BenchmarkContext,
+  { plan, workload, signal }: BenchmarkContext,
   strategy: StrategyPlan,
-  { round, histograms, history, machines }: RoundData,
+  { round, histograms, history, machines, calls }: CollectedRound,
 ): Promise<JudgedRound> {
-  const checks = await listPlugins<Check>('check');
-  const verdicts = judgeHistory(checks, history, contextOfRound(plan, strategy, workload, round));
+  const { callsRun } = strategy;
+  const verdicts =
+    callsRun === undefined
+      ? judgeHistory(await listPlugins<Check>('check'), history, contextOfRound(plan, strategy, workload, round))
+      : await (await import('../calls/prepare.js')).checkCalls(strategy, calls, plan.workers, signal);
   const { resource } = history;
   return {
     round,
     histograms,
     machines,
     verdicts,
+    ...(callsRun && { calls: { tallies: calls, whyUnlearned: callsRun.whyUnlearned } }),
     harm: countHarm(resource),
     refusedOperations: countRefused(resource),
   };
@@ -171,6 +177,7 @@ function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult
 }
 
 function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
+  if (plan.strategies[0].calls !== undefined) return [];
   const unreached = runs
     .filter((run) => !rateReached(run))
     .map(
@@ -196,14 +203,16 @@ function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
 
 /** Warns if `--hold` is longer than the lease, because the lock then expires before the holder has finished. */
 function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly RunResult[]): string[] {
-  return runs.flatMap(({ strategy, holdMs, ttlMs, holder, options, claims: { expires, lease } }) => {
+  return runs.flatMap((run) => {
+    const { strategy, holdMs, holdSpread, ttlMs, holder, options } = run;
+    const { expires, lease } = run.claims;
     const extensions = Number(options['maxExtensions'] ?? maxExtensions);
     const isExtended = extendEveryMs !== null && extendEveryMs < ttlMs;
     const leaseMs = isExtended ? ttlMs + extensions * extendEveryMs : ttlMs;
-    if (!expires || lease !== undefined || holdMs <= leaseMs) return [];
+    if (!expires || lease !== undefined || longestJobMs(run) <= leaseMs) return [];
     const consequence = holder === 'guarded' ? 'stopped their work then' : 'continued to work without the lock';
     return [
-      `${strategy}: no client held the lock for the ${formatSettingMs(holdMs)} of --hold, because each lease ended after ` +
+      `${strategy}: ${holdSpread === undefined ? `no client held the lock for the ${formatSettingMs(holdMs)} of --hold, because each lease ended after` : 'the longest jobs of --hold outlast their lease, which ends after'} ` +
         `${formatSettingMs(leaseMs)}. The clients ${consequence}. Use ${isExtended ? 'a larger --max-extensions' : '--auto-extend'}, or a longer --ttl`,
     ];
   });

@@ -167,6 +167,13 @@ function whyLost(answers: readonly (WorkerReport | string)[]): string[] {
 }
 
 export function remarks(reports: readonly WorkerReport[]): string[] {
+  // The figures of calls have their own errors, and the calls that have not ended.
+  if (reports.some(({ calls }) => calls !== undefined))
+    return [
+      ...new Set(
+        reports.flatMap(({ errorSamples }) => errorSamples.filter((text) => !text.startsWith('the strategy threw'))),
+      ),
+    ];
   const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
   const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];
   const isSilent = reports.some(({ nodeFailures }) => nodeFailures.some(isUnanswered));

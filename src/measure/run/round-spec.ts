@@ -3,6 +3,7 @@ import type { RunningServers } from '../../backends/open-servers.js';
 import type { Machines } from '../machines/machines.js';
 import type { StartedWorker } from '../worker/start-workers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
+import { omit } from '../../base/omit.js';
 import type { Observer } from '../../base/observer.js';
 import type { RunStore } from '../record/run-folder.js';
 
@@ -56,7 +57,8 @@ export function planFor(
 ): Plan {
   const measurement = plan.measurements.find((one) => one.name === name);
   if (measurement === undefined) return plan;
-  const own = { ...plan, ...measurement.settings, fencing, durationMs: measurement.windowMs };
+  const base = measurement.settings.holdMs === undefined ? plan : omit(plan, 'holdSpread');
+  const own = { ...base, ...measurement.settings, fencing, durationMs: measurement.windowMs };
   return { ...own, ttlMs: Math.max(own.ttlMs, leastTtlMs) };
 }
 

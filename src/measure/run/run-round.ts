@@ -135,7 +135,10 @@ function tasksOf(
     shared,
     historyFile: historyFolder === null ? null : chunkFile(historyFolder, index),
     resource: resource?.address ?? null,
-    traceFile: plan.faults.length > 0 && historyFolder !== null ? traceFile(historyFolder, index) : null,
+    traceFile:
+      plan.faults.length > 0 && historyFolder !== null && strategy.calls === undefined
+        ? traceFile(historyFolder, index)
+        : null,
     logFile: plan.machines === undefined ? logFile : null,
     hasClientClock: faults.some(({ needs }) => needs.clientClock === true),
     measurement,

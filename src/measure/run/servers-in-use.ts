@@ -25,6 +25,8 @@ export interface ServersInUse {
   readonly all: readonly RunningServers[];
   /** TCP proxies between the servers of a cluster, for injecting network faults. Null if no fault needs them. */
   readonly peerRelays: PeerRelays | null;
+  /** The second server of an app that uses Redis and PostgreSQL. Faults do not hit it. */
+  readonly second?: { readonly backend: BackendName; readonly servers: RunningServers };
   stop(): Promise<void>;
 }
 
@@ -68,6 +70,9 @@ export async function provisionAll(
     groups.push(group);
     return group;
   });
+  const { calls, backend: first, topology: single } = strategies[0]!;
+  const other = (['redis', 'postgres'] as const).find((one) => one !== first && (calls?.[one].length ?? 0) > 0);
+  if (other !== undefined) groups.push({ backend: other, topology: single });
   const peerRelays = faults.some(({ needs }) => needs.peerRelay === true) ? await PeerRelays.open() : null;
   const needs = { ...shimsFor(faults), ...(peerRelays === null ? {} : { relayPeers: peerRelays.relay }) };
   const starting = groups.map(async ({ backend, topology }) =>
@@ -95,7 +100,11 @@ export async function provisionAll(
     await stop();
     throw cause;
   }
-  return { byStrategy: seen, all, peerRelays, stop };
+  if (other === undefined) return { byStrategy: seen, all, peerRelays, stop };
+  const both = Object.create(all[0], {
+    families: { get: () => all.flatMap(({ families }) => families) },
+  }) as RunningServers;
+  return { byStrategy: [both], all, peerRelays, second: { backend: other, servers: all[1] }, stop };
 }
 
 /** Returns a server setup that both locks can use, or null if there is none. */

@@ -12,6 +12,8 @@ import {
 } from '../../contract/index.js';
 import { standstillEvidence } from '../../judge/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../judge/checks/shared/run-checks.js';
+import { callsLoadOf } from '../calls/figures.js';
+import type { CallsTally } from '../calls/session.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import type { UncontendedResults, WindowResult } from './window.js';
@@ -28,6 +30,8 @@ export interface JudgedRound {
   readonly histograms: Histograms;
   readonly machines: readonly MachineRound[];
   readonly verdicts: readonly Verdict[];
+  /** Missing for a lock. */
+  readonly calls?: { readonly tallies: readonly CallsTally[]; readonly whyUnlearned: string | null };
   readonly harm: number;
   readonly refusedOperations: number;
 }
@@ -95,6 +99,7 @@ export function summarise(
     latencyMs: plan.latencyMs,
     ttlMs: plan.ttlMs,
     holdMs: plan.holdMs,
+    ...(plan.holdSpread !== undefined && { holdSpread: plan.holdSpread }),
     thinkMs: plan.thinkMs,
     waitMs: plan.waitMs,
     operations: plan.operations,
@@ -156,6 +161,13 @@ export function summarise(
     repeats,
     freeKey,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, planFor(plan, 'late', strategy).ttlMs),
+    ...(rounds[0]?.calls && {
+      calls: callsLoadOf(
+        rounds.flatMap(({ calls }) => calls!.tallies),
+        durationMs,
+        rounds[0].calls.whyUnlearned,
+      ),
+    }),
     thresholds: [],
   };
 }

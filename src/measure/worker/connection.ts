@@ -19,11 +19,14 @@ import { loadStrategy } from '../../base/plugins.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
 import { placeIn, replaceExit } from '../../base/user-code/user-code.js';
 import { nodeFailuresSince } from '../record/counters.js';
+import { controlOf, windowIndex } from '../record/shared.js';
+import type { CallsTally } from '../calls/session.js';
+import { serverUrl } from '../../backends/registry.js';
 import { logInto } from './lock-log.js';
 import { LockTraffic } from './lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
 import type { WorkerReport, WorkerTask } from './protocol.js';
-import { realEnv } from './worker-context.js';
+import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
 
 const connectTimeoutMs = 1000;
@@ -55,6 +58,8 @@ export interface Connection {
    */
   settle(waiting: () => number): Promise<number>;
   close(): Promise<void>;
+  /** Missing for a lock. */
+  tallyCalls?(): CallsTally;
 }
 
 /**
@@ -63,6 +68,7 @@ export interface Connection {
  */
 export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<Connection> {
   const { plan, strategy, endpoints, index, traceFile } = task;
+  if (strategy.calls !== undefined) return connectCalls(task);
   const design = loaded ?? (await loadStrategy(strategy));
   const clientName = `${plan.keyPrefix}w${index}`;
   const opened = await openBackend(strategy, endpoints, {
@@ -124,6 +130,37 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
     async close() {
       await Promise.race([session.close().then(() => opened.close()), delay(closeLimitMs)]);
     },
+  };
+}
+
+async function connectCalls(task: WorkerTask): Promise<Connection> {
+  const { plan, strategy, endpoints, index, shared } = task;
+  const { CallsSession } = await import('../calls/session.js');
+  const run = strategy.callsRun!;
+  const { window } = controlOf(shared);
+  watchLockFile(task);
+  const session = await CallsSession.open({
+    app: {
+      file: strategy.file!,
+      calls: strategy.calls!,
+      urls: { ...run.urls, [strategy.backend]: serverUrl(endpoints[0]!, strategy.backend) },
+    },
+    run,
+    keyPrefix: plan.keyPrefix,
+    callers: Array.from({ length: plan.contenders }, (_, at) => (plan.contenders - 1 - at) * plan.workers + index),
+    random: randomOf(task, 'calls'),
+    isMeasured: (ns) => ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs],
+  });
+  return {
+    session,
+    recorder: null,
+    clientOptions: {},
+    isFailedCommand: () => true,
+    hasJustBroken: () => true,
+    meter: () => () => ({ commands: null, roundTrips: null, nodeFailures: [], backlog: session.backlog() }),
+    settle: () => Promise.resolve(0),
+    close: () => session.close(),
+    tallyCalls: () => session.tally(),
   };
 }
 

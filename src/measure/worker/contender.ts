@@ -41,7 +41,7 @@ interface Section extends Holding {
 export class Contender {
   readonly #log: ContenderLog;
   readonly #resource: ContenderResource;
-  readonly #visit: SectionContext;
+  readonly #visit: Omit<SectionContext, 'holdMs'> & { holdMs: number };
   readonly #guarded: boolean;
   #grants = 0;
   /** True once the benchmark has stopped recording this client. A pending acquire or release can still return later. */
@@ -109,6 +109,7 @@ export class Contender {
       const endMs = Math.min(section.grant.validUntilMs, nowMs() + ttlMs);
       const releasesLate = lateEvery !== null && (this.#grants + this.id) % lateEvery === 0;
       if (releasesLate) section.guard.keepUntil(endMs);
+      if (context.nextJobMs !== null) this.#visit.holdMs = context.nextJobMs();
       try {
         const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
         // Do not write `expectedUpdates[key] += await ...`. That would read the count before the `await`, and lose the

@@ -10,13 +10,17 @@ import type {
   Wait,
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
+import type { CallsTally } from '../calls/session.js';
 import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';
 import type { ResourceAddress } from '../workloads/resource/frames.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
-  readonly strategy: Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology' | 'backend' | 'library' | 'client'>;
+  readonly strategy: Pick<
+    StrategyPlan,
+    'name' | 'file' | 'env' | 'calls' | 'topology' | 'backend' | 'library' | 'client'
+  >;
   readonly load: string;
   readonly workload: string;
 }
@@ -131,6 +135,8 @@ export interface WorkerReport {
   readonly stillWaiting: number;
   readonly nodeFailures: readonly NodeFailure[];
   readonly errorSamples: readonly string[];
+  /** Missing for a lock. */
+  readonly calls?: CallsTally;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { guardConnections } from '../../backends/other-servers.js';
+import { LockbenchError } from '../../contract/index.js';
 import { loadPlugin, loadStrategy } from '../../base/plugins.js';
 import { loadBackend } from '../../backends/open-client.js';
 import { shortenClientWarnings } from './client-warnings.js';
@@ -37,7 +38,9 @@ export class RoundRunner {
    * exceptions when a connection breaks.
    */
   survives(error: unknown): boolean {
-    if (this.#task?.strategy.backend !== 'postgres' || this.#connection?.hasJustBroken() !== true) return false;
+    const isOfApp = this.#task?.strategy.calls !== undefined && !(error instanceof LockbenchError);
+    const isOfLock = this.#task?.strategy.calls === undefined && this.#task?.strategy.backend === 'postgres';
+    if (!(isOfApp || isOfLock) || this.#connection?.hasJustBroken() !== true) return false;
     this.#work?.notHandled(error instanceof Error ? error : new Error(String(error)), false);
     return true;
   }
@@ -74,8 +77,8 @@ export class RoundRunner {
 
 export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {
   await Promise.allSettled([
-    loadBackend(strategy),
-    loadStrategy(strategy),
+    // An app may load only when its servers are ready.
+    ...(strategy.calls === undefined ? [loadBackend(strategy), loadStrategy(strategy)] : []),
     loadPlugin('load shape', load),
     loadPlugin('workload', workload),
   ]);

@@ -99,13 +99,15 @@ export class Tally {
     this.errorSamples.set(name, `the strategy threw ${hideSecrets(message)}`);
   }
 
-  notHandled({ message }: Error, isRejection: boolean): void {
+  notHandled({ message }: Error, source: 'command' | 'connection' | 'app'): void {
     const text = hideSecrets(message);
     this.errorSamples.set(
       'not handled',
-      isRejection
-        ? `a command failed, and the library does not handle this error (${text}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`
-        : `a connection broke, and the lock does not handle this error (${text}). This would end your program. Listen for "error" on the pool and on each client`,
+      source === 'app'
+        ? `the app does not handle an error (${text}). This would end its process`
+        : source === 'command'
+          ? `a command failed, and the library does not handle this error (${text}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`
+          : `a connection broke, and the lock does not handle this error (${text}). This would end your program. Listen for "error" on the pool and on each client`,
     );
   }
 

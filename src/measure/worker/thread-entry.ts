@@ -17,7 +17,8 @@ parentPort!.on('message', (message: ToWorker) => {
   else rounds.tell(message);
 });
 const plugins = workerData as WorkerPlugins;
-if (plugins.strategy.env !== undefined && plugins.strategy.backend === 'postgres')
+const { env, backend, calls } = plugins.strategy;
+if (calls !== undefined || (env !== undefined && backend === 'postgres'))
   process.on('uncaughtException', (error) => {
     if (!rounds.survives(error)) fail(error);
   });

@@ -8,7 +8,7 @@ import type { WriterEnd } from '../record/history-writer.js';
 import { liveIndex, windowIndex } from '../record/shared.js';
 import type { Connection } from './connection.js';
 import { Contender } from './contender.js';
-import { keyChooser } from './keys.js';
+import { keyChooser } from '../../base/keys.js';
 import { Pacer } from './pacer.js';
 import type { Port, FaultTarget, ToWorker, WorkerReport, WorkerTask } from './protocol.js';
 import { openResource, loadSpec, openWorkerContext, randomOf, type WorkerContext } from './worker-context.js';
@@ -70,7 +70,10 @@ export class WorkerRound {
 
   /** Records an error that the lock did not handle: a rejected command or a broken connection. */
   notHandled(error: Error, isRejection: boolean): void {
-    this.#context?.tally.notHandled(error, isRejection);
+    this.#context?.tally.notHandled(
+      error,
+      this.task.strategy.calls !== undefined ? 'app' : isRejection ? 'command' : 'connection',
+    );
   }
 
   async run(connecting: Promise<Connection>): Promise<void> {
@@ -106,7 +109,8 @@ export class WorkerRound {
     for (const missedMs of missed(closeNs / 1e6)) if (missedMs * 1e6 >= openNs) context.tally.missed(missedMs * 1e6);
     const { backlog } = this.#takeUsage();
     const unsettled = await connection.settle(() => this.waiting.size);
-    const report = { ...this.#report(context), ...threadUsage, backlog, unsettled };
+    const calls = connection.tallyCalls?.();
+    const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();
@@ -233,4 +237,4 @@ function byTimers(ending: Cancel): (ms: number) => Promise<void> {
   return (ms) => sleepAbout(Math.max(0, ms - nowMs()), ending);
 }
 
-type FinalFields = keyof ThreadUsage | keyof WriterEnd | 'unsettled';
+type FinalFields = keyof ThreadUsage | keyof WriterEnd | 'unsettled' | 'calls';

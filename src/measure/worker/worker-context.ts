@@ -11,6 +11,7 @@ import type {
   Resource,
 } from '../../contract/index.js';
 import { after, nowMs, sleep } from '../../base/clock.js';
+import { jobMsAt } from '../../base/hold.js';
 import { loadPlugin } from '../../base/plugins.js';
 import { wantedHz } from '../../base/ramp.js';
 import { seededRandom, tokenSource, type Random } from '../../base/random.js';
@@ -20,7 +21,7 @@ import { HistoryWriter, type WriterEnd } from '../record/history-writer.js';
 import { controlOf, windowIndex, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
 import { WaitLog } from '../record/waits.js';
 import type { TraceRecorder } from './trace-recorder.js';
-import { keyNames } from './keys.js';
+import { keyNames } from '../../base/keys.js';
 import type { WorkerTask } from './protocol.js';
 import { Tally } from './tally.js';
 import type { Triggers } from './triggers.js';
@@ -30,6 +31,8 @@ import { connectResource } from '../workloads/resource/client.js';
 export interface WorkerContext {
   readonly plan: Plan;
   readonly nameOf: (key: number) => string;
+  /** Returns the length of the next job in ms. Null if all jobs have the same length. */
+  readonly nextJobMs: (() => number) | null;
   readonly request: AcquireRequest;
   readonly session: LockSession;
   readonly workload: Workload;
@@ -64,6 +67,7 @@ export async function openWorkerContext(
   const { ttlMs, waitMs } = plan;
   const columns = workerColumns(shared.workers[index]);
   const control = controlOf(shared);
+  const random = randomOf(task, 'jobs');
   const { session, resource, triggers, recorder, ending, cancel } = parts;
   // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
   return {
@@ -75,6 +79,7 @@ export async function openWorkerContext(
     ending,
     cancel,
     nameOf: keyNames(plan.keyPrefix),
+    nextJobMs: plan.holdSpread === undefined ? null : () => jobMsAt(plan, random()),
     request: { ttlMs, waitMs, cancel },
     workload: await loadPlugin<Workload>('workload', plan.workload),
     cells: new ConflictDetector(shared, plan.holder === 'guarded'),
@@ -106,9 +111,9 @@ export function randomOf({ plan, strategy, measurement, round, index }: WorkerTa
 export function loadSpec(task: WorkerTask, startMs: number, purpose: string): LoadSpec {
   const { plan, shared } = task;
   const { rateHz, thinkMs, workers } = plan;
-  const spec = { rateHz, thinkMs, workers, workerIndex: task.index, startMs, random: randomOf(task, purpose) };
-  if (plan.rampToHz === undefined) return spec;
   const openMs = controlOf(shared).window[windowIndex.openNs] / 1e6;
+  const spec = { rateHz, thinkMs, workers, workerIndex: task.index, startMs, openMs, random: randomOf(task, purpose) };
+  if (plan.rampToHz === undefined) return spec;
   return { ...spec, rampHz: (atMs) => wantedHz(plan, atMs - openMs, atMs - openMs)! };
 }
 

@@ -1,12 +1,13 @@
 import { defaultRetry, type Comparison, type Result, type RunResult } from '../../contract/index.js';
 import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
-import { heldTwice, isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { heldTwice, isExclusion, isViolation, withoutEffect } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { hasNoFreeRate, invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { codeHint, lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
+import { callsAnswer } from './calls.js';
 import { checkedGrants, cleanGrants, runsWithoutLock, detectionPowerOf, timesText } from './contestant.js';
 import { diagnosisOf } from './diagnosis.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
@@ -29,6 +30,11 @@ const busyShare = 0.5;
 /** Returns the summary of a benchmark in a few sentences. Failures come first. */
 export function answerOf(result: Result): readonly string[] {
   const { runs } = result;
+  if (runs.some(({ calls }) => calls !== undefined))
+    return runs.flatMap((run) => {
+      const missed = run.faults.filter(({ effective }) => !effective).map((one) => `${sentence(withoutEffect(one))}.`);
+      return run.calls === undefined ? [] : callsAnswer(run, [...missed, ...thresholdAnswer([run])]);
+    });
   return [
     ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
     ...runs.flatMap(diagnosisOf),

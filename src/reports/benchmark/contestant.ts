@@ -18,6 +18,9 @@ export function hasPassed(run: RunResult): boolean {
   return !run.verdicts.some(isViolation) && run.thresholds.every(({ ok }) => ok) && invalidity(run).length === 0;
 }
 
+/** Returns the word for what a run counts. */
+export const nounOf = ({ calls }: RunResult): 'call' | 'lock' => (calls === undefined ? 'lock' : 'call');
+
 /** Returns the locks per second, or null if they were not measured. */
 export function throughputOf(run: RunResult): number | null {
   return valueOf(metricNamed('throughput')!, run);

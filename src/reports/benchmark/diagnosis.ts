@@ -8,6 +8,7 @@ import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs } from '../../base/units.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
+import { nounOf } from './contestant.js';
 import { rateHzAt, startMs } from '../shared/timeline.js';
 import { inWords } from '../shared/text.js';
 
@@ -40,12 +41,16 @@ function silenceText(run: RunResult): readonly string[] {
   const who = run.nodes === 1 ? 'the server' : inWords(silentServers);
   const others = silences.length === 1 ? '' : `. This was the longest of ${silences.length} such outages`;
   return [
-    `no client got a lock for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not answer${others}`,
+    `${run.calls === undefined ? 'no client got a lock' : 'no call succeeded'} for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not answer${others}`,
   ];
 }
 
-function isBehind(series: readonly SeriesPoint[], at: number): boolean {
-  return rateHzAt(series, at) < keptUpShare * (series[at]!.wantedHz ?? 0);
+function isBehind({ series, load }: RunResult, at: number): boolean {
+  const { wantedHz = 0, tMs } = series[at]!;
+  // The number of random arrivals varies by its square root.
+  const chanceHz =
+    load.shape === 'random' ? 3 * Math.sqrt((1000 * wantedHz) / Math.max(1, tMs - startMs(series, at))) : 0;
+  return load.shape !== 'bursts' && rateHzAt(series, at) < keptUpShare * wantedHz - chanceHz;
 }
 
 function rateText(run: RunResult): readonly string[] {
@@ -54,15 +59,15 @@ function rateText(run: RunResult): readonly string[] {
   const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   if (silencesOf(run).length > 0 || faults.some(({ effective }) => effective))
     return [
-      `with this ${faults.length > 0 ? 'fault' : 'outage'}, the run reached only ${reached} of ${wanted} locks per second`,
+      `with this ${faults.length > 0 ? 'fault' : 'outage'}, the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`,
     ];
-  const behind = [...series.keys()].filter((at) => isBehind(series, at));
+  const behind = [...series.keys()].filter((at) => isBehind(run, at));
   const isPartly = behind.length > 0 && behind.length < series.length / 2;
   const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
   const cause = causeOf(run, resources.limitedBy);
   const result = cause.isOfLock
-    ? `cannot carry ${wanted} locks per second; it reached ${reached}`
-    : `the run reached only ${reached} of ${wanted} locks per second`;
+    ? `cannot carry ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
+    : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
   return [`${result}.${when} ${cause.text}`];
 }
 
@@ -72,8 +77,13 @@ interface Cause {
   readonly text: string;
 }
 
-function causeOf({ keys, keyChoice, contenders }: RunResult, limitedBy: Resources['limitedBy']): Cause {
+function causeOf({ keys, keyChoice, contenders, calls }: RunResult, limitedBy: Resources['limitedBy']): Cause {
   if (limitedBy === 'server') return { isOfLock: true, text: 'The limit is the server, which used a whole core' };
+  if (limitedBy === 'generator' && calls !== undefined)
+    return {
+      isOfLock: false,
+      text: 'The limit is the CPU time of the workers, which also run your code. Use more --workers',
+    };
   if (limitedBy === 'generator')
     return {
       isOfLock: false,
@@ -84,6 +94,8 @@ function causeOf({ keys, keyChoice, contenders }: RunResult, limitedBy: Resource
       isOfLock: false,
       text: 'The limit is this machine, whose cores were all busy. Run the servers or the clients on other machines',
     };
+  if (calls !== undefined)
+    return { isOfLock: true, text: 'The servers and workers had free time, so the limit is what the calls wait for' };
   if (keys > 1 && keys >= contenders && (keyChoice === 'own' || keyChoice === 'uniform'))
     return {
       isOfLock: false,
@@ -96,7 +108,7 @@ function causeOf({ keys, keyChoice, contenders }: RunResult, limitedBy: Resource
 }
 
 /** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */
-function growthOf(series: readonly SeriesPoint[]): { readonly at: number; readonly firstUs: number } | null {
+export function growthOf(series: readonly SeriesPoint[]): { readonly at: number; readonly firstUs: number } | null {
   const waits = series.map(({ p90Us }) => p90Us ?? null);
   const known = waits.filter((us) => us !== null);
   if (known.length === 0) return null;
@@ -110,7 +122,8 @@ function rampTexts(run: RunResult): readonly string[] {
   const { series, course } = run;
   const last = series.at(-1);
   if (last === undefined || run.grants === 0) return [];
-  const rate = (hz: number | undefined): string => `${formatCount(Number(hz!.toPrecision(3)))} locks per second`;
+  const rate = (hz: number | undefined): string =>
+    `${formatCount(Number(hz!.toPrecision(3)))} ${nounOf(run)}s per second`;
   const limits = (course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) =>
     atMs === 0
       ? `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`
@@ -119,9 +132,9 @@ function rampTexts(run: RunResult): readonly string[] {
   const growth = growthOf(series);
   const waiting =
     growth === null
-      ? `clients do not wait clearly longer up to ${rate(last.wantedHz)}`
+      ? `${run.calls === undefined ? 'clients do not wait' : 'calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
       : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
-  const kept = [...series.keys()].findLast((at) => !isBehind(series, at)) ?? -1;
+  const kept = [...series.keys()].findLast((at) => !isBehind(run, at)) ?? -1;
   const behind = series.slice(kept + 1);
   if (behind.length < 2) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
   const reachedHz = median(behind.map((_, at) => rateHzAt(series, kept + 1 + at)));
@@ -132,5 +145,9 @@ function rampTexts(run: RunResult): readonly string[] {
   // by retry delays.
   const wanted = rate((behind.find(({ wantedHz }) => keptUpShare * wantedHz! > reachedHz) ?? last).wantedHz);
   const result = cause.isOfLock ? `cannot carry ${wanted}` : `the run fell behind at ${wanted}`;
-  return [...limits, waiting, `${result}; it reached ${formatNumber(reachedHz)}. ${cause.text}`];
+  return [
+    ...limits,
+    ...(growth === null ? [] : [waiting]),
+    `${result}; it reached ${formatNumber(reachedHz)}. ${cause.text}`,
+  ];
 }

@@ -26,14 +26,16 @@ export function doubtFindings(result: Result): Finding[] {
     ...(result.partial ? [createFinding('warning', null, `the results are incomplete: ${partialText(result)}`)] : []),
     ...warnings.map((text) => createFinding('warning', null, text)),
     ...runs.flatMap((run) => run.incidents.map((incident) => createFinding('warning', run, incident))),
-    ...runs.flatMap(errors),
-    ...saturatedGenerators(open),
+    ...runs.filter(isOfLock).flatMap(errors),
+    ...saturatedGenerators(open.filter(isOfLock)),
     ...lateStarts(open),
     ...crowdedMachines(runs),
     ...saturatedServers(open),
     ...lateEventLoops(runs),
   ];
 }
+
+const isOfLock = ({ calls }: RunResult): boolean => calls === undefined;
 
 export function partialText({ endedEarly, exitCode, runs }: Result): string {
   const wasInterrupted = exitCode === exitCodes.interrupted || exitCode === exitCodes.terminated;

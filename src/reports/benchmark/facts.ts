@@ -30,13 +30,23 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
     run.machines === undefined ? '' : ` on ${run.machines.length} ${plural(run.machines.length, 'machine')}`;
   const rounds = run.repeats.length > 1 ? ` (${run.repeats.length} ${roundsWord(run)})` : '';
   const locks = `${formatCount(keys)} ${plural(keys, 'key')}${keys > 1 ? ` (--key-choice ${run.keyChoice})` : ''}`;
+  if (run.calls !== undefined) {
+    const how =
+      load.targetHz === null
+        ? `Each paused for ${formatSettingMs(thinkMs)} between two calls`
+        : `Together, they started ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} calls per second (--load ${load.shape})`;
+    return [
+      ...lines,
+      `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads} made calls for ${locks.replace('key', 'id')} for ${formatMs(run.durationMs)}${rounds}. ${how}.`,
+    ];
+  }
   const pace =
     load.targetHz === null
       ? `Each client held the lock for ${holdText(run)} and then paused for ${formatSettingMs(thinkMs)}`
       : `Together, they asked for a lock ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} times per second (--load ${load.shape}), and held each lock for ${holdText(run)}`;
   return [
     ...lines,
-    `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}${machines} used ${locks} for ${formatMs(run.durationMs)}${rounds}. ${pace}.`,
+    `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}${machines}${workers === 1 ? '' : ` (--contenders ${contenders / workers} in each)`} used ${locks} for ${formatMs(run.durationMs)}${rounds}. ${pace}.`,
     `options: --ttl ${formatSettingMs(run.ttlMs)}, --wait ${formatSettingMs(run.waitMs)}, --workload ${run.workload}${run.holder === 'naive' ? ', --holder naive (clients did not check their lease)' : ''}`,
     ...otherTtls(runs),
   ];

@@ -6,6 +6,8 @@ import { numberCell, type Cell, type Column, type Table } from '../shared/page.j
 import { plural } from '../shared/text.js';
 import { hasPassed, runsWithoutLock, throughputOf } from './contestant.js';
 
+const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
+
 export function overviewOf(runs: readonly RunResult[]): Table {
   const damage = runs.flatMap((run) => damageOf(run) ?? [])[0];
   return {
@@ -31,7 +33,12 @@ export function overviewOf(runs: readonly RunResult[]): Table {
       { title: 'held twice', head: ['held', 'twice'], cells: runs.map(heldTwiceCell) },
       ...(damage === undefined ? [] : [{ title: 'damage', cells: runs.map(damageCell) }]),
     ],
-    remarks: damage === undefined ? [] : [`damage: ${damage.words}.`],
+    remarks: [
+      ...(damage === undefined ? [] : [`damage: ${damage.words}.`]),
+      ...(runs.some(isRamp)
+        ? ['locks/s is the average of the whole ramp, and the percentiles mix all its rates.']
+        : []),
+    ],
   };
 }
 
@@ -97,7 +104,8 @@ function contentionText(runs: readonly RunResult[]): string {
     ({ contenders, keys }) =>
       `${keys === 1 ? 'one key' : `${keys} keys`}, ${contenders} ${plural(contenders, 'client')}`,
   );
-  return new Set(texts).size > 1 ? 'with contention' : (texts.at(0) ?? '');
+  const text = new Set(texts).size > 1 ? 'with contention' : (texts.at(0) ?? '');
+  return runs.some(isRamp) ? `${text}, whole ramp` : text;
 }
 
 function heldTwiceCell(run: RunResult): Cell {

@@ -21,7 +21,17 @@ import {
 } from '../shared/page.js';
 import { answerOf, safetyAnswer } from './answer.js';
 import { behaviourFindings } from './behaviour.js';
-import { checkedGrants, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
+import { callsTables } from './calls.js';
+import { growthOf } from './diagnosis.js';
+import {
+  nounOf,
+  checkedGrants,
+  createFinding,
+  runsWithoutLock,
+  libraryOf,
+  throughputOf,
+  windowMs,
+} from './contestant.js';
 import { differenceFindings } from './differences.js';
 import { storyBlock } from '../simulation/page.js';
 import { doubtFindings, partialText } from './doubts.js';
@@ -72,10 +82,31 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),
     histograms,
     overTime: runs.filter((run) => !isEventful(run) && run.series.length > 0).map(timelineOf),
-    shares: runs.flatMap(({ strategy, fairness: { grantsOf = [], waitUsOf = [] } }) =>
-      grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf }],
+    ...rampTrends(runs),
+    ...(hasCalls(runs) && { hasCalls: true }),
+    shares: runs.flatMap(({ strategy, calls, fairness: { grantsOf = [], waitUsOf = [] } }) =>
+      grantsOf.length < 2 || calls !== undefined ? [] : [{ label: strategy, grantsOf, waitUsOf }],
     ),
   };
+}
+
+const hasCalls = (runs: readonly RunResult[]): boolean => runs.some(({ calls }) => calls !== undefined);
+
+/** Returns the chart of the waiting time against the rate, if the run is a ramp. */
+function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
+  const curves = runs.flatMap(({ strategy, series, load }) => {
+    const known = series.filter(({ p90Us, wantedHz }) => (p90Us ?? 0) > 0 && wantedHz !== undefined);
+    if (load.rampToHz === undefined || known.length < 2) return [];
+    const bend = known.indexOf(series[growthOf(series)?.at ?? -1]!);
+    const points = known.map(({ wantedHz, p90Us, p50Us }) => ({ x: wantedHz!, value: p90Us!, median: p50Us ?? 0 }));
+    const detail = bend < 0 ? 'no bend' : `bends at ${formatNumber(points[bend]!.x)} per second`;
+    return { label: strategy, detail, points, ...(bend >= 0 && { bend }) };
+  });
+  if (curves.length === 0) return {};
+  const title = `${hasCalls(runs) ? 'Time of a call' : 'Waiting time'} against the rate`;
+  const hint =
+    'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. Both axes are logarithmic.';
+  return { trends: [{ title, hint, others: '', unit: 'us', xAxis: `${nounOf(runs[0]!)}s per second`, curves }] };
 }
 
 /** Creates the report of `bench check`, which contains only the results of the checks. */
@@ -112,6 +143,7 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
     label,
     windowMs: run.series.at(-1)?.tMs ?? windowMs(run),
     series: run.series,
+    ...(run.calls !== undefined && { hasCalls: true }),
     faults: run.faults.filter(({ round }) => round === run.seriesRound),
     ...(course === undefined ? {} : course),
   };
@@ -125,9 +157,9 @@ function blocksOf(result: Result): readonly Block[] {
   const withFaults = runs.filter(isEventful);
   const ofRound = runs.some(({ repeats }) => repeats.length > 1) ? ' of one round' : '';
   return [
-    overviewOf(runs),
-    ...machinesOf(runs),
-    { ...figuresOf(runs), isDetail: true },
+    ...(hasCalls(runs)
+      ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls)))
+      : [overviewOf(runs), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
     ...(withFaults.length === 0
       ? []
       : [
@@ -143,13 +175,13 @@ function blocksOf(result: Result): readonly Block[] {
     ...runs.flatMap(storiesOf),
     ...facts('Thresholds', thresholdFacts(result)).map((block) => ({ ...block, isDetail: false })),
     ...facts('Faults', faultFacts(result)),
-    ...facts('Ran on', setupFacts(result)),
-    ...facts('Checks', checkFacts(result)),
+    ...(hasCalls(runs) ? [] : [...facts('Ran on', setupFacts(result)), ...facts('Checks', checkFacts(result))]),
   ];
 }
 
 /** Returns the report section "What stands out", with the most serious findings first. */
 function findingsOf(result: Result): Block[] {
+  if (hasCalls(result.runs)) return findingsBlock(doubtFindings(result));
   const all = [
     ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({ ...one, isInAnswer: true })),
     ...result.runs.flatMap(invalidityFindings),
@@ -206,13 +238,15 @@ function caseOf(run: RunResult, verdict: Verdict): Pick<TestCase, 'outcome' | 'm
   if (verdict.verdict === 'pass') return { outcome: 'passed', message: '', evidence };
   if (verdict.verdict === 'undecided')
     return { outcome: 'skipped', message: `undecided: ${reasonOf(verdict)}`, evidence };
-  const message = failureText(run, verdict);
+  const message = run.calls === undefined ? failureText(run, verdict) : reasonOf(verdict);
   if (isInvalid(verdict)) return { outcome: 'error', message, evidence };
   if (isViolation(verdict)) return { outcome: 'failure', message, evidence };
   return { outcome: 'skipped', message: `not promised: ${message}`, evidence };
 }
 
 function figuresText(run: RunResult): string {
+  if (run.calls !== undefined)
+    return `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`;
   const count = violationsOrUndecided(run);
   const exclusion =
     count === null

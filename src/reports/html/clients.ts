@@ -44,7 +44,7 @@ export function sharesChart(shares: readonly ClientShares[], labels: readonly st
                   width,
                   floor,
                   colour,
-                  `waits ${rangeOf(
+                  `average wait ${rangeOf(
                     waitUsOf.filter((us) => us !== null),
                     formatUs,
                   )}`,

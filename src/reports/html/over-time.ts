@@ -44,12 +44,13 @@ const stepsMs = [
 ].map((seconds) => 1000 * seconds);
 
 export function timelineChart(contestant: Contestant, colour: string): Markup {
-  return forBothLayouts(`Locks per second and latency of ${contestant.label} over time`, (layout) =>
-    drawTimeline(contestant, colour, layout),
+  return forBothLayouts(
+    `${contestant.hasCalls === true ? 'Calls' : 'Locks'} per second and latency of ${contestant.label} over time`,
+    (layout) => drawTimeline(contestant, colour, layout),
   );
 }
 
-function bandsOf({ faults, outages = [], windowMs }: Contestant): readonly Band[] {
+function bandsOf({ faults, outages = [], windowMs, hasCalls }: Contestant): readonly Band[] {
   const longest = longestFirst(outages).slice(0, labelledOutages);
   return [
     ...faults.flatMap(({ startedMs, healedMs, name, servers }): Band[] =>
@@ -65,7 +66,7 @@ function bandsOf({ faults, outages = [], windowMs }: Contestant): readonly Band[
           ],
     ),
     ...outages.map((outage): Band => {
-      const text = `no ${outage.silentServers.length > 0 ? 'answer' : 'lock'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
+      const text = `no ${outage.silentServers.length > 0 ? 'answer' : hasCalls === true ? 'call' : 'lock'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
       return { ...outage, look: 'both', text: longest.includes(outage) ? text : null };
     }),
   ];
@@ -79,7 +80,9 @@ function drawTimeline(
   const { windowMs, series, startedAt, limits = [] } = contestant;
   const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
-  const panels = [ratePanel(series), ...waitPanel(series), ...errorPanel(series)];
+  const [rate, wait] =
+    contestant.hasCalls === true ? ['calls per second', 'time of a call'] : ['locks per second', 'waiting time'];
+  const panels = [ratePanel(series, rate), ...waitPanel(series, wait), ...errorPanel(series)];
   const bands = bandsOf(contestant);
   const violations = series.flatMap(({ violationMs }) => violationMs ?? []);
   const labels = [
@@ -167,10 +170,10 @@ function linearPanel(title: string, height: number, lines: readonly Line[]): Pan
   };
 }
 
-function ratePanel(series: readonly SeriesPoint[]): Panel {
+function ratePanel(series: readonly SeriesPoint[], title: string): Panel {
   const reached: Line = { name: '', look: 'curve', values: series.map((_, at) => rateHzAt(series, at)) };
   const wanted: Line = { name: 'wanted', look: 'wanted', values: series.map(({ wantedHz }) => wantedHz ?? null) };
-  return linearPanel('locks per second', 104, series[0]?.wantedHz === undefined ? [reached] : [reached, wanted]);
+  return linearPanel(title, 104, series[0]?.wantedHz === undefined ? [reached] : [reached, wanted]);
 }
 
 function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
@@ -185,7 +188,7 @@ function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
 }
 
 /** Returns the chart of waiting times. Its axis is logarithmic, because an outage can multiply them by a thousand. */
-function waitPanel(series: readonly SeriesPoint[]): readonly Panel[] {
+function waitPanel(series: readonly SeriesPoint[], title: string): readonly Panel[] {
   const lines = (
     [
       ['p99', 'curve'],
@@ -203,7 +206,7 @@ function waitPanel(series: readonly SeriesPoint[]): readonly Panel[] {
   const count = Math.floor(Math.max(...powers)) + 1 - low;
   return [
     {
-      title: 'waiting time',
+      title,
       height: 120,
       lines,
       ticks: Array.from({ length: count + 1 }, (_, at) => 10 ** (low + at)),

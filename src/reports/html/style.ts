@@ -30,6 +30,7 @@ h1.failed{color:var(--red)}
 h2{font-size:19px;margin:44px 0 4px}
 .hint{margin:0 0 12px}
 .hint+.hint{margin-top:-8px}
+.legend{display:grid;grid-template-columns:max-content 1fr;gap:6px 14px;align-items:baseline;margin:16px 0;font-size:15px}.legend dd{margin:0;color:var(--soft)}
 .card{background:var(--card);border:1px solid var(--line);border-radius:12px;padding:14px 18px;margin:12px 0;overflow-x:auto}
 table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}
 th,td{padding:8px 10px;text-align:right;border-bottom:1px solid var(--line);white-space:nowrap}

@@ -1,6 +1,14 @@
 /** Recommends a solution for each of three needs: avoiding duplicate work, protecting shared data, and payments. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { cellOf, choose, needsSynchronousReplicas, untestedOf, type Choice } from '../../scorecard/choice.js';
+import {
+  cellOf,
+  choose,
+  mostNamed,
+  withCode,
+  needsSynchronousReplicas,
+  untestedOf,
+  type Choice,
+} from '../../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { situations } from '../../scorecard/tests.js';
 import { codeHint, lockNotes, mistakeText } from '../shared/lock-findings.js';
@@ -8,9 +16,6 @@ import type { Question } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { faultOfCase, libraries } from './libraries.js';
 import { backends } from '../../backends/registry.js';
-
-/** Maximum number of locks in one recommendation. */
-const mostNamed = 3;
 
 /** Returns a short description of a lock, such as "5 independent Redis servers". */
 export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
@@ -39,8 +44,9 @@ function named(row: ScorecardRow): string {
 }
 
 function codeFor(rows: readonly ScorecardRow[]): readonly string[] {
-  const design = rows.find(({ strategy }) => ['single', 'redlock', 'postgres-lease'].includes(strategy))?.strategy;
-  return design === undefined ? [] : [`Code for your app: ${commandLine(`init lock.ts --like ${design}`)}`];
+  const row = withCode(rows);
+  if (row === undefined) return [];
+  return [`Code for your app: ${row.confirmation?.code ?? commandLine(`init lock.ts --like ${row.strategy}`)}`];
 }
 
 function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly string[] {
@@ -60,6 +66,14 @@ function keepText(row: ScorecardRow, recommended: ScorecardRow): string {
   return `${strategy} did as well as ${recommended.strategy} in these tests, so you can keep it on such servers.${more}`;
 }
 
+/** Says why a lock whose row has the word BROKEN is good enough against duplicate work. Empty if it has none. */
+export function whyAcceptable(row: ScorecardRow): string {
+  const titles = situations.flatMap((one) => (cellOf(row, one)?.outcome === 'BROKEN' ? `"${one.title}"` : []));
+  return titles.length === 0
+    ? ''
+    : ` It is BROKEN by ${inWords(titles)}. A job can then run twice, which is acceptable only if that just wastes work.`;
+}
+
 function duplicateWork({ simplest, fast, available }: Choice): Question {
   const question = 'If the lock only prevents duplicate work';
   if (simplest === undefined)
@@ -69,7 +83,7 @@ function duplicateWork({ simplest, fast, available }: Choice): Question {
     question,
     answer: simplest.strategy,
     lines: [
-      `${question}, use ${named(simplest)}, because none of the others is clearly faster.` +
+      `${question}, use ${named(simplest)}, because none of the others is clearly faster.${simplest.underLoad?.carries === true ? '' : whyAcceptable(simplest)}` +
         (others.length === 0
           ? ''
           : ` If clients must still get the lock when a server dies, use ${inWords(others.map(named), 'or')}.`),
@@ -133,7 +147,12 @@ export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
 }
 
 export function notesOf(rows: readonly ScorecardRow[]): readonly string[] {
-  return rows.flatMap(({ strategy, missing, lockTest, hasMistake, breaksWithoutFault }) => [
+  return rows.flatMap(({ strategy, missing, lockTest, hasMistake, breaksWithoutFault, confirmation }) => [
+    ...(confirmation?.carries === false
+      ? [
+          `${strategy} is not recommended, because ${confirmation.why} in a real run with your load: ${confirmation.command}`,
+        ]
+      : []),
     ...(missing === undefined ? [] : [`${strategy} was not tested: ${missing}`]),
     ...(breaksWithoutFault === undefined
       ? []

@@ -1,25 +1,46 @@
 /** Builds the part of the scorecard that says whether each lock can handle the user's load (`--rate`, `--hold`). */
-import { formatCount, formatNumber, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
+import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
+import { holdOption } from '../../base/hold.js';
+import { hottestShare } from '../../base/keys.js';
+import { whyAcceptable } from './answers.js';
 import type { Load } from '../../contract/index.js';
-import { assumedPauseMs, shortagesOf } from '../../scorecard/load-limits.js';
-import { usualSettings, type LoadResult, type Tuning } from '../../scorecard/load.js';
+import { assumedPauseMs, coveredJobMs, shortagesOf } from '../../scorecard/load-limits.js';
+import { usualWaitMs, type LoadResult, type Tuning } from '../../scorecard/load.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { numberCell, type Block, type Cell } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
+
+/** With a longer TTL than this in ms, a crash blocks a key for so long that renewal is better. */
+const longTtlMs = 30_000;
 
 function counted(count: number, thing: string): string {
   return `${formatCount(count)} ${plural(count, thing)}`;
 }
 
-export function loadText({ rateHz, holdMs, keys, clients, latencyMs }: Load): string {
+export function loadText(load: Load): string {
+  const { rateHz, keys, keyChoice, clients, latencyMs, shape, burstMs } = load;
   const away = latencyMs.length === 0 ? '' : `, ${latencyMs.map(formatSettingMs).join(',')} away`;
-  return `${rateHz.toLocaleString('en-US')} jobs of ${formatSettingMs(holdMs)} per second on ${counted(keys, 'key')} with ${counted(clients, 'client')}${away}`;
+  const remarks = [
+    ...(load.holdSpread === undefined ? [] : [holdOption(load).replaceAll(',', ', ')]),
+    ...(shape === undefined
+      ? []
+      : [shape === 'random' ? 'at random moments' : `in a burst every ${formatSettingMs(burstMs!)}`]),
+  ];
+  const jobs = `jobs ${load.holdSpread === undefined ? `of ${holdOption(load)} ` : ''}per second${remarks.length === 0 ? '' : ` (${remarks.join(', ')})`}`;
+  return `${rateHz.toLocaleString('en-US')} ${jobs} on ${counted(keys, 'key')}${keyChoice === undefined ? '' : ` (${keyChoice})`} with ${counted(clients, 'client')}${away}`;
 }
 
 /** Explains why no lock can reach the requested rate: there are too few keys or clients. Empty if there are enough. */
 export function impossibleTexts(load: Load): readonly string[] {
   const shortages = shortagesOf(load);
   if (shortages.length === 0) return [];
+  const { keyChoice, keys, holdMs } = load;
+  const hot = keyChoice && shortages.find(({ of }) => of === 'keys');
+  if (hot)
+    return [
+      `No lock can carry ${loadText(load)}.`,
+      `The hottest key gets ${formatPercent(hottestShare(keyChoice, keys), 2)} of the jobs, and serves one at a time. With ${formatSettingMs(holdMs)} for an average job, this allows at most ${formatNumber(hot.mostHz)} jobs per second in all. Split that key, or make the jobs shorter.`,
+    ];
   const reasons = shortages.map(
     ({ of, mostHz }) =>
       `A ${of.slice(0, -1)} serves one job at a time, so ${counted(load[of], of.slice(0, -1))} can serve at most ${Number(mostHz.toPrecision(3)).toLocaleString('en-US')} such jobs per second.`,
@@ -42,51 +63,53 @@ function roomOf({ mostHz }: LoadResult, { rateHz }: Load): number | null {
 export function carryText(load: Load, row: ScorecardRow | undefined, rows: readonly ScorecardRow[]): string {
   if (row?.underLoad?.carries === true) {
     const room = roomOf(row.underLoad, load);
-    return `${row.strategy} carries ${loadText(load)}${room === null ? '' : `, and could carry ${formatNumber(room, 2)} times as many`}.`;
+    return `${row.strategy} carries ${loadText(load)}${room === null ? '' : `, and could carry ${formatNumber(room, 2)} times as many`}.${whyAcceptable(row)}`;
   }
   if (row !== undefined)
     return row.underLoad?.carries === false
       ? `On this machine, ${row.strategy} did not carry ${loadText(load)}.`
       : `Not decided: whether ${row.strategy} carries ${loadText(load)}.`;
+  if (rows.some(({ confirmation }) => confirmation?.carries === false))
+    return `No lock can be recommended for ${loadText(load)}, because each one has failed this load. Use more keys or clients, or shorter jobs.`;
   const mostHz = Math.max(0, ...rows.map(({ underLoad }) => underLoad?.mostHz ?? 0));
   return mostHz === 0
     ? `No lock was tried with ${loadText(load)}.`
     : `No lock that can be recommended carries ${loadText(load)}. The best one reached ${formatNumber(mostHz)}. Use more keys or clients, or shorter jobs.`;
 }
 
-function ttlText({ rateHz, keys, clients, holdMs }: Load, { ttlMs, afterCrash }: Tuning): string {
+function renewalText({ holdSpread }: Load, { ttlMs, inRealTime }: Tuning): string {
+  const [share = 1, ms = 0] = holdSpread?.at(-1) ?? [];
+  const code = inRealTime.code === undefined ? '' : ' The code below renews the lock by itself.';
+  if (share < 1)
+    return `Renewal is needed, because ${formatPercent(1 - share, 1)} of the jobs take longer than ${formatSettingMs(ms)}, and the longest one is unknown.${code}`;
+  return ttlMs > longTtlMs
+    ? `With renewal, a TTL of 10s is enough.${code}`
+    : 'Renewal is not needed, as long as no job takes longer.';
+}
+
+function ttlText(load: Load, tuning: Tuning): string {
+  const { rateHz, keys, clients, keyChoice = 'uniform' } = load;
+  const { ttlMs, afterCrash } = tuning;
   const ttl = formatSettingMs(ttlMs);
-  const piled = (rateHz * ttlMs) / 1000 / keys;
+  const piled = ((rateHz * ttlMs) / 1000) * hottestShare(keyChoice, keys);
   const others = piled >= clients && keys > 1 ? ' They occupy all clients, so jobs for other keys wait, too.' : '';
   const pile = piled < 1.5 ? '' : `, and about ${formatCount(Math.round(piled))} jobs pile up`;
   const waited = afterCrash === null || pile === '' ? '' : `, which wait up to ${formatUs(afterCrash.waitUs.max)}`;
   return (
-    `Set the TTL to ${ttl}, because it outlasts a job of ${formatSettingMs(2 * holdMs)} and a pause of ${formatSettingMs(assumedPauseMs)}. ` +
+    `Set the TTL to ${ttl}, because it outlasts a job of ${formatSettingMs(coveredJobMs(load))} and a pause of ${formatSettingMs(assumedPauseMs)}. ${renewalText(load, tuning)} ` +
     `After a crash, nobody gets that key for ${ttl}${pile}${waited}.${others}`
   );
 }
 
-function retryText({ retryMs, delays, inRealTime }: Tuning): string {
-  const at = delays.findIndex((one) => one.retryMs === retryMs);
-  const [shorter, chosen, longer] = [delays[at - 1], delays[at]!, delays[at + 1]];
-  const commands = ({ commandsPerJob }: Tuning['delays'][number]): string => formatNumber(commandsPerJob, 2);
-  const others = [
-    ...(longer === undefined
-      ? []
-      : [`With ${formatSettingMs(longer.retryMs)}, they wait ${formatUs(longer.waitUs.p99)}.`]),
-    ...(shorter === undefined
-      ? []
-      : [
-          `A shorter delay saves little time, and needs ${commands(shorter)} commands per job instead of ${commands(chosen)}.`,
-        ]),
-  ];
-  const { carries, waitUs, why } = inRealTime;
+function retryText({ retryMs, waitMs = usualWaitMs, delays, inRealTime }: Tuning): string {
+  const { carries, waitUs, why, code, jobs } = inRealTime;
+  const { p99 } = delays.find((one) => one.retryMs === retryMs)!.waitUs;
+  const high = waitUs.p99 === null ? '' : `, and 99 of 100 waited at most ${formatUs(waitUs.p99)}`;
   const real =
     carries === true
-      ? `A real run on this machine carried the load${waitUs.p99 === null ? '' : `, with ${formatUs(waitUs.p99)}`}.`
-      : `A real run did not confirm this, because ${carries === false ? 'it did not reach the rate' : why}.`;
-  const first = `Retry after about ${formatSettingMs(retryMs)}, with jitter. In virtual time, 99 of 100 jobs then wait at most ${formatUs(chosen.waitUs.p99)}.`;
-  return [first, ...others, real].join(' ');
+      ? `In a real run${code === undefined ? '' : ' of the code below'}, ${jobs === undefined ? 'no job' : `none of ${formatCount(jobs[0])} jobs`} failed${high}.`
+      : `A real run did not confirm this, because ${why}.`;
+  return `Retry after about ${formatSettingMs(retryMs)}, with jitter, and give up after ${formatSettingMs(waitMs)}. In virtual time, 99 of 100 jobs then wait at most ${formatUs(p99)}. ${real}`;
 }
 
 export function settingsTexts(load: Load, tuning: Tuning): readonly string[] {
@@ -115,6 +138,7 @@ export function loadBlocks(load: Load, all: readonly ScorecardRow[], tuning: Tun
     numberCell(roomOf(row, load), (room) =>
       room === null ? noFigure : `${row.isLowerBound ? 'at least ' : ''}${formatNumber(room, 2)}x`,
     );
+  const isEven = [load.shape, load.keyChoice, load.holdSpread].every((one) => one === undefined);
   const table: Block = {
     kind: 'table',
     label: 'under your load',
@@ -127,7 +151,7 @@ export function loadBlocks(load: Load, all: readonly ScorecardRow[], tuning: Tun
       { title: 'time', rank: 1, cells: rows.map(({ time }) => ({ text: time })) },
     ],
     remarks: [
-      `Jobs begin at even intervals, on random keys, and retry after about ${formatSettingMs(usualSettings(load).retryMs)}. Bursts and popular keys make them wait longer.`,
+      `Here, all locks retry alike, before the best delay is chosen.${isEven ? ' Real jobs wait longer: try --load random, --key-choice zipf and --hold p50=30ms,p99=800ms.' : ''}`,
     ],
   };
   if (tuning === undefined) return [table];

@@ -93,6 +93,16 @@ export function scorecardPage(
   };
 }
 
+const otherMeanings = [
+  { cell: { text: noFigure }, meaning: 'This cannot happen to the lock.' },
+  { cell: { text: 'free lock' }, meaning: 'The median time to get a lock that nobody holds.' },
+  { cell: { text: 'outage' }, meaning: 'The longest time without any lock, while one server was dead for 3s.' },
+  {
+    cell: { text: 'tokens' },
+    meaning: 'Fencing tokens: numbers with which storage can reject a holder that is too late.',
+  },
+];
+
 function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
   const [example] = rows.flatMap(({ strategy, cells }) =>
     cells.flatMap(({ fault, outcome }) => (outcome === 'BROKEN' ? shellQuoted(`${strategy}:${fault}`) : [])),
@@ -128,6 +138,14 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
         cells: rows.map(({ servers }) => ({ text: servers === 0 ? noFigure : String(servers) })),
       },
     ],
+    legend: Object.entries(outcomeTexts)
+      .flatMap(([outcome, [word, meaning]]) => {
+        const cell = rows
+          .flatMap((row) => possible.flatMap((one) => cellOf(row, one) ?? []))
+          .find((one) => one.outcome === outcome);
+        return cell === undefined ? [] : { cell: { ...wordsOf(cell, 1), text: word }, meaning };
+      })
+      .concat(otherMeanings),
     remarks:
       example === undefined
         ? []

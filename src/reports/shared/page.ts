@@ -48,6 +48,8 @@ export interface Page {
   readonly points: readonly ChartPoint[];
   /** Reads the recorded latencies from files. Missing if the command records no latencies. */
   readonly histograms?: () => readonly StoredHistograms[];
+  /** True if the latencies are those of an app's calls. Default: false */
+  readonly hasCalls?: boolean;
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
   /** Timelines of runs without faults or outages. Only the HTML report shows them. */
@@ -125,6 +127,8 @@ export interface Table extends AnyBlock {
   readonly rows: readonly Row[];
   readonly columns: readonly Column[];
   readonly remarks: readonly string[];
+  /** Explains the words of the table. Only the web page shows it. */
+  readonly legend?: readonly { readonly cell: Cell; readonly meaning: string }[];
 }
 
 interface Row {
@@ -191,6 +195,8 @@ export interface Timeline extends AnyBlock {
     /** Start of the measurement, in ISO 8601. Missing if unknown, or if the timeline joins several measurements. */
     readonly startedAt?: string;
     readonly isJoined?: true;
+    /** True if it counts the calls of an app instead of locks. */
+    readonly hasCalls?: boolean;
   }[];
 }
 

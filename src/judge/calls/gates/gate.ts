@@ -33,6 +33,8 @@ export interface Result {
   readonly error: string | null;
   /** True if the reply says no: nil, 0, false or no row. */
   readonly isEmpty: boolean;
+  /** What a script has done to its first key: it has set it with this TTL in ms (-1 for none), or deleted it. */
+  readonly change?: { readonly ttlMs: number } | 'deleted';
   /** The first row of the result, by the names that the columns have in their tables. */
   readonly row: ReadonlyMap<string, string>;
 }

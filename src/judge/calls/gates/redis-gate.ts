@@ -20,6 +20,8 @@ export interface KeyChange extends KeyState {
   readonly value: unknown;
 }
 
+/** The reply of PTTL for a key that does not exist. */
+const missing = -2;
 const nobody = { client: null, place: null };
 const noRow: ReadonlyMap<string, string> = new Map();
 const readers: Readonly<Record<string, readonly string[]>> = {
@@ -49,7 +51,7 @@ class RedisConnection implements Connection {
   readonly isHolding = false;
   #unsent = '';
   /** What the last script has done to its first key. Its reply does not tell a release from an acquisition. */
-  #scriptEffect = '';
+  #change: Result['change'];
   /** The commands since MULTI. */
   #transaction: string[][] | null = null;
 
@@ -105,10 +107,11 @@ class RedisConnection implements Connection {
 
   send({ bytes, commands }: GateRequest): void {
     const [verb = '', , count, key] = commands[0] ?? [];
-    const exists = (): boolean => /^(eval|fcall)/i.test(verb) && Number(count) > 0 && this.gate.has(key!);
-    const existed = exists();
+    const ttlOf = (): number => (/^(eval|fcall)/i.test(verb) && Number(count) > 0 ? this.gate.ttlOf(key!) : missing);
+    const existed = ttlOf() !== missing;
     this.gate.run(() => this.gate.network.receive(this.socket, bytes, nobody));
-    this.#scriptEffect = exists() === existed ? '' : existed ? ', deletes it' : ', sets it';
+    const ttlMs = ttlOf();
+    this.#change = (ttlMs !== missing) === existed ? undefined : existed ? 'deleted' : { ttlMs };
   }
 
   take(): string {
@@ -123,7 +126,15 @@ class RedisConnection implements Connection {
       return { text: shortText(own.slice(1).trim(), 32), error: /\w+/.exec(own)![0], isEmpty: true, row: noRow };
     const value = endOfReply(own, 0) < 0 ? null : valueOfReply(own);
     const text = value === null ? 'nil' : shortText([value].flat(3).map(String).join(' ')) || 'empty';
-    return { text: `${text}${this.#scriptEffect}`, error: null, isEmpty: /^(nil|0|empty)$/.test(text), row: noRow };
+    const change = this.#change;
+    const effect = change === undefined ? '' : change === 'deleted' ? ', deletes it' : ', sets it';
+    return {
+      text: `${text}${effect}`,
+      ...(change !== undefined && { change }),
+      error: null,
+      isEmpty: /^(nil|0|empty)$/.test(text),
+      row: noRow,
+    };
   }
 
   release(): void {}
@@ -185,8 +196,8 @@ export class RedisGate implements Gate {
     return reply.startsWith('-') ? null : valueOfReply(reply);
   }
 
-  has(key: string): boolean {
-    return Number(this.#call('EXISTS', key)) === 1;
+  ttlOf(key: string): number {
+    return Number(this.#call('PTTL', key));
   }
 
   accessOf(words: readonly string[]): Access | null {

@@ -1,4 +1,5 @@
 import { isMistakeName, mistakeRules } from '../../../contract/finding-names.js';
+import { longestJobMs } from '../../../base/hold.js';
 import { standstillEvidence } from '../assumptions.js';
 import type {
   Check,
@@ -28,7 +29,7 @@ export function contextOf(
     claims: strategy.claims,
     holder: plan.holder,
     fencing: strategy.fencing,
-    holdMs: plan.holdMs,
+    holdMs: longestJobMs(plan),
     ttlMs: plan.ttlMs,
     waitMs: plan.waitMs,
     retryMaxMs: (retry.kind === 'fixed' ? retry.minMs : retry.maxMs) + handOverMs,
@@ -136,7 +137,7 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
 }
 
 /** Checks of the measurement itself. If one of them does not pass, the results of the run cannot be trusted. */
-const validity = new Set(['assumptions', 'accounting']);
+const validity = new Set(['assumptions', 'accounting', 'check-ran']);
 /** Every lock must pass these checks. The other checks apply only to locks that guarantee the checked property. */
 const alwaysJudged = new Set([
   'mutual-exclusion',

@@ -2,7 +2,10 @@
  * Simulates a user's workload in virtual time. Servers execute commands instantly, so only the lock and the network
  * limit the throughput.
  */
-import { seededRandom } from '../../../base/random.js';
+import { burstArrivals, evenArrivals, randomArrivals } from '../../../base/arrivals.js';
+import { jobMsAt } from '../../../base/hold.js';
+import { keyChooser } from '../../../base/keys.js';
+import { seededRandom, shuffled } from '../../../base/random.js';
 import type { LoadFigures, LoadTrial } from '../../../contract/index.js';
 import { CostStage, type Client, type CostSetup } from './cost-stage.js';
 
@@ -26,18 +29,32 @@ async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> 
     Array.from({ length: Math.min(load.clients, mostProcesses) }, () => stage.start()),
   );
   const random = seededRandom(1, 'keys');
-  const names = Array.from({ length: jobs }, () => `key-${Math.floor(random() * load.keys)}`);
+  const nextKey = keyChooser(load.keyChoice ?? 'uniform', load.keys, 0, random);
+  const names = Array.from({ length: jobs }, () => `key-${nextKey()}`);
   const [startMs, sentBefore] = [stage.nowMs, stage.sent.length];
+  // Every length gets its exact share, so that a few long jobs do not decide the result by chance.
+  const lengthsMs = shuffled(
+    names.map((_, at) => jobMsAt(load, (at + 0.5) / jobs)),
+    seededRandom(1, 'jobs'),
+  );
+  const shapeOf = { rate: evenArrivals, random: randomArrivals, bursts: burstArrivals }[load.shape ?? 'rate'];
+  const arrivals = shapeOf({
+    rateHz: load.rateHz,
+    thinkMs: load.burstMs ?? 0,
+    workers: 1,
+    workerIndex: 0,
+    startMs,
+    random: seededRandom(1, 'arrivals'),
+  });
   const waits: number[] = [];
   const entries: number[] = [];
   let next = 0;
   const work = async (client: Client): Promise<void> => {
     while (next < jobs) {
       const at = next++;
-      const dueMs =
-        thinkMs === undefined ? startMs + (1000 * at) / load.rateHz : stage.nowMs + thinkMs * (0.5 + client.random());
+      const dueMs = thinkMs === undefined ? arrivals.nextMs(0) : stage.nowMs + thinkMs * (0.5 + client.random());
       if (dueMs > stage.nowMs) await stage.sleep(dueMs - stage.nowMs);
-      const order = { name: names[at]!, jobMs: load.holdMs, ttlMs, retryMs };
+      const order = { name: names[at]!, jobMs: lengthsMs[at]!, ttlMs, retryMs };
       // Simulates a crashed holder with a job that never ends.
       if (hasCrash && at === 0) return void stage.job(client, { ...order, jobMs: 1e9 });
       const { enteredMs } = await stage.job(client, order);

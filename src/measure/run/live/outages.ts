@@ -1,4 +1,5 @@
 /** Detects outages: periods in which no client got a lock. During an outage, checks which servers still respond. */
+import { longestJobMs } from '../../../base/hold.js';
 import type { Outage, Plan } from '../../../contract/index.js';
 import type { Observer } from '../../../base/observer.js';
 import { longestFirst } from '../../../base/outages.js';
@@ -33,8 +34,9 @@ export class OutageWatch {
     private readonly silentServers: () => Promise<readonly string[]>,
     private readonly onEvent: NonNullable<Observer['event']>,
   ) {
-    const pauseMs = plan.rateHz === null ? 1.5 * plan.thinkMs : 1000 / plan.rateHz;
-    this.#quietMs = plan.holdMs + pauseMs + (plan.machines === undefined ? 0 : remoteLagMs);
+    const gapMs = plan.load === 'bursts' ? plan.thinkMs : (plan.load === 'random' ? 10_000 : 1000) / (plan.rateHz ?? 1);
+    const pauseMs = plan.rateHz === null ? 1.5 * plan.thinkMs : gapMs;
+    this.#quietMs = longestJobMs(plan) + pauseMs + (plan.machines === undefined ? 0 : remoteLagMs);
   }
 
   look(atMs: number, grants: number, isWaiting: boolean): void {

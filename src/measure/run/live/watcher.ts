@@ -178,6 +178,7 @@ export class Watcher {
       errors: now.errors - recent.errors,
       recentHz: [...this.#recentHz],
       violations: violations === 0 && plan.isolate === 'process' ? null : violations,
+      ...(strategy.calls !== undefined && { hasCalls: true }),
       ...(machines === null || now.grants === 0 ? {} : { machines: this.#machineTicks(open.first, now.atMs) }),
     });
   }

@@ -1,5 +1,5 @@
-import type { KeyChoice } from '../../contract/index.js';
-import type { Random } from '../../base/random.js';
+import type { KeyChoice } from '../contract/index.js';
+import type { Random } from './random.js';
 
 /** Exponent of Zipf's law. 0.99 is the default of the YCSB benchmark. */
 const zipfExponent = 0.99;
@@ -27,6 +27,14 @@ export function keyChooser(choice: KeyChoice, keys: number, contender: number, r
       return () => firstAbove(cumulative, random() * sum);
     }
   }
+}
+
+/** Returns the share of all operations that the most popular key gets. */
+export function hottestShare(choice: KeyChoice, keys: number): number {
+  if (choice === 'hot') return 0.9 + 0.1 / keys;
+  let sum = 0;
+  for (let k = 0; k < keys; k += 1) sum += choice === 'zipf' ? 1 / (k + 1) ** zipfExponent : 1;
+  return 1 / sum;
 }
 
 /**

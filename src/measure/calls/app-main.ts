@@ -1,0 +1,53 @@
+/** Entry point of the process that runs `setup` before a load test, or `check` after it. */
+import { answerRequests } from '../../base/child-process.js';
+import { copyOfGiven, messageOf } from '../../base/user-code/calls-file.js';
+import type { CallsOutcome } from '../../contract/index.js';
+import { loadApp, type AppSource } from './load-app.js';
+import type { Outcomes } from './session.js';
+
+export type AppRequest = { readonly app: AppSource } & (
+  | { readonly kind: 'setup'; readonly ids: readonly number[] }
+  | { readonly kind: 'check'; readonly outcomes: readonly Outcomes[]; readonly given: unknown }
+);
+
+export interface AppAnswer {
+  readonly kind: 'ran';
+  readonly given: unknown;
+  /** The message of the error that `setup` or `check` has thrown. Null if there was none. */
+  readonly error: string | null;
+}
+
+function outcomeOf(outcomes: readonly Outcomes[], given: unknown): CallsOutcome {
+  const all = (of: keyof Outcomes): string[] =>
+    outcomes.flatMap((one) => [...one[of]].flatMap(([text, count]) => Array<string>(count).fill(text)));
+  const ended = all('answers').map((text) => JSON.parse(text) as [string, number, unknown]);
+  return {
+    effects: all('effects'),
+    calls: ended.map(([name, id]) => ({ name, id })),
+    answers: ended.map(([, , answer]) => answer),
+    given,
+  };
+}
+
+answerRequests(
+  (request: AppRequest) =>
+    new Promise<AppAnswer>((resolve, reject) => {
+      const run = async (): Promise<void> => {
+        const file = await loadApp(request.app, reject);
+        try {
+          const isSetup = request.kind === 'setup';
+          const value = await (isSetup
+            ? file.setup?.({ ids: request.ids })
+            : file.check?.(outcomeOf(request.outcomes, request.given)));
+          resolve({
+            kind: 'ran',
+            given: isSetup ? copyOfGiven(value) : null,
+            error: !isSetup && value === false ? 'check returned false' : null,
+          });
+        } catch (error) {
+          resolve({ kind: 'ran', given: null, error: messageOf(error) });
+        }
+      };
+      run().catch(reject);
+    }),
+);

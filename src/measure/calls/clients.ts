@@ -1,0 +1,172 @@
+/**
+ * Watches the database clients and pools that the app has loaded. It wraps their methods, and not their sockets,
+ * because clients send the requests of many calls in one write.
+ */
+import { subscribe } from 'node:diagnostics_channel';
+import { ClientRequest, Server, type IncomingMessage } from 'node:http';
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import type { Locks, OnReply } from './locks.js';
+import { currentCall, part, type Stopwatch } from './stopwatch.js';
+
+// The classes of other packages have no types here.
+// oxlint-disable-next-line typescript/no-explicit-any
+type Foreign = any;
+type Wrapper = (self: Foreign, args: Foreign[], go: () => Foreign, call: Stopwatch) => unknown;
+
+export interface PoolCounts {
+  size: number | null;
+  waitMs: number;
+}
+
+export interface Seen {
+  /** The clients through which calls have sent a request. */
+  readonly clients: Set<'redis' | 'pg' | 'postgres.js'>;
+  /** By the name of the package. */
+  readonly pools: Map<string, PoolCounts>;
+}
+
+const header = 'x-lockbench-call';
+
+/** Wraps a method for the code of calls. Other code runs it as before. */
+function wrap(target: Foreign, name: string, wrapper: Wrapper): void {
+  const original = target?.[name] as ((...args: unknown[]) => unknown) | undefined;
+  if (original === undefined) return;
+  target[name] = function (this: unknown, ...args: unknown[]) {
+    const call = currentCall.getStore();
+    return call === undefined
+      ? original.apply(this, args)
+      : wrapper(this, args, () => original.apply(this, args), call);
+  };
+}
+
+function whenSettled(promise: Promise<unknown>, onReply: OnReply): void {
+  void Promise.prototype.then.call(
+    promise,
+    (reply) => onReply(reply ?? null),
+    () => onReply(undefined),
+  );
+}
+
+/** Runs a method that takes a callback or returns a promise. The callback gets the context of its own call. */
+function timed(args: Foreign[], go: () => Foreign, call: Stopwatch, onReply: OnReply): unknown {
+  const at = args.findIndex((one) => typeof one === 'function');
+  const callback = args[at] as (...results: unknown[]) => void;
+  if (at >= 0)
+    args[at] = (...results: unknown[]) => {
+      onReply(results[0] ? undefined : results[1]);
+      currentCall.run(call, callback, ...results);
+    };
+  let result: Foreign;
+  try {
+    return (result = go());
+  } finally {
+    const promise: unknown = result?.promise ?? result;
+    if (promise instanceof Promise) whenSettled(promise, onReply);
+    else if (at < 0) onReply(undefined);
+  }
+}
+
+/** Lets a request to an HTTP server of the app count for the call that has sent it. */
+function followRequests(): (call: Stopwatch) => void {
+  const [numbers, calls] = [new Map<Stopwatch, string>(), new Map<string, Stopwatch>()];
+  let count = 0;
+  const numberOf = (call: Stopwatch): string => {
+    if (!numbers.has(call)) calls.set(numbers.set(call, String((count += 1))).get(call)!, call);
+    return numbers.get(call)!;
+  };
+  subscribe('undici:request:create', ({ request }: Foreign) => {
+    const call = currentCall.getStore();
+    if (call !== undefined) request.addHeader(header, numberOf(call));
+  });
+  wrap(ClientRequest.prototype, '_implicitHeader', (request: ClientRequest, _, go, call) => {
+    request.setHeader(header, numberOf(call));
+    return go();
+  });
+  const emit: Foreign = Reflect.get(Server.prototype, 'emit');
+  Server.prototype.emit = function (this: Server, ...args: unknown[]) {
+    const call = args[0] === 'request' ? calls.get(String((args[1] as IncomingMessage).headers[header])) : undefined;
+    return call === undefined ? emit.apply(this, args) : currentCall.run(call, () => emit.apply(this, args));
+  };
+  return (call) => {
+    calls.delete(numbers.get(call) ?? '');
+    numbers.delete(call);
+  };
+}
+
+/** Call this after the app has loaded. `forget` must get each call that has ended. */
+export async function watchClients(file: string, locks: Locks): Promise<Seen & { forget(call: Stopwatch): void }> {
+  const seen: Seen = { clients: new Set(), pools: new Map() };
+  const require = createRequire(file);
+  const loaded = (ending: string): Foreign[] =>
+    Object.entries(require.cache).flatMap(([path, module]) => (path.endsWith(ending) ? module?.exports : []));
+  const command = (call: Stopwatch, verb: unknown, args: readonly unknown[]): OnReply => {
+    seen.clients.add('redis');
+    return locks.command(call, String(verb).toLowerCase(), args);
+  };
+  // ioredis passes a command again when it leaves the queue of a lost connection.
+  const known = Symbol('lockbench');
+  for (const { default: Redis } of loaded('/ioredis/built/Redis.js'))
+    wrap(Redis.prototype, 'sendCommand', (_, [one], go, call) => {
+      if (one[known] !== true) whenSettled(one.promise, command(call, one.name, one.args));
+      one[known] = true;
+      return go();
+    });
+  for (const { default: Queue } of loaded('/client/dist/lib/client/commands-queue.js'))
+    wrap(Queue.prototype, 'addCommand', (_, [words], go, call) =>
+      timed([], go, call, command(call, words[0], words.slice(1))),
+    );
+  for (const Client of loaded('/pg/lib/client.js'))
+    wrap(Client.prototype, 'query', (_, args, go, call) => {
+      const [query, values] = args;
+      seen.clients.add('pg');
+      const onRows = locks.statement(
+        call,
+        String(query?.text ?? query),
+        Array.isArray(values) ? values : (query?.values ?? []),
+      );
+      return timed(args, go, call, (result: Foreign) => onRows(result && ([result].flat().at(-1).rows ?? [])));
+    });
+  for (const { Query } of [...loaded('/postgres/cjs/src/query.js'), ...(await modulesOfPostgresJs(require))])
+    wrap(Query.prototype, 'handle', (query, _, go, call) => {
+      if (query.executed) return go();
+      seen.clients.add('postgres.js');
+      const sql = (query.strings as string[]).reduce((text, next, at) => `${text}$${at}${next}`);
+      whenSettled(query, locks.statement(call, sql, query.args));
+      return go();
+    });
+  const pools = [
+    ['pg', loaded('/pg-pool/index.js'), 'connect', (pool: Foreign) => pool.options.max],
+    ['knex', loaded('/tarn/dist/Pool.js').map(({ Pool }) => Pool), 'acquire', (pool: Foreign) => pool.max],
+    [
+      'sequelize',
+      loaded('/sequelize-pool/lib/Pool.js').map(({ Pool }) => Pool),
+      'acquire',
+      (pool: Foreign) => pool.maxSize,
+    ],
+  ] as const;
+  for (const [library, classes, method, sizeOf] of pools)
+    for (const Pool of classes)
+      wrap(Pool.prototype, method, (pool, args, go, call) => {
+        if (!seen.pools.has(library)) seen.pools.set(library, { size: Number(sizeOf(pool)) || null, waitMs: 0 });
+        const fromMs = call.enter(part.poolWait);
+        return timed(
+          args,
+          go,
+          call,
+          () => void (seen.pools.get(library)!.waitMs += call.leave(part.poolWait) - fromMs),
+        );
+      });
+  return { ...seen, forget: followRequests() };
+}
+
+/** The ES module of postgres.js is not in the cache of `require`. */
+async function modulesOfPostgresJs(require: NodeJS.Require): Promise<Foreign[]> {
+  try {
+    const path = require.resolve('postgres').replace(/cjs\/src\/index\.js$/, 'src/query.js');
+    return [await import(pathToFileURL(path).href)].filter(({ Query }) => Query !== undefined);
+  } catch {
+    // The app does not have this package.
+    return [];
+  }
+}

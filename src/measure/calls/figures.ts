@@ -1,0 +1,118 @@
+/** Adds up what the workers have counted about the calls of an app. */
+import type { CallFigures, CallsLoad, KeyFigures, LockFigures } from '../../contract/index.js';
+import { summariseLatency } from '../record/hdr.js';
+import { mergedHistogram } from '../record/histogram.js';
+import type { CallsTally } from './session.js';
+import { part } from './stopwatch.js';
+
+const mostHotKeys = 3;
+/** A key that is held for more than this share of the run has had several holders, as a semaphore does. */
+const sharedRatio = 1.05;
+
+const sum = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((total, one) => total + of(one), 0);
+
+function byName<T>(maps: readonly ReadonlyMap<string, T>[]): readonly (readonly [string, readonly T[]])[] {
+  const all = new Map<string, T[]>();
+  for (const [name, one] of maps.flatMap((map) => [...map])) all.set(name, [...(all.get(name) ?? []), one]);
+  return [...all];
+}
+
+/**
+ * @param durationMs The measured time.
+ * @param whyUnlearned The reason why the locks on Redis are unknown. Null if they are known.
+ */
+export function callsLoadOf(
+  tallies: readonly CallsTally[],
+  durationMs: number,
+  whyUnlearned: string | null,
+): CallsLoad {
+  const clients = new Set(tallies.flatMap((one) => [...one.clients]));
+  const locks = byName(tallies.map((one) => one.locks)).map(([pattern, all]): LockFigures => {
+    const ttls = all.flatMap(({ ttlMs }) => ttlMs ?? []);
+    const overruns = sum(all, (one) => one.overruns);
+    return {
+      pattern,
+      server: all[0]!.server,
+      holdUs: summariseLatency(mergedHistogram(all.map(({ holdNs }) => holdNs))),
+      ttlMs: ttls.length === 0 ? null : Math.min(...ttls),
+      overruns,
+      longestOverrunUs: overruns === 0 ? null : 1000 * Math.max(...all.map((one) => one.longestOverrunMs)),
+      renewals: sum(all, (one) => one.renewals),
+    };
+  });
+  const [pool] = byName(tallies.map(({ pools }) => pools)).toSorted(
+    ([, a], [, b]) => sum(b, (one) => one.waitMs) - sum(a, (one) => one.waitMs),
+  );
+  const calls = byName(tallies.map((one) => one.calls)).map(([name, all]): CallFigures => {
+    const timeUs = summariseLatency(mergedHistogram(all.map(({ timeNs }) => timeNs)));
+    const meanUs = (at: number): number => (1000 * sum(all, ({ partsMs }) => partsMs[at]!)) / Math.max(1, timeUs.count);
+    const ifSeen = (isSeen: boolean, at: number): number | null => (isSeen && timeUs.count > 0 ? meanUs(at) : null);
+    return {
+      name,
+      timeUs,
+      partsUs: {
+        lockWait: ifSeen(locks.length > 0, part.lockWait),
+        poolWait: ifSeen(pool !== undefined, part.poolWait),
+        holding: ifSeen(locks.length > 0, part.holding),
+        database: ifSeen(clients.size > 0, part.database),
+        rest: meanUs(part.rest),
+      },
+      errors: sum(all, (one) => one.errors),
+      firstError: all.find(({ firstError }) => firstError !== null)?.firstError ?? null,
+      unfinished: sum(all, (one) => one.unfinished),
+      refused: sum(all, (one) => one.refused),
+    };
+  });
+  const keys = byName(tallies.map((one) => one.keys));
+  const [allCalls, allWaitMs] = [
+    sum(calls, ({ timeUs }) => timeUs.count),
+    sum(keys, ([, all]) => sum(all, (one) => one.waitMs)),
+  ];
+  const hottestKeys = keys
+    .map(([key, all]): KeyFigures => {
+      const [heldMs, taken] = [sum(all, (one) => one.heldMs), sum(all, (one) => one.taken)];
+      const longestMs = Math.max(...calls.map(({ timeUs }) => timeUs.max ?? 0)) / 1000;
+      // Calls that began in the measurement can hold the key after its end.
+      const isShared = heldMs > sharedRatio * (durationMs + longestMs);
+      return {
+        key,
+        server: all[0]!.server,
+        askedRatio: sum(all, (one) => one.asked) / allCalls,
+        waitRatio: sum(all, (one) => one.waitMs) / (allWaitMs || 1),
+        busyRatio: Math.min(1, heldMs / durationMs),
+        mostHz: taken === 0 || isShared ? null : (1000 * taken) / heldMs,
+      };
+    })
+    .sort((a, b) => b.askedRatio - a.askedRatio)
+    .slice(0, mostHotKeys);
+  const leftOut = [
+    ...(clients.size > 0
+      ? []
+      : [
+          'The calls use no client that lockbench can watch: ioredis, node-redis, pg and postgres.js, if they are not bundled',
+        ]),
+    ...(whyUnlearned === null
+      ? []
+      : [`The locks on Redis are unknown, because the quiet run has failed: ${whyUnlearned}`]),
+    ...(locks.length > 0 || clients.size === 0
+      ? []
+      : [
+          'No lock was recognised. lockbench knows advisory locks, SELECT FOR UPDATE, and keys that one call sets and deletes',
+        ]),
+    ...(clients.has('postgres.js')
+      ? ['postgres.js does not show its pool, so waiting for a connection counts as time of the statement']
+      : []),
+    ...new Set(
+      tallies.flatMap(({ keptAway }) =>
+        [...keptAway].map((address) => `Work in the background got no connection to ${address}`),
+      ),
+    ),
+  ];
+  return {
+    calls,
+    locks,
+    hottestKeys,
+    pool: pool === undefined ? null : { library: pool[0], size: pool[1][0]!.size },
+    leftOut,
+  };
+}

@@ -1,0 +1,124 @@
+/** Runs `setup` and the quiet run before a load test of calls, and `check` after it. */
+import { runSqlFile, skippedText } from '../../backends/postgres/postgres-tables.js';
+import { serverUrl } from '../../backends/registry.js';
+import { RequestChild } from '../../base/child-process.js';
+import type { Observer } from '../../base/observer.js';
+import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
+import { LockbenchError, type CallsRun, type StrategyPlan, type Verdict } from '../../contract/index.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import type { AppAnswer, AppRequest } from './app-main.js';
+import type { AppSource } from './load-app.js';
+import { learnLocks } from './quiet-run.js';
+import { mostOutcomes, type CallsTally } from './session.js';
+
+async function ask(label: string, request: AppRequest, signal: AbortSignal): Promise<AppAnswer> {
+  const child = new RequestChild<AppRequest, AppAnswer>(label, new URL('./app-main.js', import.meta.url), {
+    env: process.env,
+    quiet: true,
+    lostError: (reason) =>
+      new LockbenchError(
+        'BAD_PLUGIN',
+        `${label} failed while it was loaded, or in ${request.kind}: ${reason}`,
+        'If it needs more time, set --load-timeout.',
+      ),
+  });
+  const kill = (): void => void child.kill();
+  signal.addEventListener('abort', kill);
+  try {
+    return await whileLoading(label, child.ask(request, 2 * loadLimitMs(), 'ran'));
+  } finally {
+    signal.removeEventListener('abort', kill);
+    await child.kill();
+  }
+}
+
+const sourceOf = ({ file, calls }: StrategyPlan, urls: CallsRun['urls']): AppSource => ({
+  file: file!,
+  calls: calls!,
+  urls,
+});
+
+export async function prepareCalls(
+  strategy: StrategyPlan,
+  keys: number,
+  endpoints: Readonly<Partial<Record<'redis' | 'postgres', NodeEndpoint>>>,
+  observer: Observer,
+  signal: AbortSignal,
+): Promise<CallsRun> {
+  const { label, file, calls, sql = null } = strategy;
+  const ids = Array.from({ length: keys }, (_, at) => at + 1);
+  const urls = Object.fromEntries(
+    Object.entries(endpoints).map(([server, one]) => [server, serverUrl(one, server as 'redis')]),
+  );
+  observer.phase(`${label}: running setup for ${keys.toLocaleString('en')} ids`);
+  const failure = new AbortController();
+  const stop = (): void => failure.abort();
+  signal.addEventListener('abort', stop);
+  const learning = (
+    calls!.redis.length === 0
+      ? Promise.resolve([])
+      : learnLocks({ file: file!, label, variables: calls!, sql }, ids, failure.signal)
+  ).then(
+    (locks) => ({ locks, whyUnlearned: null }),
+    (error: Error) => ({ locks: [], whyUnlearned: error.message }),
+  );
+  try {
+    if (sql !== null)
+      for (const text of skippedText(sql, await runSqlFile(endpoints.postgres!, sql))) observer.note(text);
+    const { given, error } = await ask(label, { kind: 'setup', app: sourceOf(strategy, urls), ids }, signal);
+    if (error !== null)
+      throw new LockbenchError(
+        'BAD_PLUGIN',
+        `${label}: setup has thrown: ${error}`,
+        'setup runs once, on empty servers. --sql FILE creates the tables before it.',
+      );
+    return { given, urls, ...(await learning) };
+  } finally {
+    stop();
+    signal.removeEventListener('abort', stop);
+    await learning;
+  }
+}
+
+/** Runs `check` with the outcomes of all workers. Returns no verdict if the file has no `check`. */
+export async function checkCalls(
+  strategy: StrategyPlan,
+  tallies: readonly CallsTally[],
+  workers: number,
+  signal: AbortSignal,
+): Promise<readonly Verdict[]> {
+  if (tallies.every(({ outcomes }) => outcomes === null)) return [];
+  const verdictOf = (check: string, verdict: Verdict['verdict'], text: string | null): readonly Verdict[] => [
+    {
+      check,
+      verdict,
+      claimed: true,
+      violations: Number(verdict === 'fail'),
+      samples: 1,
+      evidence: text === null ? [] : [{ kind: 'text', text }],
+    },
+  ];
+  const notRun = (why: string): readonly Verdict[] =>
+    verdictOf('check-ran', 'undecided', `check did not run, because ${why}`);
+  const outcomes = tallies.flatMap(({ outcomes: one }) => (typeof one === 'object' && one !== null ? one : []));
+  if (signal.aborted) return notRun('the run was interrupted');
+  if (tallies.length < workers) return notRun('a worker has failed');
+  if (tallies.some(({ running }) => running > 0)) return notRun('some calls had not ended');
+  if (outcomes.length < workers)
+    return notRun(
+      `a worker had more than ${mostOutcomes.toLocaleString('en')} different answers or effects. Use a shorter --duration`,
+    );
+  const { given, urls } = strategy.callsRun!;
+  try {
+    const { error } = await ask(
+      strategy.label,
+      { kind: 'check', app: sourceOf(strategy, urls), outcomes, given },
+      signal,
+    );
+    if (error !== null && /\b(ECONNREFUSED|ECONNRESET)\b/.test(error))
+      return notRun(`it could not reach its server (${error})`);
+    return verdictOf('check', error === null ? 'pass' : 'fail', error);
+  } catch (error) {
+    return notRun((error as Error).message);
+  }
+}

@@ -1,0 +1,169 @@
+/** Makes the calls of an app in one worker. To the worker, each call looks like a lock that is granted when the call ends. */
+import { nowMs, nowNs } from '../../base/clock.js';
+import { hideSecrets } from '../../base/passwords.js';
+import { messageOf, plainData } from '../../base/user-code/calls-file.js';
+import { effect, handleEffects } from '../../base/user-code/effect.js';
+import type { AcquireOutcome, Calls, CallsRun, LockSession } from '../../contract/index.js';
+import { emptyHistogram, recordNs } from '../record/histogram.js';
+import { watchClients, type Seen } from './clients.js';
+import { loadApp, type AppSource } from './load-app.js';
+import { Locks } from './locks.js';
+import { currentCall, Stopwatch } from './stopwatch.js';
+
+export interface CallCounts {
+  readonly timeNs: Float64Array;
+  readonly partsMs: number[];
+  errors: number;
+  firstError: string | null;
+  unfinished: number;
+  refused: number;
+}
+
+/** How often each effect and each answer has occurred. An answer is the JSON of the name, the id and the value. */
+export type Outcomes = Readonly<Record<'effects' | 'answers', Map<string, number>>>;
+
+/** What one worker has counted. */
+export interface CallsTally extends Seen, Pick<Locks, 'keys'> {
+  readonly calls: ReadonlyMap<string, CallCounts>;
+  readonly locks: Locks['counts'];
+  /** Null if the file has no `check`. */
+  readonly outcomes: Outcomes | 'too many' | null;
+  /** Number of calls that have not ended, also of the warm-up. */
+  readonly running: number;
+  /** The other servers that work in the background has tried to reach. */
+  readonly keptAway: ReadonlySet<string>;
+}
+
+export interface SessionSetup {
+  readonly app: AppSource;
+  readonly run: CallsRun;
+  readonly keyPrefix: string;
+  /** The values of `caller` that this worker may use. */
+  readonly callers: number[];
+  random(): number;
+  isMeasured(ns: number): boolean;
+}
+
+export const mostOutcomes = 200_000;
+const released = Promise.resolve({ kind: 'released' } as const);
+
+export class CallsSession implements LockSession {
+  readonly #calls: ReadonlyMap<string, CallCounts>;
+  readonly #names: readonly string[];
+  readonly #running = new Set<Stopwatch>();
+  #outcomes: CallsTally['outcomes'];
+
+  private constructor(
+    private readonly setup: SessionSetup,
+    private readonly file: Calls,
+    private readonly locks: Locks,
+    private readonly clients: Awaited<ReturnType<typeof watchClients>>,
+    private readonly keptAway: ReadonlySet<string>,
+  ) {
+    this.#names = Object.keys(file.calls);
+    this.#calls = new Map(
+      this.#names.map((name) => [
+        name,
+        { timeNs: emptyHistogram(), partsMs: [0, 0, 0, 0, 0], errors: 0, firstError: null, unfinished: 0, refused: 0 },
+      ]),
+    );
+    this.#outcomes = file.check == null ? null : { effects: new Map(), answers: new Map() };
+    handleEffects((name) => this.#count('effects', name));
+  }
+
+  static async open(setup: SessionSetup): Promise<CallsSession> {
+    const keptAway = new Set<string>();
+    let isLoaded = false;
+    const file = await loadApp(setup.app, (error, address) => {
+      if (isLoaded && address !== undefined && currentCall.getStore() === undefined) return void keptAway.add(address);
+      // The app could catch an error here.
+      process.nextTick(() => {
+        throw error;
+      });
+    });
+    isLoaded = true;
+    const locks = new Locks(setup.run.locks);
+    return new CallsSession(setup, file, locks, await watchClients(setup.app.file, locks), keptAway);
+  }
+
+  #count(of: keyof Outcomes, text: string): void {
+    if (this.#outcomes === null || this.#outcomes === 'too many') return;
+    const counts = this.#outcomes[of];
+    if (counts.set(text, (counts.get(text) ?? 0) + 1).size > mostOutcomes) this.#outcomes = 'too many';
+  }
+
+  async acquire(key: string): Promise<AcquireOutcome> {
+    const { keyPrefix, callers, run } = this.setup;
+    const name = this.#names[Math.floor(this.setup.random() * this.#names.length)]!;
+    const [id, caller] = [Number(key.slice(keyPrefix.length)) + 1, callers.pop()!];
+    const call = new Stopwatch(name, this.setup.isMeasured(nowNs()));
+    this.#running.add(call);
+    try {
+      const value: unknown = await currentCall.run(call, () =>
+        this.file.calls[name]!({ id, caller, given: run.given, effect }),
+      );
+      const isResponse = Object(value)[Symbol.toStringTag] === 'Response';
+      // A body that nobody reads keeps its connection.
+      const answer = isResponse ? await answerOf(value as Response) : value;
+      if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, plainData(answer)]));
+    } catch (error) {
+      const counts = this.#calls.get(name)!;
+      if (call.isMeasured)
+        [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? hideSecrets(messageOf(error))];
+      if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));
+      throw error;
+    } finally {
+      callers.push(caller);
+      if (call.isMeasured && call.wanted.size > 0) this.#calls.get(name)!.refused += 1;
+      this.#end(call);
+    }
+    // The lease has already ended, so that no two calls count as holders of one lock.
+    const endMs = nowMs();
+    return {
+      kind: 'granted',
+      decidedMs: endMs,
+      grant: { key, token: '', validUntilMs: endMs, onLost: () => () => {} },
+      tries: 1,
+      roundMs: null,
+    };
+  }
+
+  #end(call: Stopwatch): void {
+    if (!this.#running.delete(call)) return;
+    this.clients.forget(call);
+    this.locks.end(call);
+    if (!call.isMeasured) return;
+    const counts = this.#calls.get(call.name)!;
+    recordNs(counts.timeNs, 1e6 * (call.tick() - call.startMs));
+    for (const [at, ms] of call.partsMs.entries()) counts.partsMs[at]! += ms;
+  }
+
+  /** Ends the counting. Calls that still run count with their time so far. */
+  tally(): CallsTally {
+    const running = this.#running.size;
+    for (const call of this.#running) {
+      this.#calls.get(call.name)!.unfinished += 1;
+      this.#end(Object.assign(call, { isMeasured: true }));
+    }
+    const { locks, clients, keptAway } = this;
+    return {
+      calls: this.#calls,
+      locks: locks.counts,
+      keys: locks.keys,
+      clients: clients.clients,
+      pools: clients.pools,
+      outcomes: this.#outcomes,
+      running,
+      keptAway,
+    };
+  }
+
+  release = (): typeof released => released;
+  quiesce = (): Promise<void> => Promise.resolve();
+  close = (): Promise<void> => Promise.resolve();
+  backlog = (): ReturnType<LockSession['backlog']> => ({ pending: 0, peak: 0, dropped: 0 });
+}
+
+async function answerOf(response: Response): Promise<unknown> {
+  return { status: response.status, body: response.bodyUsed ? null : await response.text() };
+}

@@ -1,0 +1,9 @@
+import { burstArrivals } from '../../../base/arrivals.js';
+import type { LoadShape } from '../../../contract/index.js';
+
+export default {
+  name: 'bursts',
+  help: 'like rate, but all requests of an interval begin at once, as with cron; --think sets the interval',
+  open: true,
+  arrivals: burstArrivals,
+} satisfies LoadShape;

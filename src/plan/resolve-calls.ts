@@ -1,0 +1,136 @@
+/** The part of a plan that is special if `--strategy` names a file with the calls of an app. */
+import { existsSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { backendOfVariables } from '../backends/registry.js';
+import { commandLine } from '../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
+import { defaultRetry, LockbenchError, type Addresses, type StrategyPlan } from '../contract/index.js';
+import type { Catalogue } from './catalogue.js';
+import type { Problems } from './problems.js';
+import { defaultValues, type GivenOptions } from './read-options.js';
+import type { ChosenFault } from './resolve-faults.js';
+
+/** Options that the code of the app decides. */
+const onlyForLocks = [
+  'ttl',
+  'wait',
+  'retry',
+  'retries',
+  'extend-every',
+  'auto-extend',
+  'workload',
+  'fencing',
+  'holder',
+  'client',
+  'topology',
+  'machines',
+] as const;
+
+/** The other faults wait until a client of lockbench holds a lock, or need several servers. */
+const faultsOfLoad = ['kill', 'freeze', 'cut', 'cut-replies', 'blackhole', 'reset', 'delay', 'script-flush'];
+
+export const labelOfCalls = (path: string): string => basename(path).replace(/(\.calls)?\.[cm]?[jt]s$/, '');
+
+/** Gives each variable its server. A name that says nothing, such as DB_NAME, follows `--backend` or the name before it. */
+export function variablesOf(
+  names: readonly string[],
+  backend: unknown,
+  hasSql: boolean,
+): NonNullable<StrategyPlan['calls']> {
+  const variables: Record<string, string[]> = { redis: [], postgres: [] };
+  let last: unknown = null;
+  // Without --env, the two usual names are set, so that an app never sees the address of a real database in them.
+  for (const name of names.length > 0 ? names : ['DATABASE_URL', 'REDIS_URL']) {
+    last = backendOfVariables([name]) ?? (/(^|_)DB(_|$)/i.test(name) ? 'postgres' : (backend ?? last));
+    if (!/^[A-Za-z_]\w*$/.test(name))
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        `--env takes names of variables, but got ${JSON.stringify(name.replace(/=.*/, '=…'))}`,
+        'lockbench sets their values. Example: --env DATABASE_URL,REDIS_URL',
+      );
+    if (last !== 'redis' && last !== 'postgres')
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        `--env: the name ${name} does not say whether it is for Redis or PostgreSQL`,
+        'Calls can use these two servers. Add --backend redis or --backend postgres for such names.',
+      );
+    variables[last]!.push(name);
+  }
+  if (hasSql && variables['postgres']!.length === 0)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      '--sql needs PostgreSQL, but --env names no variable for it',
+      'Add one, such as --env DATABASE_URL.',
+    );
+  return variables as Record<'redis' | 'postgres', string[]>;
+}
+
+export function ownServersError(): LockbenchError {
+  return new LockbenchError(
+    'BAD_ARGUMENT',
+    'a test of calls empties and fills its databases, so it runs only on servers that lockbench has started',
+    'Leave out --redis and --postgres. --env names the variables that get the addresses of these servers.',
+  );
+}
+
+/** A server takes every request, so a load with a rate has many clients. They cost nothing while they wait. */
+export function callsDefaults({ rate }: GivenOptions, { callsFiles }: Catalogue): GivenOptions {
+  return callsFiles.size === 0 ? {} : { keys: 100, hold: 0, contenders: rate === undefined ? 8 : 250 };
+}
+
+export function callsStrategy(file: string, { env = [], backend, sql }: GivenOptions): StrategyPlan {
+  if (!existsSync(file))
+    throw new LockbenchError('BAD_ARGUMENT', `there is no file ${file}`, `Paths start at ${process.cwd()}.`);
+  const calls = variablesOf(env, backend, sql !== undefined);
+  const isOnPostgres = calls.redis.length === 0 || (backend === 'postgres' && calls.postgres.length > 0);
+  return {
+    label: labelOfCalls(file),
+    name: labelOfCalls(file),
+    file,
+    calls,
+    ...(sql !== undefined && { sql: resolve(sql) }),
+    options: {},
+    backend: isOnPostgres ? 'postgres' : 'redis',
+    library: null,
+    client: null,
+    topology: { kind: 'single', nodes: 1, replicas: 0 },
+    retry: defaultRetry,
+    fencing: 'off',
+    claims: {
+      exclusion: false,
+      expires: true,
+      ownerRelease: false,
+      toleratesDown: 0,
+      toleratesLoss: 0,
+      honoursWaitTime: false,
+    },
+    leastTtlMs: 0,
+    redisKeys: {},
+  };
+}
+
+export function checkCalls(
+  strategies: readonly StrategyPlan[],
+  given: GivenOptions,
+  faults: readonly ChosenFault[],
+  external: Addresses,
+  problems: Problems,
+): void {
+  const app = strategies.find(({ calls }) => calls !== undefined);
+  if (app === undefined) return;
+  if (Object.keys(external).length > 0 || given.servers === 'external') throw ownServersError();
+  if (strategies.length > 1) problems.refuse('--strategy', app.label, 'a file of calls runs alone');
+  const isSet = (name: keyof GivenOptions): boolean => ![undefined, defaultValues[name]].includes(given[name]);
+  for (const name of [...onlyForLocks.filter(isSet), ...((given.hold ?? 0) > 0 ? ['hold' as const] : [])])
+    problems.refuse(
+      `--${name}`,
+      name === 'hold' ? '' : String(given[name]),
+      `this option is only for locks, but ${app.label} has calls`,
+    );
+  for (const { plan } of faults.filter(({ fault }) => !faultsOfLoad.includes(fault.name)))
+    problems.refuse(
+      '--fault',
+      plan.text,
+      `a load test of calls has only the faults ${faultsOfLoad.join(', ')}. To stop a call at each step, use ${commandLine(`simulate ${shellQuoted(app.file!)}`)}`,
+    );
+}

@@ -1,0 +1,198 @@
+/** The report about a load test of an app's calls: the gravest problem first, and then where the time went. */
+import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
+import type { CallFigures, CallParts, CallsLoad, KeyFigures, RunResult } from '../../contract/index.js';
+import { isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { sentence } from '../shared/evidence.js';
+import { numberCell, type Column, type Table } from '../shared/page.js';
+import { inWords, plural } from '../shared/text.js';
+import { diagnosisOf } from './diagnosis.js';
+
+/** Waiting is named as a problem from this share of the time of the calls, and from this time for each call. */
+const notableShare = 0.2;
+const notableUs = 2000;
+/** A key is hot if it is held for this share of the run. */
+const hotRatio = 0.5;
+
+const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom: string, words: string]>> = {
+  lockWait: ['waits', 'for lock', 'waiting for a lock'],
+  poolWait: ['waits', 'for pool', 'waiting for the pool'],
+  holding: ['holds', 'lock', 'holding a lock'],
+  database: ['other', 'requests', 'in other requests'],
+  rest: ['', 'rest', 'elsewhere'],
+};
+const partNames = Object.keys(partTitles) as (keyof CallParts)[];
+
+const total = ({ calls }: CallsLoad, of: (call: CallFigures) => number): number =>
+  calls.reduce((sum, call) => sum + of(call), 0);
+const countOf = (load: CallsLoad): number => total(load, ({ timeUs }) => timeUs.count);
+const meanUs = (load: CallsLoad, part: keyof CallParts): number =>
+  total(load, ({ partsUs, timeUs }) => (partsUs[part] ?? 0) * timeUs.count) / countOf(load);
+const shareOf = (load: CallsLoad, part: keyof CallParts): number =>
+  meanUs(load, part) / partNames.reduce((sum, one) => sum + meanUs(load, one), 0);
+const percent = (ratio: number): string => formatPercent(ratio, 2);
+
+function overrunTexts(load: CallsLoad): readonly string[] {
+  return load.locks.flatMap(({ pattern, overruns, ttlMs, longestOverrunUs, holdUs }) =>
+    overruns === 0
+      ? []
+      : `${formatCount(overruns)} of ${formatCount(holdUs.count)} calls held ${pattern} for longer than its TTL of ${formatSettingMs(ttlMs!)}. The longest took ${formatUs(longestOverrunUs)}, and another call could get the lock meanwhile. Renew the lock, or use a longer TTL`,
+  );
+}
+
+/** Returns the texts about a hot key and a small pool, the cause before its consequence. */
+function waitTexts(load: CallsLoad): readonly string[] {
+  const isNotable = (part: keyof CallParts): boolean =>
+    shareOf(load, part) >= notableShare && meanUs(load, part) >= notableUs;
+  const { pool, hottestKeys, locks } = load;
+  const [hot] = hottestKeys.filter(({ busyRatio, mostHz }) => busyRatio >= hotRatio && mostHz !== null);
+  const refused = total(load, (call) => call.refused) / countOf(load);
+  // The calls for a hot key wait for at least half of their holding time, even if all other calls do not wait.
+  const isWaitedFor = ({ waitRatio, askedRatio, mostHz }: KeyFigures): boolean =>
+    (meanUs(load, 'lockWait') * waitRatio) / askedRatio >= 0.5e6 / mostHz!;
+  const isHot = hot !== undefined && (isWaitedFor(hot) || isNotable('poolWait') || refused >= hot.askedRatio / 4);
+  const hotText = isHot
+    ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of the calls asked for it, and it was held for ${percent(hot.busyRatio)} of the time. One key can carry at most ${formatNumber(hot.mostHz, 2)} calls per second`
+    : [];
+  if (pool === null || !isNotable('poolWait')) return [hotText].flat();
+  const size = pool.size === null ? '' : ` (${pool.size} ${plural(pool.size, 'connection')} in each worker)`;
+  const waited = `calls spent ${percent(shareOf(load, 'poolWait'))} of their time waiting for a connection`;
+  // A call that waits for a lock of PostgreSQL keeps its connection, so a larger pool would not help.
+  const isConsequence = isHot && (hot.server === 'postgres' || meanUs(load, 'lockWait') > meanUs(load, 'poolWait'));
+  if (isConsequence) return [hotText, `Besides, ${waited} of the pool of ${pool.library}${size}`].flat();
+  const isStuck = total(load, (call) => call.unfinished) > 0 && locks.some(({ server }) => server === 'postgres');
+  return [
+    `the pool of ${pool.library}${size} is ${isStuck ? 'used up' : 'too small for this load'}: ${waited}`,
+    hotText,
+  ].flat();
+}
+
+function failureTexts(load: CallsLoad): readonly string[] {
+  const ofAll = (count: number): string => `${formatCount(count)} of ${formatCount(countOf(load))} calls`;
+  const [errors, unfinished, refused] = (['errors', 'unfinished', 'refused'] as const).map((what) =>
+    total(load, (call) => call[what]),
+  );
+  const [most] = load.calls.toSorted((a, b) => b.errors - a.errors);
+  return [
+    ...(unfinished === 0 ? [] : [`${ofAll(unfinished!)} had not ended some seconds after the run`]),
+    ...(errors === 0
+      ? []
+      : [`${ofAll(errors!)} threw an error, such as "${most!.firstError!.slice(0, 200)}" in ${most!.name}`]),
+    ...(refused === 0 ? [] : [`${ofAll(refused!)} ended without the lock that they had asked for`]),
+  ];
+}
+
+function speedText({ throughputHz, waitUs, load: { rampToHz } }: RunResult, load: CallsLoad): string {
+  const parts = partNames
+    .filter((part) => shareOf(load, part) >= 0.05)
+    .sort((a, b) => shareOf(load, b) - shareOf(load, a));
+  const high = waitUs.p99 === null ? '' : `, and 99 of 100 at most ${formatUs(waitUs.p99)}`;
+  const time = waitUs.p50 === null ? '' : `. Half of them took at most ${formatUs(waitUs.p50)}${high}`;
+  const split = inWords(parts.map((part) => `${percent(shareOf(load, part))} ${partTitles[part][2]}`));
+  return `${formatNumber(throughputHz)} calls per second ended without an error${rampToHz === undefined ? '' : ', on average'}${time}. They spent ${split}`;
+}
+
+/** @param others Sentences about the run itself, such as missed thresholds. */
+export function callsAnswer(run: RunResult, others: readonly string[]): readonly string[] {
+  const { strategy, verdicts } = run;
+  const load = run.calls!;
+  if (countOf(load) === 0)
+    return [
+      `${strategy}: no call was measured. ${run.incidents.length > 0 ? 'The warnings below say why' : 'Use a longer --duration'}.`,
+    ];
+  const texts = (is: (verdict: RunResult['verdicts'][number]) => boolean): string[] =>
+    verdicts.filter(is).map(({ evidence }) => sentence(evidence[0]!).replace(/\.$/, ''));
+  const problems = [
+    ...texts(isViolation).map((text) => `check fails after the load: ${text}`),
+    ...overrunTexts(load),
+    ...waitTexts(load),
+    ...failureTexts(load),
+    ...texts(isInvalid),
+  ];
+  const prefixed = (text: string, at: number): string =>
+    `${at === 0 ? `${strategy}: ${text}` : text.replace(/^(the|calls) /, (word) => word[0]!.toUpperCase() + word.slice(1))}.`;
+  const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');
+  return [
+    ...problems.map(prefixed),
+    ...diagnosisOf(run),
+    ...others,
+    ...(run.grants === 0 ? [] : [prefixed(speedText(run, load), problems.length)]),
+    ...load.leftOut.map((text) => `${text}.`),
+    ...(isChecked ? ['Your check has passed after the load.'] : []),
+  ];
+}
+
+const column = <T>(
+  rows: readonly T[],
+  head: readonly [string, string],
+  of: (row: T) => number | null,
+  format: (value: number | null) => string,
+  rank?: number,
+): Column => ({
+  title: head.join(' ').trim(),
+  head,
+  ...(rank !== undefined && { rank }),
+  cells: rows.map((row) => numberCell(of(row), (value) => (value === null ? noFigure : format(value)))),
+});
+
+export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly Table[] {
+  const count = (value: number | null): string => formatCount(value!);
+  const ratio = (value: number | null): string => percent(value!);
+  const tables: Table[] = [
+    {
+      kind: 'table',
+      label: 'call',
+      rows: calls.map(({ name }) => ({ label: name })),
+      columns: [
+        column(calls, ['', 'calls'], ({ timeUs }) => timeUs.count, count, 1),
+        column(calls, ['', 'p50'], ({ timeUs }) => timeUs.p50, formatUs, 2),
+        column(calls, ['', 'p99'], ({ timeUs }) => timeUs.p99, formatUs),
+        ...partNames.map((part) => ({
+          ...column(calls, [partTitles[part][0], partTitles[part][1]], ({ partsUs }) => partsUs[part], formatUs),
+          hasBars: true,
+        })),
+        column(calls, ['', 'errors'], ({ errors }) => errors, count, 3),
+      ],
+      remarks: [
+        'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',
+      ],
+    },
+    {
+      kind: 'table',
+      label: 'lock',
+      rows: locks.map(({ pattern }) => ({ label: pattern })),
+      columns: [
+        column(locks, ['', 'taken'], ({ holdUs }) => holdUs.count, count),
+        column(locks, ['held', 'p50'], ({ holdUs }) => holdUs.p50, formatUs),
+        column(locks, ['held', 'p99'], ({ holdUs }) => holdUs.p99, formatUs),
+        column(locks, ['held', 'longest'], ({ holdUs }) => holdUs.max, formatUs),
+        column(
+          locks,
+          ['', 'TTL'],
+          ({ ttlMs }) => ttlMs,
+          (ms) => formatSettingMs(ms!),
+        ),
+        column(locks, ['past the', 'lease'], ({ ttlMs, overruns }) => (ttlMs === null ? null : overruns), count),
+        column(locks, ['', 'renewals'], ({ ttlMs, renewals }) => (ttlMs === null ? null : renewals), count, 1),
+      ],
+      remarks: [],
+    },
+    {
+      kind: 'table',
+      label: 'hottest key',
+      rows: hottestKeys.map(({ key }) => ({ label: key })),
+      columns: [
+        column(hottestKeys, ['share of', 'calls'], ({ askedRatio }) => askedRatio, ratio),
+        column(hottestKeys, ['share of', 'waiting'], ({ waitRatio }) => waitRatio, ratio),
+        column(hottestKeys, ['time', 'held'], ({ busyRatio }) => busyRatio, ratio),
+        column(
+          hottestKeys,
+          ['can carry', 'calls/s'],
+          ({ mostHz }) => mostHz,
+          (hz) => formatNumber(hz, 2),
+        ),
+      ],
+      remarks: [],
+    },
+  ];
+  return tables.filter(({ rows }) => rows.length > 0);
+}
