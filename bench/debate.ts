@@ -1,5 +1,5 @@
 /**
- * `npm run docs:debate`: generates `docs/debate.html`, an interactive page about Redlock's safety. The page's scenarios
+ * `npm run docs:debate`: generates `docs/debate.html`, an interactive page about Redlock's safety. The page's stories
  * are run on real Redis servers. Also saves the screenshot `docs/debate.png`, which needs Chromium.
  */
 import { writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { findChromium, openBrowser } from '../src/reports/html/browser.testing.j
 
 const file = new URL('../../docs/debate.html', import.meta.url);
 const picture = fileURLToPath(new URL('../../docs/debate.png', import.meta.url));
-/** URL fragment for the screenshot. It selects the scenario in which a paused worker charges the customer twice. */
+/** URL fragment for the screenshot. It selects the story in which a paused worker charges the customer twice. */
 const shown = 'round=1&lock=redlock&worker=before-charge&server=none&bank=all';
 
 const { stories, versions } = await recordDebate();

@@ -28,19 +28,19 @@ export interface SimulateOptions {
   /** Names of the faults to inject, such as `clock-jump`. Default: the faults that every lock should survive */
   readonly fault?: string | readonly string[];
   /**
-   * Exact number of test scenarios to run. By default, lockbench injects every fault at every possible moment. It then
-   * adds some scenarios with two faults and some random scenarios.
+   * Exact number of stories to run. By default, lockbench injects every fault at every possible moment. It then
+   * adds some stories with two faults and some random stories.
    */
   readonly stories?: number;
-  /** Number of test scenarios that inject two faults. Default: 100 */
+  /** Number of stories that inject two faults. Default: 100 */
   readonly pairs?: number | 'all';
   /**
-   * Replays test scenarios from an earlier result:
-   * - `Story.text` replays one scenario.
-   * - `Story.number` replays all scenarios of one failure category.
+   * Replays stories from an earlier result:
+   * - `Story.text` replays one story.
+   * - `Story.number` replays all stories of one failure category.
    */
   readonly story?: string | number;
-  /** Random seed that selects the fault pairs and the random test scenarios. Default: 0 */
+  /** Random seed that selects the fault pairs and the random stories. Default: 0 */
   readonly seed?: number;
   /** Names of known problems that should not fail the test, such as `fails-open`. Default: none */
   readonly accept?: string | readonly string[];

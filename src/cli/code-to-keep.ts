@@ -49,7 +49,7 @@ export function codeLike(
   const options = testOptions[design];
   const isRedis = design === 'single' || design === 'redlock';
   const client = !isRedis ? 'pg' : installed.has('redis') && !installed.has('ioredis') ? 'redis' : 'ioredis';
-  const [, title, main] = /^((?:\/\/.*\n)+)([^]*)$/.exec(readPart(design).replaceAll('\r\n', '\n'))!;
+  const [, title, main] = /^((?:\/\/.*\n)*)([^]*)$/.exec(readPart(design).replaceAll('\r\n', '\n'))!;
   const parts = [
     readPart(client === 'redis' ? 'node-redis' : client),
     ...(isRedis ? [readPart('redis-server')] : []),

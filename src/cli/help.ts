@@ -23,6 +23,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
         '--strategy failover --fault promote-lagging@1s',
         'stop the Redis primary after 1 second, and check whether the lock is still safe',
       ],
+      ['--strategy ./payments.calls.mjs --rate 200', 'load-test the calls of your app, and show where their time goes'],
       ['--contenders 1,16,64 --ttl 200ms,2s', 'measure all combinations of these values'],
     ],
   },
@@ -157,6 +158,14 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
 };
 
+/** These options come first in the help of their command. */
+const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
+  run: ['strategy', 'env', 'rate', 'hold', 'keys', 'ttl', 'duration', 'fault', 'threshold', 'report'],
+  scorecard: ['rate', 'hold', 'keys', 'key-choice', 'load', 'clients', 'latency'],
+  simulate: ['env', 'sql', 'story', 'accept', 'fault', 'for'],
+  compare: ['against', 'env', 'build', 'threshold'],
+};
+
 const footer = (): readonly string[] => [
   `To complete the commands and options with the tab key: ${commandLine('completion >> ~/.bashrc')}`,
   'Write durations with a unit, such as 500us, 20ms, 10s or 2m. A number without a unit is in milliseconds.',
@@ -165,7 +174,11 @@ const footer = (): readonly string[] => [
 
 export function helpText(columns: number, command: Command = 'run'): string {
   const { help, examples } = commandHelp[command];
-  const groups = groupBy(Object.entries(optionsOf(command)), ([, { group }]) => group);
+  const all = Object.entries(optionsOf(command));
+  const first = (mostUsed[command] ?? []).flatMap((name) => all.filter(([one]) => one === name));
+  const groups = groupBy([...first, ...all.filter((one) => !first.includes(one))], (one) =>
+    first.includes(one) ? 'Most used options' : one[1].group,
+  );
   const sections = [
     command === 'run'
       ? [`Usage: ${commandLine('[COMMAND] [options]')}`, '', ...list(Object.values(commandHelp), columns)]

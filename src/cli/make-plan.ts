@@ -65,7 +65,7 @@ function refuseUnusedServers({ strategies, external }: Plan): void {
 }
 
 function refuseUnusedVariables({ strategies }: Plan, given: RawOptions[string]): void {
-  if (given === undefined || strategies.some(({ env }) => env !== undefined)) return;
+  if (given === undefined || strategies.some(({ env, calls }) => (env ?? calls) !== undefined)) return;
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `--env ${String(given)} has no effect, because this run has no lock module from your own file`,

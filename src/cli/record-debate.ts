@@ -1,4 +1,4 @@
-/** Simulates every scenario of the interactive web page about Redlock's safety, and records what happens. */
+/** Simulates every story of the interactive web page about Redlock's safety, and records what happens. */
 import {
   choiceKey,
   type DebateLock,

@@ -78,11 +78,11 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
 
   it('answers for a load, with settings, and names its page', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
-    const load = '--clients 10 --hold 20ms --rate 100 --keys 5 --latency 1ms'.split(' ');
+    const load = '--clients 10 --hold 10ms..30ms --load random --rate 100 --keys 5 --latency 1ms'.split(' ');
     const { code, err, out } = await bench(['scorecard', '--strategy', 'single', ...load, '--quiet'], { room }).ended;
     expect(code, err).toBe(0);
     expect(out.replace(/\s+/g, ' ')).toMatch(
-      /^single carries 100 jobs of 20ms .* Set the TTL to 2s.* Retry after about \d+ms/,
+      /^single carries 100 jobs .* is BROKEN by .* Set the TTL to 2s.* Renewal is not needed.* Retry after about (\d+ms).* --like single --retry \1/,
     );
     const page = join(room, out.trimEnd().split(' ').at(-1)!);
     expect(readFileSync(page, 'utf8')).toMatch(/single: server restarts[^]*restarts without its data/);
@@ -90,6 +90,9 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     // These figures come from virtual time. Five keys allow at most 5 / 21 ms.
     expect(rows[0].underLoad?.mostHz).toSatisfy((hz: number) => hz > 150 && hz < 238);
     expect(tuning?.delays.at(-1)?.waitUs.p99).toBeGreaterThan(tuning!.delays[0].waitUs.p99);
+    const written = readFileSync(join(dirname(page), 'single-code.mjs'), 'utf8');
+    expect(written).toContain(`const retryMs = ${tuning!.retryMs};`);
+    expect(tuning!.inRealTime.jobs?.[0]).toBeGreaterThan(0);
     expect(tuning?.afterCrash?.waitUs.max).toBeGreaterThan(1_500_000);
   });
 

@@ -1,5 +1,5 @@
 /** The result of a load test of an app's calls. See docs/load-test.md. */
-import type { LatencySummary } from './result.js';
+import type { LatencySummary } from './latency.js';
 
 /**
  * The average time of a call in microseconds, by what it did. Each moment counts for the first part that applies. A

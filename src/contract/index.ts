@@ -8,6 +8,7 @@ export type * from './lock-module.js';
 export type * from './lock-test.js';
 export type * from './calls.js';
 export type * from './calls-load.js';
+export type * from './latency.js';
 export type * from './load.js';
 export type * from './options.js';
 export * from './costs.js';

@@ -1,4 +1,4 @@
-/** Results of the correctness test, which searches for bugs in a lock by injecting faults into short test scenarios. */
+/** Results of the correctness test, which searches for bugs in a lock by injecting faults into short stories. */
 import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
@@ -71,7 +71,7 @@ export interface LockFinding {
   readonly server?: string;
   /** Addresses of the affected servers. Only set if `name` is `other-servers` or `unused-servers`. */
   readonly servers?: readonly string[];
-  /** The test scenario that reproduces the problem. Missing if normal use of the lock already shows the problem. */
+  /** The story that reproduces the problem. Missing if normal use of the lock already shows the problem. */
   readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<Story>;
   /** Arguments for `lockbench simulate` that select this lock and its servers. Only set together with `story`. */
   readonly lockWords?: readonly string[];
@@ -79,21 +79,21 @@ export interface LockFinding {
   readonly reason?: string;
 }
 
-/** Describes which test scenarios and faults the correctness test has run. */
+/** Describes which stories and faults the correctness test has run. */
 export interface Coverage {
   readonly time: 'virtual' | 'real';
   /** Number of points at which a fault can be injected. Each command and each start of a job is one such point. */
   readonly steps: number;
   /** Number of fault types that apply to the lock. */
   readonly faults: number;
-  /** Counts the test scenarios with one fault: how many were run, and how many exist. */
+  /** Counts the stories with one fault: how many were run, and how many exist. */
   readonly singles: readonly [played: number, all: number];
-  /** Counts the test scenarios with two faults: how many were run, and how many exist. */
+  /** Counts the stories with two faults: how many were run, and how many exist. */
   readonly pairs: readonly [played: number, all: number];
   readonly randomStories: number;
-  /** Maps the name of a base scenario or a fault type to its number of test runs. */
+  /** Maps the name of a plot or a fault type to its number of test runs. */
   readonly played: Readonly<Record<string, number>>;
-  /** Names of the base scenarios, fault types and server topologies that were not tested. */
+  /** Names of the plots, fault types and server topologies that were not tested. */
   readonly leftOut: readonly string[];
   /** Number of inconclusive test runs: they took too long, or their result could not be reproduced. */
   readonly undecided: number;
@@ -108,7 +108,7 @@ export interface LockTest {
   readonly findings: readonly LockFinding[];
   /** Parts of the test that were inconclusive, for example because the lock crashed its processes. */
   readonly untested: readonly LockTestPart[];
-  /** The scenarios and faults that were tested. Missing in results of older versions. */
+  /** The stories and faults that were tested. Missing in results of older versions. */
   readonly coverage?: Coverage;
   /** Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran in real time. */
   readonly costs?: Costs;
@@ -137,11 +137,11 @@ export interface Simulation {
   readonly schemaVersion: 1;
   /** Name of the lock. */
   readonly strategy: string;
-  /** Number of test scenarios that were run. */
+  /** Number of stories that were run. */
   readonly stories: number;
   /**
-   * The test scenario that shows the first bug. Falls back to a scenario with a minor problem (see `minorMistakes`).
-   * Null if no scenario shows a problem.
+   * The story that shows the first bug. Falls back to a story with a minor problem (see `minorMistakes`).
+   * Null if no story shows a problem.
    */
   readonly found: Story | null;
   /** The problems that were found, each listed once. Bugs come first, followed by minor problems. */
@@ -162,7 +162,7 @@ export interface Simulation {
   readonly staysAfterFailedJob?: boolean;
   /** Total number of writes that the storage rejected, because their fencing tokens were too old. */
   readonly refusedWrites?: number;
-  /** An example scenario in which the storage rejects a write with an old fencing token. Missing if there is none. */
+  /** An example story in which the storage rejects a write with an old fencing token. Missing if there is none. */
   readonly refusal?: Story;
   /** Versions of Node.js, the Redis client and the server. A replay with other versions may give another result. */
   readonly versions: Readonly<Record<string, string>>;

@@ -4,6 +4,7 @@
  */
 import type { CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
+import type { LatencySummary } from './latency.js';
 import type { LockTest } from './lock-test.js';
 import type { Options } from './options.js';
 import type { Claims, ClientName, BackendName, Persistence, Topology } from './design.js';
@@ -22,17 +23,6 @@ import type {
 } from './plan.js';
 
 export const resultSchemaVersion = 2;
-
-/** Latencies in microseconds. A percentile is null if there are too few samples. */
-export interface LatencySummary {
-  readonly count: number;
-  readonly mean: number | null;
-  readonly p50: number | null;
-  readonly p90: number | null;
-  readonly p99: number | null;
-  readonly p999: number | null;
-  readonly max: number | null;
-}
 
 /**
  * Names of the measured latencies.

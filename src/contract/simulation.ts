@@ -1,6 +1,6 @@
 /**
- * Result types of `lockbench simulate`, which tests a lock in many short scenarios with injected faults. One such test
- * scenario is called a story.
+ * Result types of `lockbench simulate`, which tests a lock in many short test runs with injected faults. One such
+ * run is called a story.
  */
 import type { Scene } from './scene.js';
 
@@ -64,7 +64,7 @@ export const severeTroubles = [
 export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'server-errors' | 'partition';
 
 /**
- * The kind of bug that a test scenario has revealed in a lock.
+ * The kind of bug that a story has revealed in a lock.
  * - overlap: two clients worked at the same time, although no lease had ended
  * - granted-late: a client got a lock whose lease had already ended
  * - late-write: a client wrote its result after the next client had got the lock
@@ -116,7 +116,7 @@ export interface StoryEvent {
    * - refusal: the storage rejects a write, because its fencing token is too old
    */
   readonly kind: 'trouble' | 'client' | 'command' | 'refusal';
-  /** Time in ms since the start of the test scenario. */
+  /** Time in ms since the start of the story. */
   readonly atMs: number;
   /** Describes the event in one sentence. */
   readonly text: string;
@@ -131,7 +131,7 @@ export interface StoryEvent {
 export interface Story {
   /** Number of the failure category. Pass this number as the option `story` to rerun all tests of the category. */
   readonly number: number;
-  /** The test scenario, encoded as a string without spaces. Pass it as the option `story` to replay the scenario. */
+  /** The story, encoded as a string without spaces. Pass it as the option `story` to replay the story. */
   readonly text: string;
   readonly trouble: Trouble;
   readonly mistake: StoryMistake | null;
@@ -153,7 +153,7 @@ export interface Story {
 /** Minor problems. They do not count as bugs, because the lock stays safe and becomes available again. */
 const minorMistakes: ReadonlySet<StoryMistake | null> = new Set(['crashes', 'stuck', 'blocks-itself'] as const);
 
-/** Returns whether the test scenario revealed a bug in the lock. Minor problems (`minorMistakes`) do not count. */
+/** Returns whether the story revealed a bug in the lock. Minor problems (`minorMistakes`) do not count. */
 export function isBreak(story: Pick<Story, 'mistake'> | null): boolean {
   return story !== null && story.mistake !== null && !minorMistakes.has(story.mistake);
 }

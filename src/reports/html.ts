@@ -1,4 +1,5 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
+import { timeOfDay } from '../base/clock.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { commandLine, splitAtCommand } from '../base/command-line.js';
 import type { Block, Finding, Page, Question, Reporter, Table, Timeline, Trend } from './shared/page.js';
@@ -121,6 +122,7 @@ function section(title: string, content: Part, hint = ''): Part {
 
 function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
   const hints = [
+    one.startedAt === undefined ? '' : `The time counts from ${timeOfDay(one.startedAt, 0)} UTC.`,
     one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
     (one.outages ?? []).length === 0
       ? ''

@@ -13,26 +13,26 @@ import type { Telling, ToldFinding } from './telling.js';
 import { placeText } from './words.js';
 
 export interface PlayOptions {
-  /** True to end a scenario early if its clients keep failing to get the lock. Default: false */
+  /** True to end a story early if its clients keep failing to get the lock. Default: false */
   readonly isImpatient?: boolean;
   /** The commands to change. Only possible in virtual time. Default: none */
   readonly cures?: readonly CurePlan[];
 }
 
 export interface TellOptions {
-  /** True to use fresh processes, so that no state from earlier scenarios can affect the result. Default: false */
+  /** True to use fresh processes, so that no state from earlier stories can affect the result. Default: false */
   readonly isProof?: boolean;
-  /** True to compare the scenario with its nearest passing one. Default: false */
+  /** True to compare the story with its nearest passing one. Default: false */
   readonly hasContrast?: boolean;
 }
 
-/** Runs test scenarios against a lock, in simulated or in real time. */
+/** Runs stories against a lock, in simulated or in real time. */
 export interface Teller {
   readonly time: Coverage['time'];
   readonly facts: LockFacts;
-  /** Runs the scenarios and returns a short result for each. */
+  /** Runs the stories and returns a short result for each. */
   play(stories: readonly StoryPlan[], options: PlayOptions): Promise<readonly Outcome[]>;
-  /** Runs one scenario and returns a detailed account for the report. */
+  /** Runs one story and returns a detailed account for the report. */
   tell(story: StoryPlan, options: TellOptions): Promise<Telling>;
   /** Announces a call of `tell` with `isProof`, so that its process can start early. */
   expectProof?(): void;
@@ -55,9 +55,9 @@ export interface FindingsOptions {
 export interface Suspicion {
   readonly suspect: Suspect;
   readonly story: StoryPlan;
-  /** Name of the base scenario. Null for a random story. */
+  /** Name of the plot. Null for a random story. */
   readonly plot: string | null;
-  /** True if the story is the base scenario itself. */
+  /** True if the story is the plot itself. */
   readonly isPlot: boolean;
 }
 
@@ -165,7 +165,7 @@ export class Findings {
       if (this.options.isUnread === true && this.hasMistake) return;
       // Equal commands from two lines look the same here, so each plot gets a look at the lines.
       const key = isMistakeName(suspect.name) ? JSON.stringify([suspect, plot]) : suspect.name;
-      // Always try to confirm a bug in a base scenario. A bug that was flaky so far may be reproducible in this one.
+      // Always try to confirm a bug in a plot. A bug that was flaky so far may be reproducible in this one.
       const entry = this.#known.get(key) ?? (this.hasGivenUp && !isPlot ? null : await this.#entryFor(suspicion));
       if (entry === null) continue;
       this.#known.set(key, entry);

@@ -1,6 +1,6 @@
 /**
- * Searches for bugs in a lock by fault injection. The search first runs a fixed set of base scenarios. It then repeats
- * them with one fault, then with two faults, and finally runs random scenarios. A bug is reported only if fresh
+ * Searches for bugs in a lock by fault injection. The search first runs a fixed set of plots. It then repeats
+ * them with one fault, then with two faults, and finally runs random stories. A bug is reported only if fresh
  * processes reproduce it.
  */
 import { seededRandom, type Random } from '../../base/random.js';
@@ -11,9 +11,9 @@ import { hasMistake, type Outcome } from '../stories/outcome.js';
 import { plotsFor, randomStory, type Plot } from '../stories/plots.js';
 import type { FaultPlan, StoryPlan } from '../stories/story.js';
 
-/** Runs test scenarios against a lock, in simulated or in real time. */
+/** Runs stories against a lock, in simulated or in real time. */
 export interface Runner extends Teller {
-  /** Maximum number of scenarios to pass to one call of `play`. */
+  /** Maximum number of stories to pass to one call of `play`. */
   readonly groupSize: number;
   canPlay(story: StoryPlan): boolean;
 }
@@ -23,7 +23,7 @@ export interface SearchOptions extends FindingsOptions {
   readonly troubles?: readonly Trouble[];
   /** Limits the faults of these categories to the ones with the given names. Default: no limit */
   readonly kinds?: readonly string[];
-  /** Number of test scenarios to run. By default, the search decides, within the `work` limit. */
+  /** Number of stories to run. By default, the search decides, within the `work` limit. */
   readonly stories?: number;
   readonly pairs?: number | 'all';
   /** True for a quick search, which injects each fault only once per kind of command. Default: false */
@@ -31,7 +31,7 @@ export interface SearchOptions extends FindingsOptions {
   /** Limit for the total cost of the search, roughly in Redis commands. Default: no limit */
   readonly work?: number;
   readonly seed?: number;
-  /** True to become a quick search, without pairs and random scenarios, once a mistake is found. Default: false */
+  /** True to become a quick search, without pairs and random stories, once a mistake is found. Default: false */
   readonly isBriefAfterMistake?: boolean;
   /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
@@ -91,7 +91,7 @@ export class Search {
   };
   readonly #kinds: readonly string[];
   readonly #plots: PlayedPlot[] = [];
-  /** Scenarios with one fault that the lock passed. `steps` lists the points at which to inject a second fault. */
+  /** Stories with one fault that the lock passed. `steps` lists the points at which to inject a second fault. */
   readonly #firsts: { readonly candidate: Candidate; readonly steps: Outcome['steps'] }[] = [];
   readonly #random: Random;
   #allSingles = 0;
@@ -151,7 +151,7 @@ export class Search {
     const { runner, options } = this;
     const { facts } = runner;
     const plots = this.#allPlots.filter(({ targets }) => targets.length > 0 || options.isOnlyFaults !== true);
-    // Postpone the slow base scenarios, so that even a short search has time to inject faults.
+    // Postpone the slow plots, so that even a short search has time to inject faults.
     const early =
       runner.time === 'real'
         ? Math.min(plots.length, Math.ceil((options.stories ?? Infinity) / 2))
@@ -184,7 +184,7 @@ export class Search {
     }
   }
 
-  /** Runs a single given scenario, without searching or shrinking. */
+  /** Runs a single given story, without searching or shrinking. */
   async playOne(plan: StoryPlan): Promise<void> {
     if (!this.runner.canPlay({ ...plan, clients: [] }))
       throw new LockbenchError(
@@ -238,7 +238,7 @@ export class Search {
       const isWithinLease =
         this.runner.facts.renewal !== null || plot.story.clients.every(({ jobMs }) => jobMs < plot.story.ttlMs);
       if (hasCrash(outcome) && isCalm && isWithinLease && plot.targets.length > 0) this.#crashesEarly = true;
-      // Inject no faults into a scenario that already fails, because every variant would show the same bug.
+      // Inject no faults into a story that already fails, because every variant would show the same bug.
       if (!hasMistake(outcome)) this.#plots.push({ ...plot, steps: outcome.steps });
     });
   }
@@ -295,7 +295,7 @@ export class Search {
         const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
         for (const name of [candidate.plot ?? [], kinds].flat()) this.#played[name] = (this.#played[name] ?? 0) + 1;
         onOutcome(candidate, outcome);
-        // With `isOnlyFaults`, report only problems that the selected faults cause. The first two scenarios are an
+        // With `isOnlyFaults`, report only problems that the selected faults cause. The first two stories are an
         // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isPlot: phase === 'plots' });

@@ -28,7 +28,7 @@ export interface ToldFinding extends Suspect {
 
 /** The detailed account of one test run, for the report. */
 export interface Telling {
-  /** The problems found, each with the events that lead to it. The scenario numbers are filled in later. */
+  /** The problems found, each with the events that lead to it. The story numbers are filled in later. */
   readonly findings: readonly ToldFinding[];
   /** The events of the run. If a fencing token blocked a write, the events end there. */
   readonly story: Story;

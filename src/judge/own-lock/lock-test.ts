@@ -35,7 +35,7 @@ function whyRealTime({ file, backend }: StrategyPlan): string | null {
   return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
 }
 
-/** Maximum number of test scenarios in real time, so that the search takes about a minute. */
+/** Maximum number of stories in real time, so that the search takes about a minute. */
 const mostRealStories = 130;
 
 export interface LockTestRequest extends RealSetup {

@@ -1,4 +1,4 @@
-/** Runs test scenarios with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
+/** Runs stories with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import type { OtherServer } from '../../backends/other-servers.js';
@@ -30,7 +30,7 @@ export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
 const startAttempts = 3;
 const storiesAtOnce = 14;
 /**
- * Number of concurrent clients in a shared process. One for every two scenarios is enough, because clients are often
+ * Number of concurrent clients in a shared process. One for every two stories is enough, because clients are often
  * idle.
  */
 const sharedClients = storiesAtOnce / 2;
@@ -49,7 +49,7 @@ export class RealRunner implements Runner {
   first!: Opened;
   readonly #all = new Set<ClientProcess>();
   readonly #spare: ClientProcess[] = [];
-  /** Processes for clients without faults, by process number. All test scenarios share them. */
+  /** Processes for clients without faults, by process number. All stories share them. */
   readonly #shared = new Map<number, ClientProcess>();
   readonly #running = new Set<Director>();
   readonly #histories = new WeakMap<StoryPlan, History>();
@@ -172,7 +172,7 @@ export class RealRunner implements Runner {
     await Promise.all([...this.#all].map((client) => client.kill()));
   }
 
-  /** Returns a copy of the scenario in which long jobs and faults are cut to a few seconds. */
+  /** Returns a copy of the story in which long jobs and faults are cut to a few seconds. */
   #fitted(story: StoryPlan): StoryPlan {
     const limitOf = (kind: string): number =>
       kind.endsWith('-clock') ? Infinity : (longestFaultMs[kind] ?? longestFaultMs['usual']!);
@@ -203,8 +203,8 @@ export class RealRunner implements Runner {
   }
 
   /**
-   * Runs one test scenario and returns its recorded events.
-   * @param kind Selects the client processes: shared with other scenarios, exclusive (`own`), or newly started (`new`).
+   * Runs one story and returns its recorded events.
+   * @param kind Selects the client processes: shared with other stories, exclusive (`own`), or newly started (`new`).
    */
   async #play(
     story: StoryPlan,

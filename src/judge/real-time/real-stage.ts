@@ -1,5 +1,5 @@
 /**
- * Runs one test scenario with real processes. Each scenario has unique lock names, so several can share the servers.
+ * Runs one story with real processes. Each story has unique lock names, so several can share the servers.
  */
 import { after, delay, nowMs } from '../../base/clock.js';
 import type { Director } from '../stories/director.js';
@@ -20,13 +20,13 @@ export class RealStage implements Stage {
   readonly after = after;
   #director!: Director;
 
-  /** @param prefix Prefix of all lock names in this test scenario. */
+  /** @param prefix Prefix of all lock names in this story. */
   constructor(
     private readonly processes: ReadonlyMap<number, ClientProcess>,
     private readonly prefix: string,
   ) {}
 
-  /** Runs the test scenario to its end, and polls the lock's key in the meantime. */
+  /** Runs the story to its end, and polls the lock's key in the meantime. */
   async play(director: Director, facts: LockFacts, stored: StoredLocks): Promise<void> {
     this.#director = director;
     const parts = [...this.processes].map(([process, client]): [ClientProcess, Part] => [
@@ -90,7 +90,7 @@ export class RealStage implements Stage {
     for (const process of this.processes.keys()) this.#own(process)?.relays[server]?.forgetScripts();
   }
 
-  /** Returns the client process with this number, or undefined if it is shared with other test scenarios. */
+  /** Returns the client process with this number, or undefined if it is shared with other stories. */
   #own(process: number): ClientProcess | undefined {
     const client = this.processes.get(process);
     return client?.isShared === false ? client : undefined;

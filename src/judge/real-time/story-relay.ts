@@ -12,15 +12,15 @@ import type { StageListener } from '../stories/stage.js';
 import { RedisConversation, type Conversation, type Sent } from './conversation.js';
 import { PostgresConversation } from './postgres-conversation.js';
 
-/** The place of a client process in one test scenario. */
+/** The place of a client process in one story. */
 export interface Role {
   readonly process: number;
   readonly listener: Pick<StageListener, 'connects' | 'arrives'>;
-  /** Prefix of all lock names in the test scenario. */
+  /** Prefix of all lock names in the story. */
   readonly name: string;
 }
 
-/** Looks up the test scenario for a request. `words` is the text of the request, or null for a new connection. */
+/** Looks up the story for a request. `words` is the text of the request, or null for a new connection. */
 type RoleIn = (words: string | null) => Role | undefined;
 
 /** Protocol parsers for the server types that the proxy supports. */

@@ -1,4 +1,4 @@
-/** Generates test scenarios. Each one takes a base scenario and injects a fault at one of its steps. */
+/** Generates stories. Each one takes a plot and injects a fault at one of its steps. */
 import type { Trouble } from '../../contract/index.js';
 import { faultKinds, severeFaults, usualFaults } from './faults.js';
 import type { LockFacts } from './history.js';
@@ -7,10 +7,10 @@ import type { Plot } from './plots.js';
 import type { FaultPlan, StoryPlan } from './story.js';
 
 export interface Candidate {
-  /** Name of the base scenario that this one is derived from. Null for a random scenario. */
+  /** Name of the plot that this one is derived from. Null for a random story. */
   readonly plot: string | null;
   readonly story: StoryPlan;
-  /** False if an earlier scenario injects the same fault at a similar command. A quick search skips such scenarios. */
+  /** False if an earlier story injects the same fault at a similar command. A quick search skips such stories. */
   readonly isFirstOfKind?: boolean;
 }
 
@@ -49,8 +49,8 @@ export function withFault({ plot, story }: Candidate, fault: FaultPlan): Candida
 }
 
 /**
- * Returns all scenarios that consist of a base scenario plus one fault. Near-duplicates come last.
- * @param isBrief True for a quick search. The first few scenarios then cover every kind of fault.
+ * Returns all stories that consist of a plot plus one fault. Near-duplicates come last.
+ * @param isBrief True for a quick search. The first few stories then cover every kind of fault.
  */
 export function singlesOf(
   plots: readonly PlayedPlot[],
@@ -86,7 +86,7 @@ export function singlesOf(
 }
 
 /**
- * Returns smaller variants of a failed test scenario, to find a minimal example. Each variant removes one fault, one
+ * Returns smaller variants of a failed story, to find a minimal example. Each variant removes one fault, one
  * client or one job failure, or gives a client a process of its own.
  */
 export function shorterStories(story: StoryPlan): readonly StoryPlan[] {

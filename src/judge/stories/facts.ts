@@ -1,6 +1,6 @@
 /**
  * Observes a lock in a few short trial runs, to learn its lease time, its Redis key and whether it renews itself. The
- * timing of all later test scenarios is based on these facts.
+ * timing of all later stories is based on these facts.
  */
 import { LockbenchError, type LockFinding, type LockTest } from '../../contract/index.js';
 import { longMs } from './faults.js';
@@ -51,7 +51,7 @@ const usualTtlMs = 1_000;
  * If a lock renews too slowly for the test's TTL, the TTL is increased. This applies to renewal intervals below 60 s.
  */
 const rareMs = 60_000;
-/** Real-time tests skip the scenarios that wait for a lease to expire if the lease is longer than this, in ms. */
+/** Real-time tests skip the stories that wait for a lease to expire if the lease is longer than this, in ms. */
 export const longestRealLeaseMs = 3_000;
 
 export type LockShape = Pick<

@@ -1,5 +1,5 @@
 /**
- * Defines the base test scenarios ("plots"), such as one holder and one waiting client. The search runs each of them as
+ * Defines the plots, such as one holder and one waiting client. The search runs each of them as
  * it is, and then again with faults injected.
  */
 import type { Random } from '../../base/random.js';
@@ -10,7 +10,7 @@ import type { ClientPlan, FaultPlan, StoryPlan } from './story.js';
 export interface Plot {
   readonly name: string;
   readonly story: StoryPlan;
-  /** The processes into which the search injects faults. Empty if the search adds no faults to this scenario. */
+  /** The processes into which the search injects faults. Empty if the search adds no faults to this story. */
   readonly targets: readonly number[];
 }
 
@@ -18,7 +18,7 @@ export interface Plot {
 export const longTtlMs = 600_000;
 const jobMs = 400;
 
-/** Returns the base test scenarios that apply to a lock, the simplest ones first. */
+/** Returns the plots that apply to a lock, the simplest ones first. */
 export function plotsFor(facts: LockFacts): readonly Plot[] {
   const { leaseMs, canExtend, servers } = facts;
   const keepsLease = facts.renewal !== null || canExtend;
@@ -166,7 +166,7 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
 }
 
 /**
- * Returns a test scenario with random clients, timings and faults.
+ * Returns a story with random clients, timings and faults.
  * @param kinds Names of the faults to choose from.
  */
 export function randomStory(facts: LockFacts, kinds: readonly string[], random: Random): StoryPlan {

@@ -1,5 +1,5 @@
 /**
- * Describes a test scenario ("story") as plain data: when each client requests a lock, how its job ends, and which
+ * Describes a story as plain data: when each client requests a lock, how its job ends, and which
  * faults are injected.
  */
 import { LockbenchError } from '../../contract/index.js';
@@ -48,7 +48,7 @@ export interface StoryPlan {
 export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵🔒${'x'.repeat(300)}`] as const;
 
 /**
- * Serialises a test scenario, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
+ * Serialises a story, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
  * described in docs/simulate.md.
  */
 export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): string {
@@ -73,7 +73,7 @@ export function storyText({ ttlMs, seed, clients, rivals, faults }: StoryPlan): 
 
 const mostClients = 20;
 
-/** Aliases for fault names, kept for compatibility with saved scenarios. */
+/** Aliases for fault names, kept for compatibility with saved stories. */
 export const earlierFaultNames = new Map<string | undefined, string>([
   ['die', 'crash-holder'],
   ['pause', 'pause-holder'],
@@ -82,7 +82,7 @@ export const earlierFaultNames = new Map<string | undefined, string>([
 ]);
 
 /**
- * Parses a test scenario in the format that `storyText` writes.
+ * Parses a story in the format that `storyText` writes.
  * @param kinds The names of all valid faults.
  */
 export function parseStory(text: string, kinds: readonly string[]): StoryPlan {

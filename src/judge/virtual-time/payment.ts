@@ -1,5 +1,5 @@
 /**
- * A demonstration scenario: two workers try to charge the same bill, and a lock should prevent a double charge. The
+ * A demonstration story: two workers try to charge the same bill, and a lock should prevent a double charge. The
  * faults are fixed instead of random, so that the recorded timeline is easy to follow.
  */
 import {
@@ -72,7 +72,7 @@ export class Payment {
   #newestToken = -1n;
   #newestHolder: Worker | null = null;
   #hasPaused = false;
-  /** Number of running workers plus number of servers that are down. The scenario ends when this count is 0. */
+  /** Number of running workers plus number of servers that are down. The story ends when this count is 0. */
   #awaited = 2;
   #hasEnded = false;
 

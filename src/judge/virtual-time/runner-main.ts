@@ -52,7 +52,7 @@ export type RunnerAnswer =
   | { readonly kind: 'opened'; readonly known: Knowledge; readonly clients: Readonly<Record<string, string>> }
   /**
    * If `isFull` is true, the child process must be replaced, for example because it uses too much memory. It may then
-   * have skipped some scenarios, so `outcomes` can be incomplete.
+   * have skipped some stories, so `outcomes` can be incomplete.
    */
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
   | { readonly kind: 'told'; readonly telling: Telling }

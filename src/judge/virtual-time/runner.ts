@@ -1,5 +1,5 @@
 /**
- * Runs test scenarios (stories) in virtual time. Nothing else may run in the same process, because the clocks of
+ * Runs stories in virtual time. Nothing else may run in the same process, because the clocks of
  * Node.js are replaced.
  */
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
@@ -179,8 +179,8 @@ export class StoryRunner {
   }
 
   /**
-   * Runs one test scenario. Returns null if state from an earlier scenario may have affected the result. The caller
-   * must then repeat the scenario in a new process.
+   * Runs one story. Returns null if state from an earlier story may have affected the result. The caller
+   * must then repeat the story in a new process.
    */
   async play(story: StoryPlan, { isImpatient = false, cures }: Asked): Promise<Outcome | null> {
     if (this.#quickLoad === undefined && this.#hasImported)
@@ -202,7 +202,7 @@ export class StoryRunner {
     const hasOldModules = cures === undefined && !this.#isStateful && this.#modules.size > 0;
     const outcome = await play();
     if (!hasOldModules || outcome === null || !hasMistake(outcome)) return outcome;
-    // Repeats the scenario with freshly loaded modules, because state from an earlier scenario may have caused the
+    // Repeats the story with freshly loaded modules, because state from an earlier story may have caused the
     // failure.
     const again = await play();
     if (again?.suspects[0]?.rule !== outcome.suspects[0]!.rule) this.#isStateful = true;
@@ -248,7 +248,7 @@ export class StoryRunner {
     let loads = 0;
     const load = async (process: SimProcess): Promise<LockModule> => {
       // Count the loading cost only for stateful modules, which are always reloaded. For cached modules, the cost would
-      // depend on earlier scenarios.
+      // depend on earlier stories.
       loads += Number(this.#isStateful);
       return this.#modules.get(process.number) ?? this.#load(process, !isTold);
     };
@@ -267,7 +267,7 @@ export class StoryRunner {
     const isTooLong = (): boolean =>
       work() > limit &&
       (director.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
-    // If the lock leaks connections, end the scenario before the connection limit is reached. A lock that reaches the
+    // If the lock leaks connections, end the story before the connection limit is reached. A lock that reaches the
     // limit in its first calls gets an error instead.
     const isFull = (): boolean =>
       director.history.calls.length > leakingCalls &&

@@ -1,6 +1,6 @@
 /**
- * Searches for bugs in a lock by running test scenarios in virtual time. The real Redis servers follow the same virtual
- * clock, so a scenario always gives the same result.
+ * Searches for bugs in a lock by running stories in virtual time. The real Redis servers follow the same virtual
+ * clock, so a story always gives the same result.
  */
 import { availableParallelism } from 'node:os';
 import { clockShimAvailable } from '../../servers/preload/clock.js';
@@ -34,14 +34,14 @@ export interface SimulationRequest extends Pick<
   readonly asked?: readonly Trouble[] | null;
   /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
-  /** A single test scenario to run instead of a search. */
+  /** A single story to run instead of a search. */
   readonly story?: StoryPlan;
   /**
    * Duration of the search in ms. If set, the search uses all CPU cores. The time for loading the lock is not counted.
    */
   readonly forMs?: number;
   readonly signal: AbortSignal;
-  /** Receives the number of test scenarios run so far, and the remaining time in ms. */
+  /** Receives the number of stories run so far, and the remaining time in ms. */
   onProgress?(played: number, leftMs: number): void;
 }
 

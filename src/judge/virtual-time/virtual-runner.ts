@@ -232,7 +232,7 @@ export class VirtualRunner implements Runner {
     return typeof leaks === 'string' ? [] : leaks;
   }
 
-  /** Runs the demonstration scenario in which two workers try to charge the same bill. */
+  /** Runs the demonstration story in which two workers try to charge the same bill. */
   async pay(choice: PaymentChoice): Promise<PaymentStory> {
     return (await (await this.#first.process()).ask({ kind: 'pay', choice }, limitMs(), 'paid')).story;
   }

@@ -1,5 +1,5 @@
 /**
- * The virtual-time environment for one test scenario. It applies faults, and reports the actions of clients and servers
+ * The virtual-time environment for one story. It applies faults, and reports the actions of clients and servers
  * to a listener.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';

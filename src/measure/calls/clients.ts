@@ -163,7 +163,7 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
 /** The ES module of postgres.js is not in the cache of `require`. */
 async function modulesOfPostgresJs(require: NodeJS.Require): Promise<Foreign[]> {
   try {
-    const path = require.resolve('postgres').replace(/cjs\/src\/index\.js$/, 'src/query.js');
+    const path = require.resolve('postgres').replace(/(cjs\/)?src\/index\.js$/, 'src/query.js');
     return [await import(pathToFileURL(path).href)].filter(({ Query }) => Query !== undefined);
   } catch {
     // The app does not have this package.

@@ -12,6 +12,6 @@ export interface AppSource extends Pick<CallsRun, 'urls'> {
 export function loadApp({ file, calls, urls }: AppSource, refuse: NetworkRules['refuse']): Promise<Calls> {
   for (const [server, url] of Object.entries(urls))
     Object.assign(process.env, serverVariables(calls[server as keyof typeof calls], { kind: 'single' }, [url]));
-  void new OwnNetwork({ servers: Object.values(urls).map((url) => new URL(url).host), onServer: () => true, refuse });
+  new OwnNetwork({ servers: Object.values(urls).map((url) => new URL(url).host), onServer: () => true, refuse });
   return loadCalls(file);
 }

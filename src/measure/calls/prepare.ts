@@ -60,7 +60,7 @@ export async function prepareCalls(
       : learnLocks({ file: file!, label, variables: calls!, sql }, ids, failure.signal)
   ).then(
     (locks) => ({ locks, whyUnlearned: null }),
-    (error: Error) => ({ locks: [], whyUnlearned: error.message }),
+    (error: Error) => ({ locks: [], whyUnlearned: error.message, error }),
   );
   try {
     if (sql !== null)
@@ -72,7 +72,10 @@ export async function prepareCalls(
         `${label}: setup has thrown: ${error}`,
         'setup runs once, on empty servers. --sql FILE creates the tables before it.',
       );
-    return { given, urls, ...(await learning) };
+    const learned = await learning;
+    if ('error' in learned && learned.error instanceof LockbenchError && learned.error.code === 'OTHER_SERVER')
+      throw learned.error;
+    return { given, urls, locks: learned.locks, whyUnlearned: learned.whyUnlearned };
   } finally {
     stop();
     signal.removeEventListener('abort', stop);

@@ -44,6 +44,8 @@ export interface SessionSetup {
   isMeasured(ns: number): boolean;
 }
 
+/** A connection within this time in ms after loading belongs to the start of the app, and not to its background. */
+const startMs = 1000;
 export const mostOutcomes = 200_000;
 const released = Promise.resolve({ kind: 'released' } as const);
 
@@ -73,15 +75,16 @@ export class CallsSession implements LockSession {
 
   static async open(setup: SessionSetup): Promise<CallsSession> {
     const keptAway = new Set<string>();
-    let isLoaded = false;
+    let startedMs = Infinity;
     const file = await loadApp(setup.app, (error, address) => {
-      if (isLoaded && address !== undefined && currentCall.getStore() === undefined) return void keptAway.add(address);
+      if (nowMs() > startedMs && address !== undefined && currentCall.getStore() === undefined)
+        return void keptAway.add(address);
       // The app could catch an error here.
       process.nextTick(() => {
         throw error;
       });
     });
-    isLoaded = true;
+    startedMs = nowMs() + startMs;
     const locks = new Locks(setup.run.locks);
     return new CallsSession(setup, file, locks, await watchClients(setup.app.file, locks), keptAway);
   }

@@ -146,10 +146,9 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly 
         column(calls, ['', 'calls'], ({ timeUs }) => timeUs.count, count, 1),
         column(calls, ['', 'p50'], ({ timeUs }) => timeUs.p50, formatUs, 2),
         column(calls, ['', 'p99'], ({ timeUs }) => timeUs.p99, formatUs),
-        ...partNames.map((part) => ({
-          ...column(calls, [partTitles[part][0], partTitles[part][1]], ({ partsUs }) => partsUs[part], formatUs),
-          hasBars: true,
-        })),
+        ...partNames.map((part) =>
+          column(calls, [partTitles[part][0], partTitles[part][1]], ({ partsUs }) => partsUs[part], formatUs),
+        ),
         column(calls, ['', 'errors'], ({ errors }) => errors, count, 3),
       ],
       remarks: [

@@ -132,7 +132,7 @@ function rampTexts(run: RunResult): readonly string[] {
   const growth = growthOf(series);
   const waiting =
     growth === null
-      ? `${run.calls === undefined ? 'clients do not wait' : 'calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
+      ? `${run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
       : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
   const kept = [...series.keys()].findLast((at) => !isBehind(run, at)) ?? -1;
   const behind = series.slice(kept + 1);

@@ -76,6 +76,7 @@ export function speedColumns(
   name: string,
   latencies: readonly (LatencySummary | null)[],
   ratesHz: readonly (number | null)[],
+  rateTitle = 'locks/s',
 ): readonly Column[] {
   // A p99 needs many samples. If one lock has too few of them, show the p90 of all locks instead.
   const high = latencies.some((latency) => latency !== null && latency.p99 === null) ? 'p90' : 'p99';
@@ -89,9 +90,9 @@ export function speedColumns(
     percentile('p50', `${name} p50`),
     percentile(high, high),
     {
-      title: 'locks/s',
+      title: rateTitle,
       group,
-      head: ['', 'locks/s'],
+      head: ['', rateTitle],
       hasBars: true,
       cells: ratesHz.map((hz) => numberCell(hz, formatNumber)),
     },
@@ -104,8 +105,7 @@ function contentionText(runs: readonly RunResult[]): string {
     ({ contenders, keys }) =>
       `${keys === 1 ? 'one key' : `${keys} keys`}, ${contenders} ${plural(contenders, 'client')}`,
   );
-  const text = new Set(texts).size > 1 ? 'with contention' : (texts.at(0) ?? '');
-  return runs.some(isRamp) ? `${text}, whole ramp` : text;
+  return new Set(texts).size > 1 ? 'with contention' : (texts.at(0) ?? '');
 }
 
 function heldTwiceCell(run: RunResult): Cell {

@@ -36,8 +36,8 @@ label input:focus-visible+span{outline:3px solid var(--blue);outline-offset:2px}
 `;
 
 /**
- * Returns the HTML of the page, with the recorded scenarios embedded as JSON.
- * @param versions The software that recorded the scenarios, such as "Redis 8.6.3"
+ * Returns the HTML of the page, with the recorded stories embedded as JSON.
+ * @param versions The software that recorded the stories, such as "Redis 8.6.3"
  */
 export function debatePage(stories: DebateStories, versions: string): string {
   const script = browserScript('debate');

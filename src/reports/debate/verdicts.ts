@@ -1,4 +1,4 @@
-/** Explains the outcome of each scenario on the web page about Redlock's safety, with a command that reproduces it. */
+/** Explains the outcome of each story on the web page about Redlock's safety, with a command that reproduces it. */
 import { billDollars, type DebateChoice, type DebateVerdict, type PaymentStory } from '../../contract/index.js';
 
 const kleppmann = 'https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html';

@@ -27,6 +27,8 @@ interface Curve {
 interface Axes {
   /** Labels of the x-axis. `x` is 0 at the left end and 1 at the right end, as in the points of the curves. */
   readonly labels: readonly { readonly x: number; readonly text: string }[];
+  /** The unit of the x-axis. Only a wide chart has room for it. */
+  readonly unit?: string;
   readonly format: (y: number) => string;
   /** True to draw a dot at every data point. False draws a dot only at the end of each curve. */
   readonly hasMarks: boolean;
@@ -96,12 +98,11 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
       {
         labels: ticks.map((tick, at) => ({
           x: shareOf(tick),
-          text: isLoad
-            ? `${formatCount(tick)}${at === ticks.length - 1 && layout.name === 'wide' ? ` ${xAxis}` : ''}`
-            : shortened(xAxis[at], (layout.name === 'wide' ? 80 : 40) / xAxis.length),
+          text: isLoad ? formatCount(tick) : shortened(xAxis[at], (layout.name === 'wide' ? 80 : 40) / xAxis.length),
         })),
         format: (value) => (unit === 'us' ? formatSettingMs(value / 1000) : formatFigure(value, unit)),
         hasMarks: true,
+        ...(isLoad && { unit: xAxis }),
       },
     ),
   );
@@ -127,7 +128,7 @@ function logAxis(values: readonly number[]): {
 function drawCurves(
   curves: readonly Curve[],
   layout: Layout,
-  { labels, format, hasMarks }: Axes,
+  { labels, unit, format, hasMarks }: Axes,
 ): { height: number; content: readonly Markup[] } {
   const isWide = layout.name === 'wide';
   const { left } = layout;
@@ -170,6 +171,9 @@ function drawCurves(
             >${label.text}</text
           >`,
       ),
+      isWide && unit !== undefined
+        ? html`<text class="soft" x="${right + 36}" y="${bottom + 24}">${unit}</text>`
+        : nothing,
       ...curves.map(
         ({ colour, points }) =>
           html`<path

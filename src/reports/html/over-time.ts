@@ -1,12 +1,11 @@
 /** Draws locks per second, waiting times and errors over time as SVG, with faults, outages and violations. */
-import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
 import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import type { Timeline } from '../shared/page.js';
 import { rateHzAt, startMs } from '../shared/timeline.js';
 import { forBothLayouts, labelHeight, letterWidth, pathOf, shortened, type Layout, type Point } from './drawing.js';
-import { html, nothing, type Markup } from './markup.js';
+import { html, type Markup } from './markup.js';
 
 type Contestant = Timeline['contestants'][number];
 
@@ -77,7 +76,7 @@ function drawTimeline(
   colour: string,
   layout: Layout,
 ): { height: number; content: readonly Markup[] } {
-  const { windowMs, series, startedAt, limits = [] } = contestant;
+  const { windowMs, series, limits = [] } = contestant;
   const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
   const [rate, wait] =
@@ -96,9 +95,8 @@ function drawTimeline(
   const floor = topOf(panels.length) - panelGap;
   const stepMs = stepsMs.find((ms) => windowMs / ms <= width / 90) ?? windowMs;
   const times = Array.from({ length: Math.floor(windowMs / stepMs + 0.01) + 1 }, (_, at) => at * stepMs);
-  const hasClock = startedAt !== undefined;
   return {
-    height: floor + (hasClock ? 48 : 30),
+    height: floor + 30,
     content: [
       // Draws the shaded periods in reverse order, so that a fault is painted over the outage that it causes.
       ...bands
@@ -132,24 +130,16 @@ function drawTimeline(
             d="${`M${(x(ms) - 5).toFixed(1)},${topOf(0) + panels[0]!.height - 5}l10,10m0,-10l-10,10`}"
           />`,
       ),
-      ...times.flatMap((ms) => {
-        const anchor = x(ms) > width - 30 ? 'end' : 'middle';
-        const texts = [
-          ms === 0 ? '0' : durationText(ms),
-          ...(hasClock && ms % 1000 === 0 ? [timeOfDay(startedAt, ms)] : []),
-        ];
-        return texts.map(
-          (text, row) =>
-            html`<text
-              class="soft"
-              x="${anchor === 'end' ? width - 1 : x(ms)}"
-              y="${floor + 22 + labelHeight * row}"
-              text-anchor="${anchor}"
-              >${text}</text
-            >`,
-        );
+      ...times.map((ms) => {
+        const isLast = x(ms) > width - 30;
+        return html`<text
+          class="soft"
+          x="${isLast ? width - 1 : x(ms)}"
+          y="${floor + 22}"
+          text-anchor="${isLast ? 'end' : 'middle'}"
+          >${ms === 0 ? '0' : durationText(ms)}</text
+        >`;
       }),
-      hasClock ? html`<text class="soft" x="0" y="${floor + 22 + labelHeight}">UTC</text>` : nothing,
     ],
   };
 }

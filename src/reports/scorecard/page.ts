@@ -110,6 +110,7 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
   const possible = situations.filter((one) =>
     rows.some((row) => cellOf(row, one) !== undefined || isOutOfReach(row, one)),
   );
+  const cells = possible.map((situation) => rows.map((row) => cellFor(row, situation, trials)));
   return {
     kind: 'table',
     label: 'lock',
@@ -121,10 +122,9 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
         rank: 4,
         cells: rows.map(({ freeLockUs }) => numberCell(freeLockUs, formatUs)),
       },
-      ...possible.map((situation) => {
+      ...possible.map((situation, at) => {
         const [first, ...others] = situation.title.split(' ');
-        const cells = rows.map((row) => cellFor(row, situation, trials));
-        return { title: situation.title, head: [first, others.join(' ')] as const, cells };
+        return { title: situation.title, head: [first, others.join(' ')] as const, cells: cells[at]! };
       }),
       {
         title: 'outage',
@@ -138,14 +138,13 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
         cells: rows.map(({ servers }) => ({ text: servers === 0 ? noFigure : String(servers) })),
       },
     ],
-    legend: Object.entries(outcomeTexts)
-      .flatMap(([outcome, [word, meaning]]) => {
-        const cell = rows
-          .flatMap((row) => possible.flatMap((one) => cellOf(row, one) ?? []))
-          .find((one) => one.outcome === outcome);
-        return cell === undefined ? [] : { cell: { ...wordsOf(cell, 1), text: word }, meaning };
-      })
-      .concat(otherMeanings),
+    legend: [
+      ...Object.values(outcomeTexts).flatMap(([word, meaning]) => {
+        const cell = cells.flat().find(({ text }) => text.startsWith(word));
+        return cell === undefined ? [] : { cell: { ...cell, text: word }, meaning };
+      }),
+      ...otherMeanings,
+    ],
     remarks:
       example === undefined
         ? []

@@ -111,6 +111,7 @@ function tablesOf(study: Study): readonly Table[] {
       found: runs.map(({ settings }) => measured.find((one) => one.settings === settings)?.run ?? null),
     }));
     const byRow = runs.map((_run, row) => shown.flatMap(({ found }) => found[row] ?? []));
+    const hasCalls = byRow.flat().some(({ calls }) => calls !== undefined);
     const areAllValid = byRow.flat().every(isValid);
     return {
       kind: 'table',
@@ -120,16 +121,15 @@ function tablesOf(study: Study): readonly Table[] {
         ...shown.flatMap(({ strategy, found }) =>
           speedColumns(
             strategy,
-            'wait',
+            hasCalls ? 'time' : 'wait',
             found.map((run) => run?.waitUs ?? null),
             found.map((run) => (run === null ? null : throughputOf(run))),
+            hasCalls ? 'calls/s' : 'locks/s',
           ).map((column) => ({ ...column, hasBars: false })),
         ),
-        {
-          title: 'held twice',
-          head: ['held', 'twice'],
-          cells: byRow.map(heldTwiceCell),
-        },
+        ...(hasCalls
+          ? []
+          : [{ title: 'held twice', head: ['held', 'twice'] as const, cells: byRow.map(heldTwiceCell) }]),
         ...(areAllValid ? [] : [{ title: 'valid', cells: byRow.map(validCell) }]),
       ],
       remarks: [

@@ -24,7 +24,7 @@ export async function measureCosts(setup: CostSetup): Promise<Costs> {
   const values: Partial<Record<CostName, number[]>> = {};
   let whyMissing: string | null = null;
   /**
-   * Runs a scenario once per random seed, and collects the measurements. Returns the result for the first seed. Returns
+   * Runs a story once per random seed, and collects the measurements. Returns the result for the first seed. Returns
    * null if any run fails.
    */
   const measure = async <T extends { readonly values: Values }>(

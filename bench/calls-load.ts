@@ -1,0 +1,137 @@
+/**
+ * `npm run bench:calls-load`: measures the load test of calls itself, and writes results/published/calls-load.md. It
+ * compares the split of the time with the app's own clock, the CPU time with and without the watching, and the memory of
+ * a short and a long run. Needs Linux, because it reads the memory of a process from /proc.
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { privateServers } from '../src/servers/private.testing.js';
+import { serverUrl } from '../src/backends/registry.js';
+import { every } from '../src/base/clock.js';
+import { median } from '../src/base/statistics.js';
+import { loadCalls } from '../src/base/user-code/calls-file.js';
+import { effect } from '../src/base/user-code/effect.js';
+import type { Result } from '../src/contract/index.js';
+import { CallsSession } from '../src/measure/calls/session.js';
+import { learnLocks } from '../src/measure/calls/quiet-run.js';
+
+const root = join(import.meta.dirname, '..', '..');
+const calls = { redis: ['REDIS_URL'], postgres: ['DATABASE_URL'] };
+const [clients, callsOfClient, turns] = [20, 400, 5];
+
+/** Prints the CPU time for each call in microseconds. Each measurement needs a new process, because watching cannot be undone. */
+async function measureCpu(
+  file: string,
+  isWatched: boolean,
+  run: Parameters<typeof CallsSession.open>[0]['run'],
+): Promise<void> {
+  Object.assign(process.env, { REDIS_URL: run.urls.redis, DATABASE_URL: run.urls.postgres });
+  const app = { file, calls, urls: run.urls };
+  const callers = Array.from({ length: clients }, (_, at) => at);
+  const session =
+    isWatched &&
+    (await CallsSession.open({ app, run, keyPrefix: '', callers, random: () => 0, isMeasured: () => true }));
+  const plain = await loadCalls(file);
+  // The table exists from the second measurement on.
+  await Promise.resolve(plain.setup!({ ids: callers.map((at) => at + 1) })).catch(() => {});
+  const round = (): Promise<unknown> =>
+    Promise.all(
+      Array.from({ length: clients }, async (_, at) => {
+        for (let left = callsOfClient; left > 0; left -= 1)
+          await (session
+            ? session.acquire(String(at))
+            : plain.calls['pay']!({ id: at + 1, caller: at, given: null, effect }));
+      }),
+    );
+  await round();
+  const before = process.cpuUsage();
+  await round();
+  const { user, system } = process.cpuUsage(before);
+  console.log((user + system) / (clients * callsOfClient));
+  process.exit();
+}
+
+async function cpuUs(): Promise<readonly [plain: number, watched: number, ratio: number]> {
+  const file = join(root, 'docs', 'payments.calls.mjs');
+  const locks = await learnLocks(
+    { file, label: 'payments', variables: calls, sql: null },
+    [1, 2],
+    new AbortController().signal,
+  );
+  const started = await Promise.all(
+    (['redis', 'postgres'] as const).map((one) => privateServers(one, { kind: 'single', nodes: 1, replicas: 0 })),
+  );
+  const urls = {
+    redis: serverUrl(started[0]!.servers.endpoints[0]!, 'redis'),
+    postgres: serverUrl(started[1]!.servers.endpoints[0]!, 'postgres'),
+  };
+  const run = JSON.stringify({ given: null, locks, urls, whyUnlearned: null });
+  const pairs = Array.from({ length: turns }, () =>
+    ['plain', 'watched'].map((how) => Number(execFileSync(process.execPath, [import.meta.filename, file, how, run]))),
+  );
+  await Promise.all(started.map((one) => one.close()));
+  return [
+    median(pairs.map(([plain]) => plain!)),
+    median(pairs.map(([, watched]) => watched!)),
+    median(pairs.map(([plain, watched]) => watched! / plain!)),
+  ];
+}
+
+async function loadTest(folder: string, seconds: number, env = {}): Promise<{ result: Result; mb: number }> {
+  const options = `--rate 100 --load random --keys 5 --warmup 0 --duration ${seconds}s --format json --quiet`.split(
+    ' ',
+  );
+  const words = [join(root, 'src', 'bin.mjs'), '--strategy', join(root, 'test-data', 'calls', 'timed.mjs'), ...options];
+  const child = spawn(process.execPath, words, {
+    cwd: folder,
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  let mb = 0;
+  const stop = every(200, () => {
+    const status = child.exitCode === null ? readFileSync(`/proc/${child.pid}/status`, 'utf8') : '';
+    mb = Math.max(mb, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024);
+  });
+  const [json] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  stop();
+  return { result: JSON.parse(json) as Result, mb };
+}
+
+const [, , file, how, run] = process.argv;
+if (file !== undefined) await measureCpu(file, how === 'watched', JSON.parse(run!) as never);
+const folder = mkdtempSync(join(tmpdir(), 'lockbench-calls-'));
+const times = join(folder, 'times.jsonl');
+const short = await loadTest(folder, 10, { TIMES: times });
+const long = await loadTest(folder, 100);
+const own = readFileSync(times, 'utf8')
+  .trim()
+  .split('\n')
+  .map((line) => JSON.parse(line) as Record<string, number>);
+rmSync(folder, { recursive: true });
+const rows = Object.entries(short.result.runs[0]!.calls!.calls[0]!.partsUs).map(([part, us]) => {
+  const ownMs = own.reduce((sum, row) => sum + row[part]!, 0) / own.length;
+  return `| \`${part}\` | ${(us / 1000).toFixed(2)} | ${ownMs.toFixed(2)} |`;
+});
+const [plain, watched, ratio] = await cpuUs();
+writeFileSync(
+  join(root, 'results', 'published', 'calls-load.md'),
+  `# How exact and how costly a load test of calls is
+
+Made by \`npm run bench:calls-load\` on ${availableParallelism()} cores, with Node ${process.versions.node}.
+
+\`test-data/calls/timed.mjs\` measures its own times. These are the averages of ${own.length} calls, in ms:
+
+| part | report | the app's own clock |
+| --- | --: | --: |
+${rows.join('\n')}
+
+The peak memory of lockbench with its workers is ${short.mb.toFixed(0)} MB in a run of 10 s, and ${long.mb.toFixed(0)} MB in one of 100 s.
+
+The call of \`docs/payments.calls.mjs\` sends three requests, and does no work of its own. It takes ${plain.toFixed(0)} µs of CPU time alone, and ${watched.toFixed(0)} µs while it is watched:
+${(100 * (ratio - 1)).toFixed(0)} % more (the median of ${turns} turns).
+`,
+);

@@ -1,0 +1,105 @@
+/** Load tests of `test-data/calls/timed.mjs`, an app that measures its own times. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import { afterAll, describe, expect, it } from 'vitest';
+import { runsPostgres } from '../backends/postgres/postgres.testing.js';
+import type { Result } from '../contract/index.js';
+import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
+
+afterAll(removeTempFolders);
+
+const pathOf = (name: string): string => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
+const timed = pathOf('test-data/calls/timed.mjs');
+const flat = (text: string): string => text.replace(/\s+/g, ' ');
+
+async function run(file: string, options: string, env = {}): Promise<Ended & { folder: string; result: Result }> {
+  const room = makeTempFolder();
+  const words = ['--strategy', file, '--workers', '1', '--warmup', '0', '--quiet', ...options.split(' ')];
+  const ended = await bench(words, { room, env }).ended;
+  const [folder] = runFolders(room);
+  expect(folder, ended.err).toBeDefined();
+  return {
+    ...ended,
+    folder: folder!,
+    result: JSON.parse(readFileSync(join(folder!, 'summary.json'), 'utf8')) as Result,
+  };
+}
+
+describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () => {
+  it('splits the time as the app itself does, and names a job beyond its TTL first', async () => {
+    const times = join(makeTempFolder(), 'times.jsonl');
+    const { code, out, err, result, folder } = await run(
+      timed,
+      '--operations 100 --contenders 4 --keys 3 --threshold overruns==0',
+      { APP: 'long-job', TIMES: times },
+    );
+    expect([code, flat(out)], err).toEqual([
+      4,
+      expect.stringMatching(/^timed: \d+ of \d+ calls held order:\* for longer than its TTL of 500ms\./),
+    ]);
+    const rows = readFileSync(times, 'utf8')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Record<string, number>);
+    const [{ partsUs, timeUs }] = result.runs[0].calls!.calls;
+    // Both clocks have measured the same calls, so the speed of the machine does not matter.
+    for (const [part, us] of Object.entries(partsUs)) {
+      const ownUs = (1000 * rows.reduce((sum, row) => sum + row[part]!, 0)) / rows.length;
+      expect(Math.abs(us - ownUs) / timeUs.mean!, `${part}: ${us} and ${ownUs}`).toBeLessThan(0.1);
+    }
+    for (const name of ['summary', 'plan']) {
+      const [schema, stored] = [pathOf(`results/schema/${name}.schema.json`), join(folder, `${name}.json`)].map(
+        (file) => JSON.parse(readFileSync(file, 'utf8')) as object,
+      );
+      const validate = new Ajv2020({ strict: false }).compile(schema!);
+      expect([validate(stored), validate.errors]).toEqual([true, null]);
+    }
+    expect((await bench(['--plan', folder, '--dry-run']).ended).code).toBe(0);
+  });
+
+  it('names a pool that is too small, and fails if check throws', async () => {
+    const small = await run(timed, '--operations 200 --contenders 30 --keys 1000', { APP: 'small-pool' });
+    expect(flat(small.out)).toMatch(/^timed: the pool of pg \(1 connection in each worker\) is too small/);
+    const wrong = await run(timed, '--operations 20', { APP: 'wrong' });
+    expect([wrong.code, flat(wrong.out)]).toEqual([
+      5,
+      expect.stringMatching(/^timed: check fails after the load: a card was not/),
+    ]);
+  });
+
+  it('names a hot advisory lock behind an HTTP server, and not the pool that its waiters fill', async () => {
+    const file = join(makeTempFolder(), 'shop.mjs');
+    writeFileSync(file, shop);
+    const { out, err } = await run(
+      file,
+      '--env DATABASE_URL --operations 150 --contenders 20 --keys 50 --key-choice hot',
+    );
+    expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* Besides, calls spent .* pool of pg/);
+  });
+});
+
+const shop = `import { createServer } from 'node:http';
+import pg from 'pg';
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 5 });
+createServer(async (request, response) => {
+  const client = await pool.connect();
+  await client.query('begin');
+  await client.query('select pg_advisory_xact_lock($1)', [request.url.slice(1)]);
+  await client.query('select pg_sleep(0.01)');
+  await client.query('commit');
+  client.release();
+  response.end('sold');
+}).listen(3000);
+export default { calls: { buy: ({ id }) => fetch('http://localhost:3000/' + id) } };`;
+
+it.each([
+  ['--redis 127.0.0.1:1', /only on servers that lockbench has started/],
+  ['--postgres postgres://127.0.0.1:1/app', /only on servers that lockbench has started/],
+  ['--ttl 5s', /only for locks/],
+  ['--fault pause-holder', /only the faults kill, /],
+])('a load test of calls refuses %s', async (words, message) => {
+  const { code, err } = await bench(['--strategy', timed, ...words.split(' ')]).ended;
+  expect([code, flat(err)]).toEqual([2, expect.stringMatching(message)]);
+});
