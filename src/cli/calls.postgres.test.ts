@@ -57,6 +57,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect(mistakes, broken!.message).toMatchObject([{ name, text: expect.stringMatching(sentence) as string }]);
     expect(mistakes[0]!.story!.events!.length).toBeLessThan(15);
     expect(correct!.isBroken, correct!.message).toBe(false);
+    if (app === 'two-spellings') expect(correct!.message).toMatch(/Note about \w+: if A stands still for 30/);
   });
 
   it('are written by init, and have the story of the README', { tags: ['slow'] }, async () => {
@@ -88,14 +89,15 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
 
   it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['slow'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
+    const story = 'pay:1,pay:1,pause-holder@A.3';
     const outcome = 'if A stands still for 30.0s at app.mjs:18, two calls cause "charge the card" twice';
-    const { code, out, err } = await run(repaired);
+    const { code, out, err } = await run(repaired, '--story', story);
     expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/no mistake.*Note about pay: .* twice/)]);
     const room = makeTempFolder();
     writeFileSync(join(room, 'app.mjs'), example);
     writeFileSync(join(room, 'bench.config.json'), JSON.stringify({ conform: { strategy: './app.mjs' } }));
     expect((await bench(['ci'], { room }).ended).code).toBe(5);
-    const asked = await run(repaired, '--fault', 'pause-holder', '--story', 'pay:1,pay:1,pause-holder@A.3');
+    const asked = await run(repaired, '--fault', 'pause-holder', '--story', story);
     expect([asked.code, flat(asked.out)]).toEqual([5, expect.stringContaining(outcome)]);
   });
 });

@@ -42,11 +42,10 @@ const compile = 'tsc --strict --noEmit --skipLibCheck --module nodenext --types 
 const passes = /pass [1-9]\d*\n. fail 0/;
 
 eachCase(
-  // The first three cases contain each design and each client.
-  [0, 3],
+  [0, 1],
   [
-    ['redlock', 'ioredis'],
     ['single', 'redis'],
+    ['redlock', 'ioredis'],
     ...(runsPostgres ? ([['postgres-lease', 'pg']] as const) : []),
     ['single', 'ioredis'],
     ['redlock', 'redis'],

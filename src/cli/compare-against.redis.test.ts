@@ -99,7 +99,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     ]);
   });
 
-  it('finds more CPU time that a file with a relative path causes', { tags: ['slow'] }, async ({ skip }) => {
+  it('finds more CPU time that a file with a relative path causes', { tags: ['long'] }, async ({ skip }) => {
     const app = appWith();
     app.replace('{ randomUUID }', '{ pbkdf2Sync, randomUUID }');
     app.replace('const free', "const rounds = Number((await import('node:fs')).readFileSync('rounds.txt'));\n$&");
@@ -146,15 +146,15 @@ describe('compare --against', { timeout: 360_000 }, () => {
 
   const atStart = (app: App): void => app.replace('const free', "redis.del('the-lock').catch(() => {});\n$&");
   eachCase(
-    [0, 2],
+    [0, 1],
     [
+      ['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/],
       [
         'a comment',
         (app: App) => app.replace('const free', '// The lines move down.\n$&'),
         0,
         /and has no new mistake\.$/,
       ],
-      ['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/],
       ['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/],
     ] as const,
     'beside an old release by plain DEL, judges %s',

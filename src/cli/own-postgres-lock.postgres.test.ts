@@ -42,7 +42,7 @@ describe('the server of a lock', () => {
   });
 });
 
-it('a search goes on if one process cannot open the lock', { tags: ['slow'] }, async () => {
+it('a search goes on if one process cannot open the lock', { tags: ['long'] }, async () => {
   writeFileSync(
     join(room, 'unlucky.mjs'),
     `import { appendFileSync, readFileSync } from 'node:fs';

@@ -162,9 +162,9 @@ describe('the HTML report in a browser', { tags: ['slow'], timeout: 180_000 }, (
     const shares = (await open(plain)).locator('svg.wide[aria-label^="Number of locks"] text.soft');
     expect(await shares.allTextContents()).toEqual([
       '40 locks each',
-      'waits 2.00ms',
+      'average wait 2.00ms',
       '0 to 80 locks each',
-      'waits 5.00ms to 900ms',
+      'average wait 5.00ms to 900ms',
     ]);
     const marks = (await open(broken)).locator('svg.wide .violation-mark');
     const violated = broken.runs.flatMap((one) => one.series.filter(({ violationMs }) => violationMs !== null));

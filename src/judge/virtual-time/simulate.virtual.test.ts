@@ -311,7 +311,7 @@ export async function withLock(key, ttlMs, job) {
     expect((await play({ acquire }, options)).found).toBeNull();
   });
 
-  it('names the lines of a lock with node-redis', { tags: ['slow'] }, async () => {
+  it('names the lines of a lock with node-redis', { tags: ['long'] }, async () => {
     const { message } = await play(`import { createClient } from 'redis';
 export default async () => {
   const client = await createClient({ url: process.env.REDIS_URL }).on('error', () => {}).connect();

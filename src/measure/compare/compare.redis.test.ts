@@ -154,7 +154,7 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
     expect([code, err]).toEqual([2, expect.stringContaining('this git revision does not exist')]);
   });
 
-  it.runIf(existsSync(join(root, '.git')))('loads a strategy from a git revision', { tags: ['slow'] }, async () => {
+  it.runIf(existsSync(join(root, '.git')))('loads a strategy from a git revision', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const args = ['compare', '--baseline', 'single@git=HEAD,timeout=400ms', '--candidate', 'single', '--dry-run'];
     const ended = await bench(args, { room }).ended;

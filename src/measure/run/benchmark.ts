@@ -113,7 +113,8 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   } finally {
     await hosts.close();
   }
-  if (existsSync(store.logFile)) observer.note(`the output of your code is in ${store.logFile}`);
+  if (existsSync(store.logFile))
+    observer.note(`the output of your ${given.strategies[0].calls ? 'app' : 'lock'} is in ${store.logFile}`);
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
   store.writeJson('plan.json', planWithEarlierNames(given));
   const { conclude } = await lateModules();
