@@ -167,7 +167,7 @@ function drawCurves(
             class="soft x-label"
             x="${x(label.x)}"
             y="${bottom + 24}"
-            text-anchor="${label.x === 0 ? 'start' : 'middle'}"
+            text-anchor="${label.x === 0 ? 'start' : label.x > 0.99 && !isWide ? 'end' : 'middle'}"
             >${label.text}</text
           >`,
       ),
