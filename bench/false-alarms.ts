@@ -168,8 +168,8 @@ function report(trials: readonly Trial[]): string {
   const commits = [...new Set(trials.map(({ commit }) => commit ?? 'unknown'))];
   return `# How often \`bench compare\` is wrong
 
-The lock \`single\` was compared with itself (A/A), and with copies that are slower by 5 % and by 10 % of a lock cycle (A/B). In an A/A
-comparison, every regression is a false alarm. In an A/B comparison, every regression was found correctly. The 95 % interval of each share
+The lock \`single\` was compared with itself (A/A), and with a copy that is slower by a share of a lock cycle (A/B). In an A/A
+comparison, every regression is a false alarm. In an A/B comparison, a regression is the right verdict. The 95 % interval of each share
 is in brackets (Wilson, or 3/n as the upper bound if there was none). Invalid comparisons have no verdict and are left out of the shares.
 The machine was not calibrated, so changes from 5 % on counted.
 
