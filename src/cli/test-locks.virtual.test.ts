@@ -65,12 +65,9 @@ describe('the test locks', { timeout: 180_000 }, () => {
     expect(found.map((one) => one.name)).toContain(lock.expected);
   });
 
-  // A repaired twin differs from its broken one in a line or two, so CI plays only some of them.
-  const isTwin = ({ name }: LockFile): boolean => name.endsWith('-repaired');
-  const correct = lockFiles('correct').toSorted((a, b) => Number(isTwin(a)) - Number(isTwin(b)));
   eachCase(
-    [1, correct.findIndex(isTwin) + 11],
-    correct.map((lock) => [lock.name, lock] as const),
+    1,
+    lockFiles('correct').map((lock) => [lock.name, lock] as const),
     '%s is not blamed',
     async (_, lock) => {
       const found = await suspectsIn(lock, (facts) => storiesFor(lock, facts));
