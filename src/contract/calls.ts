@@ -76,6 +76,6 @@ export interface CallsRun {
   readonly locks: readonly RedisLockKind[];
   /** The address of each server. The workers reach the server of `backend` through their own endpoint. */
   readonly urls: Readonly<Partial<Record<'redis' | 'postgres', string>>>;
-  /** The reason why the quiet run has failed. Null if it has not. */
+  /** The error of the run that should have learned `locks`. Null if that run has succeeded. */
   readonly whyUnlearned: string | null;
 }

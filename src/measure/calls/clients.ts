@@ -28,7 +28,7 @@ export interface Seen {
 
 const header = 'x-lockbench-call';
 
-/** Wraps a method for the code of calls. Other code runs it as before. */
+/** Replaces a method. `wrapper` runs only during a call of the app, such as `pay`, and not for background work. */
 function wrap(target: Foreign, name: string, wrapper: Wrapper): void {
   const original = target?.[name] as ((...args: unknown[]) => unknown) | undefined;
   if (original === undefined) return;

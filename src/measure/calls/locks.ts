@@ -23,14 +23,17 @@ export interface KeyCounts extends Pick<LockFigures, 'server'> {
 export type OnReply = (reply: unknown) => void;
 
 interface Statement {
-  readonly kind: 'take' | 'try' | 'rows' | 'unlock' | 'end' | 'other';
+  readonly kind: 'take' | 'try' | 'rows' | 'unlock' | 'other';
   readonly pattern: string;
   /** The arguments in the text of the statement. Each is a value, or the index of a parameter. */
   readonly words: readonly (string | number)[];
   readonly endsWithTransaction: boolean;
+  /** True if the request begins a transaction, or ends one. */
+  readonly begins: boolean;
+  readonly ends: boolean;
 }
 
-/** Hot keys come early, so further keys are not counted. */
+/** Only this many keys are counted, to limit the memory. A hot key is among the first ones that calls use. */
 const mostKeys = 10_000;
 const mostStatements = 2000;
 
@@ -40,7 +43,7 @@ function wordsIn(sql: string): Statement['words'] {
   );
 }
 
-function statementOf(sql: string): Statement {
+function lockIn(sql: string): Omit<Statement, 'begins' | 'ends'> {
   const [, isTry, isXact, verb, rest] =
     /\bpg_(try_)?advisory_(xact_)?(lock|unlock)(?:_shared)?\s*\(([^;]*)/i.exec(sql) ?? [];
   if (verb !== undefined) {
@@ -54,8 +57,19 @@ function statementOf(sql: string): Statement {
     [];
   if (table !== undefined)
     return { kind: 'rows', pattern: `${table} *`, words: wordsIn(where), endsWithTransaction: true };
-  const isEnd = /^\s*(commit|end|rollback|abort)\b(?!\s+to\b)/i.test(sql);
-  return { kind: isEnd ? 'end' : 'other', pattern: '', words: [], endsWithTransaction: false };
+  return { kind: 'other', pattern: '', words: [], endsWithTransaction: false };
+}
+
+/** One request can hold several statements, such as `BEGIN; SELECT ...`. */
+function statementOf(sql: string): Statement {
+  const code = sql.replace(/'[^']*'|--.*|\/\*[^]*?\*\//g, (text) => (text.startsWith("'") ? text : ' '));
+  const statements = code.replace(/'[^']*'|(\$\w*\$)[^]*?\1/g, '').split(';');
+  const has = (verbs: RegExp): boolean => statements.some((one) => verbs.test(one));
+  return {
+    ...lockIn(code),
+    begins: has(/^\s*(begin|start\s+transaction)\b/i),
+    ends: has(/^\s*(commit|end|rollback|abort)\b(?!(\s+(work|transaction))?\s+to\b)/i),
+  };
 }
 
 /** Returns the TTL in the options of SET, or in the argument of EXPIRE. */
@@ -84,9 +98,10 @@ export class Locks {
     if (kinds.length === 0) return this.#other(call, () => {});
     const name = commandName(verb, args[0]);
     const held = call.held.get(key);
-    const kind = kinds.find(({ take }) => take === name);
+    const isOverwrite = verb === 'set' && !args.slice(2).some((word) => /^NX$/i.test(String(word)));
+    const kind = isOverwrite ? undefined : kinds.find(({ take }) => take === name);
     if (held === undefined && kind !== undefined) {
-      const lock = { pattern: kind.pattern, ttlMs: ttlIn(verb, args) ?? kind.ttlMs, endsWithTransaction: false };
+      const lock = { pattern: kind.pattern, ttlMs: ttlIn(verb, args) ?? kind.ttlMs, transaction: null };
       return this.#attempt(call, key, 'redis', lock, (reply) => formOf(reply) === kind.success);
     }
     if (held === undefined) return this.#other(call, () => {});
@@ -107,23 +122,37 @@ export class Locks {
   statement(call: Stopwatch, sql: string, values: readonly unknown[]): OnReply {
     if (this.#statements.size > mostStatements) this.#statements.clear();
     if (!this.#statements.has(sql)) this.#statements.set(sql, statementOf(sql));
-    const { kind, pattern, words, endsWithTransaction } = this.#statements.get(sql)!;
+    const statement = this.#statements.get(sql)!;
+    if (statement.begins) call.transactions += 1;
+    const transaction = call.transactions;
+    const onRows = this.#lockStatement(call, statement, values, statement.endsWithTransaction ? transaction : null);
+    // Outside a transaction, a lock ends with its own statement.
+    if (!statement.ends && (transaction > 0 || !statement.endsWithTransaction)) return onRows;
+    call.transactions = Math.max(0, transaction - 1);
+    return (rows) => {
+      onRows(rows);
+      for (const [key, held] of call.held) if (held.transaction === transaction) this.#release(call, key);
+    };
+  }
+
+  #lockStatement(
+    call: Stopwatch,
+    { kind, pattern, words }: Statement,
+    values: readonly unknown[],
+    transaction: Held['transaction'],
+  ): OnReply {
     if (kind === 'other') return this.#other(call, () => {});
     const texts = words.map((word) => (typeof word === 'number' ? String(values[word]) : word));
     const key = `${pattern.slice(0, -1)}${texts.join(' ')}`.trim();
     if (kind === 'unlock') return this.#other(call, () => this.#release(call, key));
-    if (kind === 'end')
-      return this.#other(call, () => {
-        for (const [one, held] of call.held) if (held.endsWithTransaction) this.#release(call, one);
-      });
     if (call.held.has(key)) return this.#other(call, () => {});
     const isTaken = (rows: unknown): boolean =>
       kind !== 'try' ||
       Object.values(Object((rows as unknown[])[0]) as object).some((value) => value === true || value === 't');
-    return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, endsWithTransaction }, isTaken);
+    return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, isTaken);
   }
 
-  /** Counts the locks that a call has not released as held until its end. */
+  /** Ends a call. A lock that it has not released counts as held until now. */
   end(call: Stopwatch): void {
     for (const key of call.held.keys()) this.#release(call, key);
   }
@@ -140,10 +169,10 @@ export class Locks {
     call: Stopwatch,
     key: string,
     server: LockFigures['server'],
-    lock: Pick<Held, 'pattern' | 'ttlMs' | 'endsWithTransaction'>,
+    lock: Pick<Held, 'pattern' | 'ttlMs' | 'transaction'>,
     isTaken: (reply: unknown) => boolean,
   ): OnReply {
-    const { pattern, ttlMs, endsWithTransaction } = lock;
+    const { pattern, ttlMs, transaction } = lock;
     const sentMs = call.enter(part.lockWait);
     if (!this.counts.has(pattern))
       this.counts.set(pattern, {
@@ -169,7 +198,7 @@ export class Locks {
       call.wanted.delete(key);
       call.enter(part.holding);
       // The lease has begun before the reply, so an overrun is never counted by mistake.
-      call.held.set(key, { pattern, sinceMs: now, endsWithTransaction, ttlMs, leaseEndMs: now + (ttlMs ?? Infinity) });
+      call.held.set(key, { pattern, sinceMs: now, transaction, ttlMs, leaseEndMs: now + (ttlMs ?? Infinity) });
     };
   }
 

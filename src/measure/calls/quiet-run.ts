@@ -1,5 +1,5 @@
 /**
- * Makes each call once on servers of its own, and learns the locks on Redis from what the commands do. A lock is a key
+ * Makes each call for two ids on servers of its own, and learns the locks on Redis from what the commands do. A lock is a key
  * that a script or SET NX creates, and that the same call deletes again.
  */
 import type { RedisLockKind } from '../../contract/index.js';
@@ -8,7 +8,7 @@ import type { Step } from '../../judge/calls/record.js';
 import { effectItem } from '../../judge/calls/rule/items.js';
 import { CallServers, type CallsPlan } from '../../judge/calls/servers.js';
 import { withClock } from '../../judge/calls/simulate-calls.js';
-import { commandName, formOf } from './commands.js';
+import { commandName, commonPattern, formOf } from './commands.js';
 
 const nameOf = ([verb, first]: readonly string[]): string => commandName(verb!.toLowerCase(), first, 'latin1');
 
@@ -35,10 +35,18 @@ function locksIn(steps: readonly Step[]): readonly RedisLockKind[] {
       take: nameOf(commands[0]!),
       success: formOf(text.split(/[ ,]/)[0]),
       release: nameOf(release),
-      // Up to 1 ms has passed since the script.
+      // The TTL is read up to 1 ms after it was set, so 499 stands for 500.
       ttlMs: typeof change === 'object' && change.ttlMs > 0 ? change.ttlMs + Number(change.ttlMs % 10 === 9) : null,
     };
   });
+}
+
+/** Joins the locks that one call has taken for two ids. An id can be a word, so only two names show where it stands. */
+function merged(first: readonly RedisLockKind[], second: readonly RedisLockKind[]): readonly RedisLockKind[] {
+  const isSame = first.length === second.length && first.every(({ take }, at) => take === second[at]!.take);
+  return isSame
+    ? first.map((kind, at) => ({ ...kind, pattern: commonPattern(kind.pattern, second[at]!.pattern) }))
+    : [...first, ...second];
 }
 
 export function learnLocks(
@@ -54,8 +62,10 @@ export function learnLocks(
       await player.open(ids);
       const kinds: RedisLockKind[] = [];
       for (const name of player.loaded.names) {
-        const story = { calls: [{ name, id: ids[0]! }], isOneProcess: true, switches: [], fault: null };
-        kinds.push(...locksIn((await player.play(story)).steps));
+        const locksOf = async (id: number): Promise<readonly RedisLockKind[]> =>
+          locksIn((await player.play({ calls: [{ name, id }], isOneProcess: true, switches: [], fault: null })).steps);
+        const first = await locksOf(ids[0]!);
+        kinds.push(...merged(first, ids.length > 1 ? await locksOf(ids[1]!) : first));
       }
       return [...new Map(kinds.map((kind) => [JSON.stringify(kind), kind])).values()];
     } finally {

@@ -44,7 +44,7 @@ export interface SessionSetup {
   isMeasured(ns: number): boolean;
 }
 
-/** A connection within this time in ms after loading belongs to the start of the app, and not to its background. */
+/** The app counts as starting for this time in ms after it has loaded. Later connections come from background work. */
 const startMs = 1000;
 export const mostOutcomes = 200_000;
 const released = Promise.resolve({ kind: 'released' } as const);
@@ -120,7 +120,7 @@ export class CallsSession implements LockSession {
       if (call.isMeasured && call.wanted.size > 0) this.#calls.get(name)!.refused += 1;
       this.#end(call);
     }
-    // The lease has already ended, so that no two calls count as holders of one lock.
+    // Returns a lease that ends at once. Otherwise, two calls with the same id would count as two holders of one lock.
     const endMs = nowMs();
     return {
       kind: 'granted',

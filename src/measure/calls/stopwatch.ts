@@ -9,8 +9,8 @@ export type Part = (typeof part)[keyof typeof part];
 export interface Held {
   readonly pattern: string;
   readonly sinceMs: number;
-  /** True if the end of the transaction releases it. */
-  readonly endsWithTransaction: boolean;
+  /** The lock ends with this transaction, counted from 1 for the outermost one. Null if the call must release it. */
+  readonly transaction: number | null;
   ttlMs: number | null;
   leaseEndMs: number;
 }
@@ -22,9 +22,11 @@ export class Stopwatch {
   readonly held = new Map<string, Held>();
   /** The keys that the call has asked for without success so far, with the time of the last attempt. */
   readonly wanted = new Map<string, number>();
+  /** Number of open transactions. A call has several if it uses several connections. */
+  transactions = 0;
   readonly #depths = [0, 0, 0, 0, 1];
   #lastMs = this.startMs;
-  /** The parts at the last failed attempt. The time since then is waiting only if the call tries again. */
+  /** A copy of `partsMs` from the last failed attempt. If the call tries again, all time since then counts as `lockWait`. */
   #atFailure: number[] | null = null;
 
   /** @param isMeasured False for a call that has begun in the warm-up. */
