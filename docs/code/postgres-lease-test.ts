@@ -49,7 +49,7 @@ test('a job keeps its lock beyond the TTL, also while all transactions are busy'
 
 test('a write is refused if another holder has had the lock before it, or during it', onPostgres, async () => {
   const name = randomUUID();
-  // This lease has ended without a signal, as after a long pause of the process.
+  // Keeps a lease after its end, as a process does that has paused for a long time.
   const old = await withLock(name, 10_000, async (lease) => lease);
   const overtaken = fenced(old, (client) => charge(client, name).then(() => tryOnce(name)));
   await assert.rejects(overtaken, /another client has had the lock/);

@@ -15,7 +15,7 @@ export async function confirmChoice(
   for (;;) {
     const { simplest, fenced } = choose(rows);
     const tuning = tunings.get(simplest?.strategy ?? '') ?? null;
-    // A user's own lock has its settings in its code.
+    // Skips the user's own lock, which has a `lockTest`, because lockbench cannot change its retry delay.
     const next = [simplest, withCode(fenced.slice(0, mostNamed))].find(
       (row) => row !== undefined && row.lockTest === undefined && row.confirmation === undefined,
     );

@@ -15,6 +15,7 @@ import {
   type RunResult,
   type StrategyPlan,
 } from '../contract/index.js';
+import { isViolation } from '../judge/checks/shared/run-checks.js';
 import { checkSimulation } from '../judge/virtual-time/simulate.js';
 import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
@@ -244,7 +245,7 @@ export async function tune(strategy: string, options: LoadOptions): Promise<Tuni
   return tuned && { ...tuned, inRealTime: await confirm(strategy, options, tuned) };
 }
 
-/** Runs the load with the code that the user would get. A single job that gives up is a failure. */
+/** Runs the load with the code that the user would get. A single job that gives up is a failure, and so is a violation. */
 export async function confirm(strategy: string, options: LoadOptions, settings: LockSettings): Promise<Confirmation> {
   const { load, out, signal, lockTests } = options;
   let known: Confirmation = emptyResult(strategy, options, settings);
@@ -268,6 +269,8 @@ export async function confirm(strategy: string, options: LoadOptions, settings: 
       jobs: [run.attempts, failed] as const,
       waitUs: { p50: run.waitUs.p50, p99: run.waitUs.p99 },
     };
+    const violation = run.verdicts.find(isViolation);
+    if (violation !== undefined) return { ...measured, carries: false, why: `the check ${violation.check} failed` };
     const hasKeptUp = rateReached(run) || run.grants >= keptUpShare * run.attempts;
     if (failed === 0 && hasKeptUp) return { ...measured, carries: true };
     if (isSmall(run)) return { ...measured, why: 'this machine is too small or too busy for the load' };

@@ -146,12 +146,20 @@ export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
   return [...mistakes, ...(first === undefined ? [] : codeHint(first.backend, first.topology))];
 }
 
-export function notesOf(rows: readonly ScorecardRow[]): readonly string[] {
+/** Returns a sentence for each lock that the last step has rejected. */
+export function rejectedTexts(rows: readonly ScorecardRow[]): readonly string[] {
+  return rows.flatMap(({ strategy, confirmation }) =>
+    confirmation?.carries === false
+      ? `${strategy} is not recommended, because ${confirmation.why} in a real run with your load: ${confirmation.command}`
+      : [],
+  );
+}
+
+/** @param tuned The lock whose real run the report tells together with its settings. */
+export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined): readonly string[] {
   return rows.flatMap(({ strategy, missing, lockTest, hasMistake, breaksWithoutFault, confirmation }) => [
-    ...(confirmation?.carries === false
-      ? [
-          `${strategy} is not recommended, because ${confirmation.why} in a real run with your load: ${confirmation.command}`,
-        ]
+    ...(confirmation?.carries === null && strategy !== tuned
+      ? [`No real run has confirmed that ${strategy} carries your load, because ${confirmation.why}.`]
       : []),
     ...(missing === undefined ? [] : [`${strategy} was not tested: ${missing}`]),
     ...(breaksWithoutFault === undefined

@@ -168,6 +168,17 @@ it.each([
   expect(scorecardPage({ ...card, load, rows: [{ ...single, underLoad }] }, 0, '').answer[0]).toMatch(text);
 });
 
+it('says which lock the last step has rejected, and which one it has not confirmed', () => {
+  const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
+  const waitUs = { p50: null, p99: null };
+  const run = { time: 'real', mostHz: null, isLowerBound: false, waitUs, command: 'its command' } as const;
+  const failed = { ...single, confirmation: { ...run, carries: false, why: '3 of 900 jobs did not get their lock' } };
+  const open = { ...single, strategy: 'redlock', confirmation: { ...run, carries: null, why: 'nothing was measured' } };
+  const answer = (...rows: ScorecardRow[]): string => scorecardPage({ ...card, load, rows }, 0, '').answer.join('\n');
+  expect(answer(failed)).toMatch(/^No lock can be recommended .*\nsingle is not recommended, because 3 of 900 jobs/);
+  expect(answer(failed, open)).toMatch(/duplicate work, use redlock[^]*No real run has confirmed that redlock carries/);
+});
+
 it.each(libraries)('names only faults of $name that its published test has found', ({ name, fails }) => {
   const published = readFileSync(new URL('../../../../results/published/libraries.md', import.meta.url), 'utf8');
   const section = published.split('\n### ').find((text) => text.startsWith(`\`${name}\` `));

@@ -9,7 +9,7 @@ import { cellOf, choose, isOpen, isOutOfReach } from '../../scorecard/choice.js'
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { situations } from '../../scorecard/tests.js';
 import { numberCell, type Block, type Cell, type Fact, type Page, type TestCase } from '../shared/page.js';
-import { aboutLock, brokenTexts, notesOf, questionsOf } from './answers.js';
+import { aboutLock, brokenTexts, notesOf, questionsOf, rejectedTexts } from './answers.js';
 import { cellFor, isGood, isUnexpected, outcomeTexts, wordsOf } from './cells.js';
 import { carryText, impossibleTexts, loadBlocks, settingsTexts } from './load.js';
 import { groupBy } from '../shared/text.js';
@@ -29,6 +29,7 @@ export function scorecardPage(
     ...brokenTexts(rows),
     ...impossible,
     ...(load === undefined || !isMeasured ? [] : [carryText(load, choose(rows).simplest, rows)]),
+    ...rejectedTexts(rows),
     ...(load && tuning ? settingsTexts(load, tuning) : []),
     ...(isMeasured || impossible.length > 0 ? [] : ['No lock could be measured.']),
   ];
@@ -40,7 +41,7 @@ export function scorecardPage(
   return {
     title: 'Scorecard',
     outcome: exitCode === exitCodes.ok ? 'passed' : 'failed',
-    answer: [...first, ...questions.flatMap(({ lines }) => lines), ...notesOf(rows)],
+    answer: [...first, ...questions.flatMap(({ lines }) => lines), ...notesOf(rows, tuning?.strategy)],
     ...(questions.length === 0
       ? {}
       : { questions: { headline: first.length > 0 ? null : 'Which lock should you use?', all: questions } }),
