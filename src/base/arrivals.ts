@@ -1,4 +1,7 @@
-/** The moments at which jobs begin in an open load. Workers and virtual time share them. */
+/**
+ * Computes the start times of jobs for an open load, in which a job starts even if earlier jobs have not finished. Both
+ * real workers and the simulation in virtual time use these functions.
+ */
 import type { Arrivals, LoadSpec } from '../contract/index.js';
 
 function arrivalsFrom(firstMs: number, after: (ms: number) => number): Arrivals {
@@ -27,19 +30,22 @@ export function evenArrivals(spec: LoadSpec): Arrivals {
   return arrivalsFrom(startMs + (intervalMs(spec, startMs) * workerIndex) / workers, (ms) => ms + intervalMs(spec, ms));
 }
 
-/** A Poisson process, as from many users who know nothing of each other. */
+/** Returns random start times, as many independent users cause them (a Poisson process). */
 export function randomArrivals(spec: LoadSpec): Arrivals {
   const after = (ms: number): number => ms - intervalMs(spec, ms) * Math.log(1 - spec.random());
   return arrivalsFrom(after(spec.startMs), after);
 }
 
-/** Moves each job of an even load back to the last tick. All workers have a tick at the start of the measurement. */
+/**
+ * Groups the jobs of `evenArrivals` into one burst every `thinkMs`. Each job moves back to the start of its interval.
+ * In all workers, one burst is at the start of the measurement.
+ */
 export function burstArrivals(spec: LoadSpec): Arrivals {
   const { thinkMs, startMs, openMs = startMs } = spec;
   if (thinkMs === 0) return evenArrivals(spec);
   const firstMs = openMs - thinkMs * Math.floor((openMs - startMs) / thinkMs);
   const even = evenArrivals({ ...spec, startMs: 0 });
-  // The margin keeps a job that is due exactly at a tick out of the burst before it.
+  // Adds 1e-9, because a rounding error could move a job at the exact start of an interval into the previous burst.
   const next = (): number => firstMs + thinkMs * Math.floor(even.nextMs(0) / thinkMs + 1e-9) + 1e-3;
   return arrivalsFrom(next(), next);
 }

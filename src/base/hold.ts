@@ -7,7 +7,7 @@ const namedShares: Readonly<Record<string, number>> = { min: 0, median: 0.5, max
 const percentile =
   /(min|median|max|p\d+(?:\.\d+)?)\s*(?:[=:]\s*|\s)([\d.]+\s*(?:us|µs|ms|s|min|m|h)?)(?![\w.])[\s,;]*/giy;
 
-/** Returns true if the text is meant as percentiles. Its commas then separate no values of a study. */
+/** Returns true if the text looks like percentiles. It is then one value, and must not be split at its commas. */
 export const hasPercentiles = (text: string): boolean => /^\s*(p\d|min|median|max)/i.test(text);
 
 function shareOf(name: string): number {
@@ -16,7 +16,10 @@ function shareOf(name: string): number {
   return namedShares[name.toLowerCase()] ?? (/^99\d+$/.test(digits) ? Number(`0.${digits}`) : Number(`${digits}e-2`));
 }
 
-/** Returns null if the text is no range and has no percentiles. Returns what was expected if it is wrong. */
+/**
+ * Parses a range or a list of percentiles. Returns null if the text is neither. If the text is invalid, returns a
+ * description of the expected form.
+ */
 export function parseHold(text: string): Required<Hold> | string | null {
   const [, from, unit, to, lastUnit] =
     /^\s*([\d.]*\d)\s*([a-zµ]*)\s*(?:\.{2,3}|[-–…])\s*([\d.]+)\s*([a-zµ]*)\s*$/.exec(text) ?? [];
@@ -44,8 +47,9 @@ export function parseHold(text: string): Required<Hold> | string | null {
 const normalAt = (share: number): number => share ** 0.14 - (1 - share) ** 0.14;
 
 /**
- * Returns the length of the job at a share of all jobs. A range is uniform. Between percentiles, lengths are
- * log-normal. Without `max`, they grow until a tenth of the remaining jobs is left: p99 goes on up to p99.9.
+ * Returns the job length in ms at the quantile `wanted`, from 0 to 1. In a range, lengths are uniform. Between
+ * percentiles, they are log-normal. Without `max`, they keep growing above the highest percentile, for nine tenths of
+ * the remaining jobs. For example, with p99 the longest job is that of p99.9.
  */
 function lengthAt(spread: HoldSpread, wanted: number): number {
   const [lastShare] = spread.at(-1)!;
@@ -60,7 +64,10 @@ function lengthAt(spread: HoldSpread, wanted: number): number {
   );
 }
 
-/** @param share A random number from 0 to 1 gives a random job. 1 gives the longest one. */
+/**
+ * Returns the length of a job in ms.
+ * @param share The quantile, from 0 to 1. Pass a random number for a random job, or 1 for the longest job.
+ */
 export function jobMsAt({ holdMs, holdSpread }: Hold, share: number): number {
   return holdSpread === undefined ? holdMs : lengthAt(holdSpread, share);
 }
@@ -68,7 +75,7 @@ export function jobMsAt({ holdMs, holdSpread }: Hold, share: number): number {
 export const longestJobMs = (hold: Hold): number =>
   Number(jobMsAt(hold, 1).toPrecision(hold.holdSpread === undefined ? 15 : 3));
 
-/** Returns the value of `--hold`. */
+/** Formats the job lengths as a value for `--hold`. */
 export function holdOption({ holdMs, holdSpread }: Hold): string {
   if (holdSpread === undefined) return formatSettingMs(holdMs);
   const isRange = holdSpread.length === 2 && holdSpread[0]![0] === 0 && holdSpread[1]![0] === 1;

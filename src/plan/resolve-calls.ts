@@ -1,4 +1,4 @@
-/** The part of a plan that is special if `--strategy` names a file with the calls of an app. */
+/** Builds and checks the plan of a load test if `--strategy` names a file with the calls of an app, not a lock. */
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { backendOfVariables } from '../backends/registry.js';
@@ -10,7 +10,7 @@ import type { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
 import type { ChosenFault } from './resolve-faults.js';
 
-/** Options that the code of the app decides. */
+/** Options that are refused for a file of calls, because the app's own code decides these settings. */
 const onlyForLocks = [
   'ttl',
   'wait',
@@ -26,12 +26,15 @@ const onlyForLocks = [
   'machines',
 ] as const;
 
-/** The other faults wait until a client of lockbench holds a lock, or need several servers. */
+/** The faults that a load test of calls supports. The others need a lock that lockbench holds, or several servers. */
 const faultsOfLoad = ['kill', 'freeze', 'cut', 'cut-replies', 'blackhole', 'reset', 'delay', 'script-flush'];
 
 export const labelOfCalls = (path: string): string => basename(path).replace(/(\.calls)?\.[cm]?[jt]s$/, '');
 
-/** Gives each variable its server. A name that says nothing, such as DB_NAME, follows `--backend` or the name before it. */
+/**
+ * Assigns each environment variable to Redis or PostgreSQL by its name. If the name does not show the server,
+ * `--backend` decides, or else the previous variable.
+ */
 export function variablesOf(
   names: readonly string[],
   backend: unknown,
@@ -39,7 +42,7 @@ export function variablesOf(
 ): NonNullable<StrategyPlan['calls']> {
   const variables: Record<string, string[]> = { redis: [], postgres: [] };
   let last: unknown = null;
-  // Without --env, the two usual names are set, so that an app never sees the address of a real database in them.
+  // Without --env, overrides the two usual variables, so that the app cannot read a real database's address from them.
   for (const name of names.length > 0 ? names : ['DATABASE_URL', 'REDIS_URL']) {
     last = backendOfVariables([name]) ?? (/(^|_)DB(_|$)/i.test(name) ? 'postgres' : (backend ?? last));
     if (!/^[A-Za-z_]\w*$/.test(name))
@@ -73,7 +76,10 @@ export function ownServersError(): LockbenchError {
   );
 }
 
-/** A server takes every request, so a load with a rate has many clients. They cost nothing while they wait. */
+/**
+ * Returns the default options for a file of calls. With `--rate` there are many clients, because a real app server
+ * accepts every request, even while earlier ones still run. Idle clients cost nothing.
+ */
 export function callsDefaults({ rate }: GivenOptions, { callsFiles }: Catalogue): GivenOptions {
   return callsFiles.size === 0 ? {} : { keys: 100, hold: 0, contenders: rate === undefined ? 8 : 250 };
 }

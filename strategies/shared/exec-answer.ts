@@ -1,10 +1,11 @@
 /**
- * Reads one line from a lock program. Languages such as Go and Java write every field of an answer, also those that
- * were not set. So an empty value, such as `""`, `0`, `false` or `null`, means the same as a missing field.
+ * Parses one line of output from a lock that runs as an external program. Languages such as Go and Java write every
+ * field of an answer, even those that were not set. So an empty value, such as `""`, `0`, `false` or `null`, means the
+ * same as a missing field.
  */
 
 export interface Answer {
-  /** JSON text of the lock. It is not parsed, because JavaScript would round numbers with 64 bits. */
+  /** JSON text of the lock. It is not parsed, because JavaScript would round 64-bit numbers. */
   readonly lock?: string;
   readonly busy?: true;
   readonly lost?: true;
@@ -15,9 +16,12 @@ export interface Answer {
   readonly renewedUntil?: number;
 }
 
-/** The number 0 is a valid lock, such as the index of a slot. */
+/** Values of the field `lock` that mean "no lock". 0 is not among them, because a lock can be the index of a slot. */
 const noLock = /^(null|false|""|)$/;
-/** PHP writes an empty array as `[]`. `{}` is not empty, because Go and PHP write errors in this way. */
+/**
+ * Values that count as a missing field. PHP writes an empty array as `[]`. `{}` is not among them, because Go and PHP
+ * write an error as `{}`.
+ */
 const empty = /^(null|false|""|"0"|0(\.0+)?|\[\s*\])$/;
 
 /** Returns the answer in a line. Null if the line is not JSON. */
@@ -32,7 +36,7 @@ export function parseAnswer(line: string): Answer | null {
   const fields = fieldsOf(json);
   const given = (name: string): string | undefined =>
     empty.test(fields.get(name) ?? '0') ? undefined : fields.get(name);
-  // A line with only this field is no answer, even if the time is 0.
+  // A time of 0 normally counts as a missing field. But if `renewedUntil` is the only field, 0 means "lock lost".
   const isOnlyLoss = fields.size === 1 && Number(fields.get('reneweduntil')) <= 0;
   const renewedUntil = isOnlyLoss ? 0 : timeOf(given('reneweduntil'));
   if (renewedUntil !== undefined) return { renewedUntil };
@@ -51,7 +55,7 @@ export function parseAnswer(line: string): Answer | null {
 
 /**
  * Returns the JSON text of each field of an object. Names are in lower case and without `_`, so that `ExpiresAt` and
- * `expires_at` are the same. `json` must be valid. Other values than objects have no fields.
+ * `expires_at` are the same. `json` must be valid. The result is empty if it is not an object.
  */
 function fieldsOf(json: string): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
@@ -72,7 +76,7 @@ function fieldsOf(json: string): ReadonlyMap<string, string> {
   return fields;
 }
 
-/** Returns a time in ms since 1970, from a number or an ISO date. Ignores the year 1, which is the empty time of Go. */
+/** Returns a time in ms since 1970, from a number or an ISO date. Ignores the year 1, which is Go's unset time. */
 function timeOf(json: string | undefined): number | undefined {
   const text = json?.replaceAll('"', '') ?? '';
   const ms = /^\d{4}-/.test(text) ? Date.parse(text) : Number(text);

@@ -20,9 +20,9 @@ export interface Relation {
   readonly stored: string | null;
   readonly primaryKey: readonly string[];
   readonly foreignKeys: readonly string[];
-  /** The tables to which a foreign key leads, or from which one comes. */
+  /** The other tables that this table references with a foreign key, or that reference this table. */
   readonly neighbours: readonly string[];
-  /** True if a statement on it can touch any table, as with views, triggers and partitions. */
+  /** True if a statement on this relation can touch any other table, as with views, triggers and partitions. */
   readonly isOpaque: boolean;
 }
 
@@ -76,7 +76,7 @@ export class PostgresSnapshot {
   readonly #sequences = new Map<string, { readonly next: string; readonly room: string }>();
   readonly #rewritten = new Set<string>();
   #version = '';
-  /** Rows of later transactions are the app's. */
+  /** The ID of the transaction that last saved or restored the rows. Rows with a higher ID were written by the app. */
   #cleanId = '0';
   #restores = 0;
   #catalogs = 0;
@@ -85,7 +85,8 @@ export class PostgresSnapshot {
 
   static async open(endpoint: NodeEndpoint): Promise<PostgresSnapshot> {
     const client = await openConnection(endpoint, 10_000, 'lockbench');
-    // PostgreSQL looks for a deadlock once for each wait. At once, its victim is always the session that came last.
+    // PostgreSQL checks for a deadlock once for each wait, after this timeout. With such a short timeout, it always
+    // aborts the session that began to wait last.
     await client.query("alter system set deadlock_timeout = '1ms'");
     // Replica mode turns off triggers and foreign keys for this session.
     await client.query("select pg_reload_conf(); set session_replication_role = replica; set lock_timeout = '5s'");
@@ -96,7 +97,7 @@ export class PostgresSnapshot {
     return this.relations.filter(({ kind }) => kind === 'r');
   }
 
-  /** Reads the list of tables. A table that is new since `save` counts as empty at that time. */
+  /** Reads the list of tables, and copies each new one. A table that was created after `save` gets an empty copy. */
   async #readCatalog(isSaving: boolean): Promise<void> {
     const { client } = this;
     this.#catalogs += 1;
@@ -157,8 +158,8 @@ export class PostgresSnapshot {
   }
 
   /**
-   * Puts the saved rows back. Each sequence goes on at another number each time, and far from the other sequences. So
-   * a value that comes from a sequence differs between two runs, and names one row.
+   * Puts the saved rows back, and moves each sequence to a new number, far from the other sequences. So a value from a
+   * sequence differs between two runs, and identifies one row.
    */
   async restore(): Promise<void> {
     const tables = await this.#dirtyTables();
@@ -189,7 +190,7 @@ export class PostgresSnapshot {
     return new Map((await this.client.query<[number, number[]]>({ ...query, values: [pids] })).rows);
   }
 
-  /** Ends the sessions of an app that was killed. A session that waits for a lock does not notice that by itself. */
+  /** Ends the sessions of a killed app. A session that waits for a lock does not notice that its client is gone. */
   async endSessions(): Promise<void> {
     const others = "from pg_stat_activity where backend_type = 'client backend' and application_name <> 'lockbench'";
     while ((await this.client.query(`select pg_terminate_backend(pid) ${others}`)).rowCount !== 0) await delay(2);

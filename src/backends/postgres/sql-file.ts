@@ -38,7 +38,7 @@ export function readSqlFile(path: string): string {
     // Without `stream`, some versions of Node read Windows-1252 as Latin-1.
     text = new TextDecoder(encoding.replace('WIN', 'windows-')).decode(bytes, { stream: true });
   }
-  // The first line decides, because a string in a file with Unix line ends can contain CRLF as data.
+  // Converts only the kind of line end that the first line has. In a file with LF, a CRLF can be data in a string.
   return text.replaceAll(/\r\n?|\n/.exec(text)?.[0] ?? '\n', '\n');
 }
 

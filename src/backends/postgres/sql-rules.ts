@@ -1,6 +1,7 @@
 /**
- * Decides which statements of an SQL file are skipped. A dump describes another database, with its roles and its
- * version, and the server that gets it can already have the tables of the app. These tables must not change.
+ * Decides which statements of an SQL file are skipped. A dump comes from another database, which can have other roles
+ * and another version of PostgreSQL. Also, the app's tables may already exist on the server that loads the dump. These
+ * tables must not change.
  */
 
 export interface SqlError extends Error {
@@ -29,7 +30,10 @@ const aboutDatabase = oneOf(
   'ALTER DATABASE ',
   String.raw`(ALTER ROLE|COMMENT|GRANT|REVOKE|SECURITY) [^']*\b(IN|ON) DATABASE `,
 );
-/** Statements without which the tables still work. They often need a role, a right or a version that the server lacks. */
+/**
+ * Statements that may fail, because the tables work without them. They often need a role, a privilege or a version that
+ * the server lacks.
+ */
 const optional = oneOf(
   '(SET|GRANT|REVOKE|COMMENT|SECURITY LABEL|ALTER DEFAULT PRIVILEGES) ',
   String.raw`ALTER [^']* OWNER TO `,
@@ -46,16 +50,22 @@ const objectName = String.raw`(?<name>(?:"[^"]*"|[^\s"'(),])+)`;
 const target = oneOf(
   String.raw`(?:(?:CREATE RULE .*? TO|(?:${creationInTable.source.slice(1)}|GRANT |REVOKE ).*?\bON|CREATE|ALTER|COMMENT ON|COPY|INSERT INTO|REFRESH) (?:(?:${words}) )*|SELECT pg_catalog\.setval\(')${objectName}`,
 );
-/** Objects that a statement creates besides its target. */
+/** Finds an object that a statement creates besides its `target`, such as a constraint. */
 const parts = new RegExp(String.raw`\b(?:SEQUENCE NAME|INDEX|CONSTRAINT)\s+${objectName}`, 'i');
 
 /** Rules for the statements of one file. Call the methods in the order of the statements. */
 export class SqlRules {
   /** Names of the objects that the file has created. */
   readonly #created = new Set<string>();
-  /** Names of the objects that existed before. A function and a table can have the same name. */
+  /**
+   * Names of the objects that existed before the file ran. A name can be in `#created` too, because a function and a
+   * table can have the same name.
+   */
   readonly #existing = new Set<string>();
-  /** Kept apart, because every database has the schema `public`. So a schema says nothing about the tables. */
+  /**
+   * Schemas that existed before. They are not in `#existing`, because every database has the schema `public`. So an
+   * existing schema does not show that the app's tables exist.
+   */
   readonly #existingSchemas = new Set<string>();
   #isDump = false;
   #isCleaning = false;
@@ -72,19 +82,19 @@ export class SqlRules {
     this.#isCleaning = false;
     const name = nameIn(text, target) ?? '';
     if (aboutSchema.test(text)) return this.#existingSchemas.has(name) ? existing : null;
-    // If the database is in use, the file may only add objects, and change the objects that it has added.
+    // Once an object has turned out to exist already, the file may only add objects, and change those it has added.
     if (this.#existing.size === 0 || createsObject(text)) return null;
     return this.#created.has(name) && !this.#existing.has(name) ? null : existing;
   }
 
   succeeded(text: string): void {
-    // After `IF NOT EXISTS`, the object can be an old one.
+    // A statement with `IF NOT EXISTS` also succeeds if the object existed before, so it does not count as creating it.
     const isNew = createsObject(text) && !/^[^(]*\bIF\s+NOT\s+EXISTS\b/i.test(text);
     for (const name of [isNew ? nameIn(text, target) : undefined, nameIn(text, parts)])
       if (name !== undefined) this.#created.add(name);
   }
 
-  /** Returns why the file can go on without a statement that has failed. Null if it cannot. */
+  /** Returns why the failure of a statement can be ignored. Null if the rest of the file must not run. */
   whyHarmless(text: string, error: SqlError): string | null {
     if (error.severity !== 'ERROR' || (error.code === syntaxError && error.position !== undefined)) return null;
     if (statistics.test(text)) return 'the server does not accept the statistics of the dump';

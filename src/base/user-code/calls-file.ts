@@ -1,4 +1,4 @@
-/** Recognises and loads a file that exports the calls of an app. */
+/** Recognises and loads a file of calls. Such a file exports the operations of an app that lockbench tests. */
 import { LockbenchError, type Calls } from '../../contract/index.js';
 import { documentPath } from '../documents.js';
 import { readTextFile } from '../small-file.js';
@@ -11,7 +11,7 @@ const exportsCalls = [
 ];
 const exportsLock = /(\bexport\s+default|\bmodule\.exports\s*=)\s*\{[^{}]*\b(withLock|acquire)\s*[,}:(]/;
 
-/** Returns whether a file has calls instead of a lock. Only reads the file, because loading it would start the app. */
+/** Returns whether a file exports `calls` instead of a lock. Only reads it, because an import would start the app. */
 export function isCallsFile(path: string): boolean {
   if (/\.calls\.[cm]?[jt]s$/.test(path)) return true;
   if (!/\.[cm]?[jt]s$/.test(path)) return false;
@@ -19,7 +19,7 @@ export function isCallsFile(path: string): boolean {
     const code = readTextFile(path).replace(/^\s*\/\*[^]*?\*\/|(^|\s)\/\/.*$/gm, '');
     return exportsCalls.some((pattern) => pattern.test(code)) && !exportsLock.test(code);
   } catch {
-    // Loading the file as a lock explains why it cannot be read.
+    // Treats an unreadable file as a lock file. The code that loads lock files then reports the error to the user.
     return false;
   }
 }
@@ -77,7 +77,7 @@ export function copyOfGiven(given: unknown): unknown {
 
 export function messageOf(error: unknown): string {
   const { message, cause } = Object(error) as Partial<Error>;
-  // ORMs wrap the error of the database in an error that only repeats the statement.
+  // Prefers the cause, because ORMs wrap the error of the database in an error that only repeats the statement.
   const inner = cause instanceof Error && cause !== error ? cause.message : '';
   return (inner || message || String(error)).trim().split('\n').at(-1)!;
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps an app away from all servers but those of the test and its own. A fixed port of the app becomes a free one,
- * because several copies of the app run on one machine.
+ * Lets an app connect only to the test servers and to servers that the app itself has opened. If the app listens on a
+ * fixed port, it gets a free port instead, because several copies of the app run on one machine.
  */
 import dgram from 'node:dgram';
 import { syncBuiltinESMExports } from 'node:module';
@@ -16,9 +16,13 @@ import { packagesIn, placeIn } from './user-code.js';
 export interface NetworkRules {
   /** The addresses of the test servers, as `host:port`. */
   readonly servers: readonly string[];
-  /** Called for a connection to a test server. Returns false if it has taken over the socket. */
+  /** Called for a connection to a test server. Returns true to let it connect, or false if this function handles it. */
   onServer(socket: Socket, address: string, args: readonly unknown[]): boolean;
-  /** Receives the error that ends the run. Nothing was sent. A socket also has its `address`, and never connects. */
+  /**
+   * Called when the app tries to reach any other server. Nothing is sent to that server.
+   * @param error The error with which to end the run.
+   * @param address Set only for a `net.Socket` of the main thread. That socket stays in the state `connecting`.
+   */
   refuse(error: LockbenchError, address?: string): void;
 }
 
@@ -52,7 +56,7 @@ function wrap<T extends object>(target: T, name: string, make: (original: Method
 }
 
 export class OwnNetwork {
-  /** Maps each port or path on which the app believes that it listens to its server. */
+  /** The app's own servers, by socket path or port. Both the port that the app asked for and the real one are keys. */
   readonly #servers = new Map<string, Server>();
   readonly #clients = new Set<Socket>();
   /** The server's end of each connection within the app, by the port of the client. */
@@ -107,10 +111,11 @@ export class OwnNetwork {
     server.prependOnceListener('listening', () =>
       this.#servers.set(String((server.address() as AddressInfo).port), server),
     );
-    // Otherwise, an HTTP server could close an idle connection just when the next request is sent.
+    // Turns off the idle timeout, which could close an HTTP connection just when the next request is sent.
     if ('keepAliveTimeout' in server) server.keepAliveTimeout = 0;
     const callbacks = args.filter((one) => typeof one === 'function');
-    // With a host, `listen` is asynchronous. Packages such as supertest read the port directly after the call.
+    // Passes a host only if the app did, because a host makes `listen` asynchronous. Packages such as supertest read
+    // the port directly after the call.
     const hasHost = typeof args[1] === 'string' || Object(first).host !== undefined;
     return hasHost ? [0, '127.0.0.1', ...callbacks] : [0, ...callbacks];
   }
@@ -131,11 +136,11 @@ export class OwnNetwork {
     if (typeof own === 'string') return args;
     this.#clients.add(socket);
     socket.once('close', () => this.#clients.delete(socket));
-    // The port 1 refuses the connection, as a closed server would.
+    // If the app's server is closed, connects to port 1, so that the connection is refused.
     return [{ port: own?.port ?? 1, host: '127.0.0.1' }, ...given.filter((one) => typeof one === 'function')];
   }
 
-  /** Threads of the app get `thread-guard.ts`, which reports their connections instead of opening them. */
+  /** Loads `thread-guard.ts` into the app's worker threads. It reports their connections instead of opening them. */
   #guardThreads(): void {
     const guard = fileURLToPath(new URL('./thread-guard.js', import.meta.url));
     const name = `lockbench-threads-${threads.threadId}`;

@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { forgetOwnCommonJs, type UserModule } from './import-file.js';
 
-/** The module that the hook returns in place of a file with this query. */
+/** The exports of the module that `hook` returns when a file is imported with `query` at the end of its URL. */
 interface Source {
   readonly format: string;
   readonly text: string;
@@ -32,8 +32,8 @@ const hook = `export async function load(url, context, next) {
 let isHookRegistered = false;
 
 /**
- * Returns a function that makes a new copy of a file that was imported before. Returns null if the file or one of its
- * own imports is no plain ES module, or imports dynamically.
+ * Returns a function that makes a new copy of a file that was imported before. Returns null if this file, or a file of
+ * the user that it imports, is not a plain ES module or uses `import()`.
  */
 export async function quickCopiesOf(file: string): Promise<(() => Promise<UserModule>) | null> {
   if (typeof vm.SourceTextModule !== 'function') return null;

@@ -1,4 +1,4 @@
-/** Runs first in each thread that an app starts. It reports connections to `OwnNetwork`, and does not open them. */
+/** Runs first in each thread that an app starts. Blocks the thread's connections, and reports them to `OwnNetwork`. */
 import { BroadcastChannel, getEnvironmentData } from 'node:worker_threads';
 import { watchConnections } from './connections.js';
 

@@ -1,4 +1,7 @@
-/** Compares a failing story with its nearest passing one, and tells the first command whose effect on the lock differs. */
+/**
+ * Explains a failure by a comparison with a similar story that passes. Finds the first command whose effect on the lock
+ * differs between the two.
+ */
 import type { History, KeyState } from '../stories/history.js';
 import type { StoryPlan } from '../stories/story.js';
 import type { Violation } from '../stories/violation.js';
@@ -10,7 +13,10 @@ export interface NearStory {
   readonly without: string;
 }
 
-/** Returns the stories that lack the last fault, the failure of a job or one client, the nearest first. */
+/**
+ * Returns variants of a story that lack one thing. That is the last fault, if the story has faults. Otherwise it is the
+ * failure of its jobs, or else one client.
+ */
 export function nearStories(story: StoryPlan): readonly NearStory[] {
   const { clients, rivals, faults } = story;
   if (faults.length > 0)
@@ -39,7 +45,10 @@ const isSameEffect = (one: KeyState, other: KeyState): boolean =>
   one.request!.process === other.request!.process &&
   one.request!.signature === other.request!.signature;
 
-/** Returns a sentence about the first difference before the violation. Undefined if there is none that concerns it. */
+/**
+ * Returns a sentence about the first write to the lock that differs between the two runs, up to the violation.
+ * Undefined if no relevant write differs.
+ */
 export function contrastOf(
   failing: History,
   passing: History,
@@ -50,7 +59,8 @@ export function contrastOf(
   const isSameCall = ({ process, lock, calledMs }: History['calls'][number]): boolean =>
     process === job!.call.process && lock === job!.call.lock && calledMs <= job!.enteredMs;
   if (job !== undefined && !passing.calls.some(isSameCall)) return undefined;
-  // The stories are the same until the fault begins. A client that does not get the lock is a consequence, no cause.
+  // Compares writes only from the last fault on, because the runs are equal before it. Ignores writes that take the
+  // lock, because a client that does not get the lock is a consequence of the bug, not its cause.
   const fromMs = failing.faults.at(-1)?.atMs ?? 0;
   const writesOf = ({ writes }: History): readonly KeyState[] =>
     writes.filter(
@@ -61,7 +71,8 @@ export function contrastOf(
   const extra = here.find((state) => !there.some((other) => isSameEffect(state, other)));
   const countIn = (states: readonly KeyState[], state: KeyState): number =>
     states.filter((one) => isSameEffect(one, state)).length;
-  // Two holders come from a write too many, a lost lease from a missing renewal, and a blocked lock from a missing release.
+  // Chooses the kind of write that may be missing: a renewal if the lease was lost, or a release if the lock is
+  // blocked. Two holders are caused by an extra write, not by a missing one.
   const needed = rule === 'overlap' ? null : rule === 'renewal-stops' ? 'extended' : 'deleted';
   const missing = there.find(
     (state, at) =>

@@ -1,4 +1,7 @@
-/** Chooses a change of one command that may repair a lock, and makes this change while a story is played. */
+/**
+ * A cure is a change of one command that may repair a lock: an owner check, or an expiry. This file chooses the cure,
+ * and applies it to the requests while a story is played.
+ */
 import type { Place } from '../../base/user-code/user-code.js';
 import type { LockCure } from '../../contract/index.js';
 import { knowsWriters, roleOf, type History, type Request } from '../stories/history.js';
@@ -13,7 +16,7 @@ export interface CurePlan {
 
 export function cureFor(history: History, { rule, cause, request, ms }: Violation): CurePlan | null {
   const place = request?.sender.place;
-  // Commands of a pipeline share one request, so a change would hit all of them.
+  // A pipeline gets no cure, because its commands share one request, and the change would affect all of them.
   if (place == null || request!.commands.length > 1 || !knowsWriters(history, 0)) return null;
   const { signature } = request!;
   if (rule === 'never-expires' && ms === Infinity) return { kind: 'expiry', signature, place };
@@ -23,7 +26,7 @@ export function cureFor(history: History, { rule, cause, request, ms }: Violatio
   return (isForeign || cause?.kind === 'not-extended') && isOfHolder ? { kind: 'owner-check', signature, place } : null;
 }
 
-/** The change of one request. */
+/** The commands that the server executes in place of one request. */
 export interface Change {
   readonly commands: Request['commands'];
   /** Commands of lockbench that run just before and just after the request, at the same virtual time. */
@@ -31,7 +34,10 @@ export interface Change {
   readonly after: Request['commands'];
 }
 
-/** A key that no lock uses. A command for this key has no effect on the lock, and answers as if the lock were gone. */
+/**
+ * A key that no lock uses. A cure disables a command by redirecting it to this key. The command then does not affect
+ * the lock, and answers as if the lock were gone.
+ */
 const otherKey = 'lockbench:cure';
 const expireIfEndless = "if redis.call('pttl', KEYS[1]) == -1 then redis.call('pexpire', KEYS[1], ARGV[1]) end";
 
@@ -59,7 +65,7 @@ export function changeOf(cures: readonly CurePlan[], history: History, request: 
       (sender.client ?? take.sender.client) === (take.sender.client ?? sender.client);
     return isOwner ? null : elsewhere;
   }
-  // The expiry has moved into the command that takes the lock, so a separate one before the job is left out.
+  // The cure `expiry` sets the expiry when the lock is taken. So a separate EXPIRE before the job is disabled.
   const isMoved =
     /^P?EXPIRE$/.test(signature) && cures.some((cure) => cure.kind === 'expiry') && roleOf(history, request) === 'asks';
   return isMoved ? { ...elsewhere, before: [['SET', otherKey, '1']] } : null;

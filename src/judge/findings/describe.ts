@@ -1,4 +1,4 @@
-/** Makes the sentences of a finding from recorded facts: who sent what, from which line, and what it did to whose lock. */
+/** Writes the sentences of a finding from recorded facts: the command, its sender, its source line and its effect. */
 import { formatMs } from '../../base/units.js';
 import { ruleTexts } from '../../contract/finding-names.js';
 import { firstSendOf } from '../stories/exclusion.js';
@@ -16,7 +16,7 @@ const joined = (sentences: readonly Sentence[]): string =>
     .map((one, at) => (at === 0 ? one : one[0]!.toUpperCase() + one.slice(1)))
     .join('. ');
 
-/** @param contrast The sentence about the nearest story that passes, if there is one. */
+/** @param contrast A sentence that compares the story with a similar one that passes. See `contrast.ts`. */
 export function describe(plan: StoryPlan, history: History, violation: Violation, contrast?: string): string {
   const { rule, job, ms, error, cause } = violation;
   const thrown = rule === 'crashes' ? error?.text : undefined;
@@ -32,7 +32,7 @@ export function describe(plan: StoryPlan, history: History, violation: Violation
   return joined([...start, ...rest, contrast, conditionOf(plan, history, violation)]);
 }
 
-/** Returns whether the facts of a violation name no command that has caused it. */
+/** Returns true if the facts name no command as the cause. A comparison with a passing story may then find one. */
 export function needsContrast({ rule, cause, request, job, ms }: Violation): boolean {
   if (rule === 'overlap') return cause === undefined;
   if (rule === 'renewal-stops') return request === undefined && ms === undefined && !job!.isAborted;
@@ -60,7 +60,8 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
         requestsOf(history, call.process, call.calledMs, enteredMs).filter(({ answers }) =>
           answers.some((answer) => new RegExp(`(^|\n|:)${fence}\r`).test(answer)),
         );
-      // An answer can equal one token by chance, so the command must have given the token to every job.
+      // Looks for the command that returns the fencing token. One answer can contain the same number by chance, so a
+      // command counts only if it has returned the token of every job.
       const source = sourcesOf(job!).find(({ signature }) =>
         history.jobs.every((one) => sourcesOf(one).some((other) => other.signature === signature)),
       );
@@ -199,7 +200,7 @@ function lockedOutBy(history: History, request: Request): string {
     : `${sent(history, request)}, and its session kept the lock`;
 }
 
-/** Names the last command of a client that has stopped asking. */
+/** Returns a sentence about the last command that the process of a waiting client has sent. */
 function lastWords(history: History, client: string): string {
   const { process } = history.calls.find((call) => call.client === client)!;
   const last = requestsOf(history, process, 0, Infinity).at(-1);
@@ -211,7 +212,7 @@ function leftKeys({ leftKeys: keys }: History): Sentence {
   return names.length > 0 && `These keys were still there, without an expiry: ${names.slice(0, 3).join(', ')}`;
 }
 
-/** Describes a lock that stays after its job, with the commands that its process sent in that time. */
+/** Describes a lock that stays taken for `ms` after its job, and the commands that the job's process sent meanwhile. */
 export function keptText(history: History, job: Job, ms: number): string {
   const { call, leftMs, hasFailed: isFailure } = job;
   const [key] = history.facts.keys;
@@ -269,7 +270,8 @@ function conditionOf(
       : '';
   if (rule !== 'overlap' || only !== '') return `This needs no fault${only}`;
   const [second, first] = jobs.slice(-2).toReversed();
-  // The search gives each client a process of its own, if the story then still fails.
+  // `shorterStories` moves each client to its own process if the story still fails that way. So if two clients still
+  // share a process here, the bug needs that.
   const isShared =
     [...clients.map(({ process }) => process), ...rivals].filter((one) => one === first?.call.process).length > 1;
   if (isShared && first?.call.process === second?.call.process && cause?.kind !== 'changed')

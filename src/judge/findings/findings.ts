@@ -1,6 +1,7 @@
 /**
- * Collects the findings of a search, one for each bug. A finding is one command at one line of the user's code, under
- * the gravest rule that it breaks, with its shortest story. It is reported only if fresh processes show it again.
+ * Collects the findings of a search, one for each bug. A finding names one command at one line of the user's code, the
+ * most serious rule that the command breaks, and the shortest story that shows this. A bug is reported only if it
+ * happens again in new processes.
  */
 import { isMistakeName, ruleTexts } from '../../contract/finding-names.js';
 import type { Coverage, LockFinding } from '../../contract/index.js';
@@ -15,14 +16,14 @@ import { placeText } from './words.js';
 export interface PlayOptions {
   /** True to end a story early if its clients keep failing to get the lock. Default: false */
   readonly isImpatient?: boolean;
-  /** The commands to change. Only possible in virtual time. Default: none */
+  /** The changes of commands to apply, see `cure.ts`. Only possible in virtual time. Default: none */
   readonly cures?: readonly CurePlan[];
 }
 
 export interface TellOptions {
   /** True to use fresh processes, so that no state from earlier stories can affect the result. Default: false */
   readonly isProof?: boolean;
-  /** True to compare the story with its nearest passing one. Default: false */
+  /** True to explain a finding by a comparison with a similar story that passes. Default: false */
   readonly hasContrast?: boolean;
 }
 
@@ -34,7 +35,7 @@ export interface Teller {
   play(stories: readonly StoryPlan[], options: PlayOptions): Promise<readonly Outcome[]>;
   /** Runs one story and returns a detailed account for the report. */
   tell(story: StoryPlan, options: TellOptions): Promise<Telling>;
-  /** Announces a call of `tell` with `isProof`, so that its process can start early. */
+  /** Announces that `tell` will soon be called with `isProof`, so that the new process can start early. */
   expectProof?(): void;
 }
 
@@ -43,9 +44,9 @@ export interface FindingsOptions {
   readonly accepted?: readonly string[];
   /** True to report only problems that the selected faults cause. Default: false */
   readonly isOnlyFaults?: boolean;
-  /** Stops the search at the first bug, without shortening its story or trying a cure. Default: false */
+  /** True to stop the search at the first bug. Tries no cure, and shortens only random stories. Default: false */
   readonly isUnread?: boolean;
-  /** True to keep findings apart that may be one bug, because a comparison must check each. Default: false */
+  /** True to merge fewer similar findings, because a comparison of two versions must check each one. Default: false */
   readonly isCompared?: boolean;
   /** Called when a mistake is confirmed. */
   onMistake?(finding: LockFinding): void;
@@ -55,9 +56,9 @@ export interface FindingsOptions {
 export interface Suspicion {
   readonly suspect: Suspect;
   readonly story: StoryPlan;
-  /** Name of the plot. Null for a random story. */
+  /** Name of the plot that the story is derived from. Null for a random story. */
   readonly plot: string | null;
-  /** True if the story is the plot itself. */
+  /** True if the story is the unchanged plot, without added faults. */
   readonly isPlot: boolean;
 }
 
@@ -72,7 +73,7 @@ const mostEarlierSteps = 12;
 /** The search gives up after this many suspected bugs that could not be reproduced. */
 const mostUnproven = 8;
 const rules = Object.keys(ruleTexts);
-/** Returns the place of a rule among all rules. The gravest one has 0. */
+/** Returns the index of a suspect's rule among all rules. The most serious rule has 0. */
 const rankOf = ({ rule }: Suspect): number => rules.indexOf(rule);
 const isSameKind = (one: Suspect, other: Suspect): boolean =>
   one.rule === other.rule && one.kind === other.kind && (one.signature === other.signature || !isMistakeName(one.name));
@@ -80,22 +81,28 @@ const isSameKind = (one: Suspect, other: Suspect): boolean =>
 function isSameCommand(one: ToldFinding, other: ToldFinding): boolean {
   const [a, b] = [one.finding, other.finding];
   const isSameLine = a.place === undefined || b.place === undefined || (a.place === b.place && a.file === b.file);
-  // A client can send several commands in one request.
+  // Compares single commands, because the signature of a request can list several.
   const commands = new Set(other.signature.split(' '));
   return one.signature !== '' && one.signature.split(' ').some((name) => commands.has(name)) && isSameLine;
 }
 
-/** Returns whether two jobs have overlapped without a command that is known to have caused it. */
+/** Returns true if two jobs have overlapped, and no command is known to be the cause. */
 function isThin({ rule, cause }: ToldFinding): boolean {
   return rule === 'overlap' && (cause === null || cause === 'released-beside');
 }
 
-/** Returns whether `other` needs clients of one process, whose shared token defeats every check of the owner. */
+/**
+ * Returns whether `other` is only a consequence of `one`: the clients of one process share a token, so an owner check
+ * cannot tell them apart.
+ */
 function followsFromToken(one: ToldFinding, other: ToldFinding): boolean {
   return one.name === 'shared-token' && other.cause === 'changed' && other.isOneProcess === true;
 }
 
-/** Returns whether two findings show one bug: the same command, or the same rule if a command is missing. */
+/**
+ * Returns whether two findings show one bug. They must blame the same command. If one of them blames no command, the
+ * same rule and cause are enough.
+ */
 function isSameBug(one: ToldFinding, other: ToldFinding, isCompared: boolean): boolean {
   const both = [one, other];
   if (one.finding.isMistake !== other.finding.isMistake) return false;
@@ -108,7 +115,10 @@ function isSameBug(one: ToldFinding, other: ToldFinding, isCompared: boolean): b
   return one.rule === other.rule && one.cause === other.cause && !both.every(blamesCommand);
 }
 
-/** Without a client, its process has fewer steps. Returns `shorter`, and then copies with the fault at earlier steps. */
+/**
+ * Returns `shorter`. If it has lost a client in the process of its only fault, also returns copies with the fault at
+ * earlier steps, because that process now has fewer steps.
+ */
 function withEarlierSteps(shorter: StoryPlan, longer: StoryPlan): readonly StoryPlan[] {
   const [fault, second] = shorter.faults;
   const countIn = ({ clients }: StoryPlan): number =>
@@ -130,7 +140,7 @@ export class Findings {
     private readonly options: FindingsOptions,
   ) {}
 
-  /** All findings, the gravest first. */
+  /** All findings, the most serious one first. */
   get all(): readonly LockFinding[] {
     return this.#entries.toSorted((a, b) => rankOf(a.told) - rankOf(b.told)).map(({ told }) => told.finding);
   }
@@ -151,19 +161,20 @@ export class Findings {
     return isMistakeName(name) && this.options.accepted?.includes(name) !== true;
   }
 
-  /** Plays a given story as it is, and keeps its findings. */
+  /** Plays one story without shortening it, and adds its findings to the list. */
   async tellOne(story: StoryPlan): Promise<Telling> {
     const telling = await this.teller.tell(story, { isProof: true, hasContrast: true });
     for (const told of telling.findings) this.#entries.push({ told, stories: [story] });
     return telling;
   }
 
-  /** Finds out which of the failed stories show something new, and confirms that. */
+  /** Assigns each failed story to a known finding. If the story shows a new problem, confirms it and adds a finding. */
   async follow(suspicions: readonly Suspicion[]): Promise<void> {
     for (const suspicion of suspicions.toSorted((a, b) => rankOf(a.suspect) - rankOf(b.suspect))) {
       const { suspect, story, plot, isPlot } = suspicion;
       if (this.options.isUnread === true && this.hasMistake) return;
-      // Equal commands from two lines look the same here, so each plot gets a look at the lines.
+      // A suspect has no source line, so equal commands from two lines look the same. The key includes the plot, so
+      // that the lines are checked once for each plot.
       const key = isMistakeName(suspect.name) ? JSON.stringify([suspect, plot]) : suspect.name;
       // Always try to confirm a bug in a plot. A bug that was flaky so far may be reproducible in this one.
       const entry = this.#known.get(key) ?? (this.hasGivenUp && !isPlot ? null : await this.#entryFor(suspicion));
@@ -199,8 +210,9 @@ export class Findings {
   }
 
   /**
-   * Returns the known finding for the same bug. An accepted finding does not stand for another name, unless both are
-   * about one command that changes the lock.
+   * Returns the known finding for the same bug. A finding that the user accepts must not hide one that is not accepted.
+   * Such a pair matches only if the latter is an overlap without a known cause, or blames the same command for changing
+   * the lock.
    */
   #entryOf(told: ToldFinding): Entry | undefined {
     return this.#entries.find(({ told: known }) => {
@@ -230,7 +242,8 @@ export class Findings {
   async #shorten(story: StoryPlan, suspect: Suspect): Promise<StoryPlan> {
     let shortest = story;
     let work = 0;
-    // A real-time run takes seconds, so it loses only faults. Irrelevant faults make the report misleading.
+    // In real time, only faults are removed, because each run takes seconds. Removing faults is worth that time,
+    // because an irrelevant fault makes the report misleading.
     const shorterThan = (one: StoryPlan): StoryPlan[] =>
       shorterStories(one).filter(({ faults }) => this.teller.time === 'virtual' || faults.length < one.faults.length);
     for (let rest = shorterThan(story); rest.length > 0 && work < shorteningWork;) {
@@ -246,8 +259,9 @@ export class Findings {
   }
 
   /**
-   * Plays all plots and the failed stories again with one command changed. If they pass, the finding gets this cure,
-   * and each other finding whose stories pass too is dropped as its consequence.
+   * Tests the cure of each finding: plays all plots and the failed stories again, with the command changed. If they
+   * pass, the cure is added to the finding. Other findings whose stories now pass too are consequences of the same bug,
+   * and are removed.
    */
   async proveCures(plots: readonly StoryPlan[]): Promise<void> {
     if (this.options.isUnread === true) return;
@@ -267,7 +281,7 @@ export class Findings {
     };
     const prove = async (entries: readonly Entry[]): Promise<boolean> => {
       const failed = [...new Set(entries.flatMap(({ stories }) => stories))];
-      // The first story is played alone, because a wrong cure mostly fails there.
+      // Plays the first story alone to save time, because a wrong cure usually fails there already.
       for (const some of [failed.slice(0, 1), failed.slice(1)]) if (!(await passes(entries, some))) return false;
       if (!(await passes(entries, plots, true))) return false;
       for (const entry of entries) {

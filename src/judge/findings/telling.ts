@@ -18,7 +18,7 @@ import { placeText, requestText } from './words.js';
 
 export interface ToldFinding extends Suspect {
   readonly finding: LockFinding;
-  /** The kind of cause, such as `changed`. Null if the rule has no such causes. */
+  /** The kind of cause, such as `changed`. See `Cause`. Null if no cause is known. */
   readonly cause: string | null;
   /** The change of a command that may repair the lock. Null if there is none to try. */
   readonly cure: CurePlan | null;
@@ -39,7 +39,7 @@ export interface TellingSetup {
   readonly strict: StrictRules;
   /** The user's lock file. Source locations in this file are shown without the file name. */
   readonly lockFile: string | null;
-  /** Plays another story for a comparison. Default: no comparison */
+  /** Plays a similar story, to explain a finding by the difference. Default: no such comparison */
   readonly play?: (story: StoryPlan) => Promise<History>;
 }
 

@@ -64,14 +64,15 @@ export function namesIn({ calls }: History, process: number, untilMs = Infinity)
   ];
 }
 
-/** Returns the first client of a process, which stands for the process in sentences. */
+/** Returns the name of the first client in a process. Sentences use this name to refer to the process. */
 export function whoIn(history: History, process: number): string {
   return namesIn(history, process)[0] ?? 'another client';
 }
 
 export function senderOf(history: History, { process, sender, atMs }: Request): string {
   const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
-  // In virtual time, a known line without a client is a line that runs outside of the calls, such as a timer.
+  // If neither client nor line is known, assumes the only client whose call is running. In virtual time, a request with
+  // a line but no client comes from code outside of the calls, such as a timer.
   const client = sender.client ?? (open.length === 1 && sender.place === null ? open[0]!.client : null);
   const [first] = namesIn(history, process, atMs);
   return client ?? (first === undefined ? 'a new process' : `the process of ${first}`);
@@ -83,7 +84,7 @@ export function faultText(history: History, { kind, process, server, forMs }: Hi
   return faultKinds[kind]!.text(whoIn(history, process), name, formatMs(forMs), { process, server, forMs, facts });
 }
 
-/** Describes what each change does to a lock, in the present and in the past. */
+/** The verb for each kind of change to a lock, in the present tense and in the past tense. */
 export const effects = {
   taken: ['takes', 'took'],
   deleted: ['deletes', 'deleted'],

@@ -13,7 +13,8 @@ const mostTries = 4;
 /**
  * Returns `error` with a hint about `--env` if the lock fails before it reaches the servers of the test. Returns other
  * errors unchanged.
- * @param isVirtual True if the lock ran in virtual time, where it gets a Redis at the default address, too.
+ * @param isVirtual True if the lock ran in virtual time. There, the default address of Redis also leads to a test
+ * server.
  */
 export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = false): Promise<unknown> {
   const { env, file } = lock;
@@ -30,7 +31,10 @@ export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = 
   return env.length === 0 && (isFailing || isProgram) ? hinted(`${error.hint}\n${adviceFor([])}.`) : error;
 }
 
-/** Tries the variables that the lock reads. Returns a hint if one of them makes the lock connect to a test server. */
+/**
+ * Tries `--env` with each address variable that the lock reads. Returns a hint if one of them makes the lock connect to
+ * a test server.
+ */
 async function provenCure(lock: LockSource): Promise<string | null> {
   const { variables } = await lookAtLock(lock, true);
   const candidates = variables.filter((name) => addressName.test(name) && !lock.env!.includes(name));

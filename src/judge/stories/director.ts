@@ -29,7 +29,7 @@ interface Client {
   name: string | null;
   readonly role: 'planned' | 'rival' | 'last';
   plan: ClientPlan;
-  /** `new`: the client's start time has not come yet. `idle`: a standby client that is not needed at the moment. */
+  /** `new`: the client's start time has not come yet. `idle`: a rival that is not needed at the moment. */
   state: 'new' | 'idle' | 'calling' | 'sleeping' | 'done';
   call: Call | null;
   sinceMs: number;
@@ -128,7 +128,7 @@ export class Director implements StageListener {
     return isBusy ? 0 : this.stage.nowMs() - this.#busyMs;
   }
 
-  /** True if a client has waited a long time for an unused lock. Resets when the test backdates the lock's data. */
+  /** True if a client has waited long for an unused lock. False again once the lock's timestamps are backdated. */
   get isStalled(): boolean {
     const { idleMs, history } = this;
     const isAged = (history.agings.at(-1)?.atMs ?? -Infinity) > this.#busyMs;
@@ -282,7 +282,7 @@ export class Director implements StageListener {
     if (this.#isWorking(lock, 'rival') || (isAtRisk && !isReleasing)) this.#wakeRival(lock, false);
   }
 
-  /** True if the only faults so far are slow replies. Tests use slow replies just to control timing. */
+  /** True if the only faults so far are `slow-answer`. Plots use this fault only to control the timing. */
   get #isQuiet(): boolean {
     return this.history.faults.every(({ kind }) => kind === 'slow-answer');
   }
@@ -291,7 +291,7 @@ export class Director implements StageListener {
     if (!isForced && !this.#isFree(lock)) return;
     const nowMs = this.stage.nowMs();
     const rivals = this.#clients.filter(({ role }) => role === 'rival');
-    // Skip this if another rival has requested the lock in the last 5 ms.
+    // Wakes no rival if another one has requested the lock in the last 5 ms.
     if (rivals.some(({ state, call, sinceMs }) => state !== 'idle' && call?.hasJob !== true && sinceMs > nowMs - 5))
       return;
     const rival = rivals.find(({ state }) => state === 'idle');
@@ -336,7 +336,7 @@ export class Director implements StageListener {
       // Make the job longer if its process will be killed, so that the job cannot finish first.
       jobMs: end === 'dies' ? jobMs + leaseMs : jobMs,
       fails: end === 'fails',
-      // Choose the interval so that no `extend` call coincides with the expiry of the first lease.
+      // The `early` interval is chosen so that no `extend` call coincides with the expiry of the first lease.
       extendAfterMs:
         plan.extends === undefined
           ? null

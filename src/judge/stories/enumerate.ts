@@ -1,4 +1,4 @@
-/** Generates stories. Each one takes a plot and injects a fault at one of its steps. */
+/** Generates stories. Each one is a plot (a basic scenario from `plots.ts`) with a fault at one of its steps. */
 import type { Trouble } from '../../contract/index.js';
 import { faultKinds, severeFaults, usualFaults } from './faults.js';
 import type { LockFacts } from './history.js';
@@ -7,7 +7,7 @@ import type { Plot } from './plots.js';
 import type { FaultPlan, StoryPlan } from './story.js';
 
 export interface Candidate {
-  /** Name of the plot that this one is derived from. Null for a random story. */
+  /** Name of the plot that the story is derived from. Null for a random story. */
   readonly plot: string | null;
   readonly story: StoryPlan;
   /** False if an earlier story injects the same fault at a similar command. A quick search skips such stories. */

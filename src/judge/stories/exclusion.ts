@@ -1,6 +1,7 @@
 /**
- * The two rules about exclusion: no two jobs with valid leases work at once, and nobody changes the valid lock of
- * another client. Also looks up the request that has broken the rule. That never changes the verdict.
+ * Checks the two rules of mutual exclusion: no two jobs with valid leases work at once, and nobody changes the valid
+ * lock of another client. Also looks for the request that has broken the rule. That request only explains the
+ * violation, and never decides whether there is one.
  */
 import type { LockFindingName } from '../../contract/index.js';
 import {
@@ -26,7 +27,8 @@ export function overlaps(history: History, leases: Leases): readonly Violation[]
   return history.jobs.flatMap((second, at) =>
     history.jobs.slice(0, at).flatMap((first) => {
       if (first.call.lock !== second.call.lock) return [];
-      // A successful `extend` promises that nobody else has had the lock in the meantime.
+      // It is also an overlap if `extend` succeeds after another job has had the lock, because a successful `extend`
+      // means that the lock was held without a gap.
       const resumed = first.extensions.find(({ calledMs }) => calledMs > second.enteredMs);
       const resumedMs = isValidAt(leases.get(second)!, second.enteredMs) ? resumed?.returnedMs : undefined;
       const atMs = overlapOf(leases.get(first)!, leases.get(second)!) ?? resumedMs;
@@ -48,7 +50,7 @@ export function overlapAt(history: History, leases: Leases, first: Job, second: 
   return { rule: 'overlap', atMs, clients, job: second, ...explained, name: nameWithClocks(history, explained.name) };
 }
 
-/** Finds requests that delete, overwrite or re-time the key of a job in another process, while its lease is valid. */
+/** Finds requests that delete or overwrite the key of another process, or change its expiry, during a valid lease. */
 export function foreignWrites(history: History, leases: Leases): readonly Violation[] {
   return history.keys.flatMap((state): Violation[] => {
     const { takenBy, request, atMs, server } = state;
@@ -84,7 +86,7 @@ function falseExtension(history: History, jobs: readonly Job[], isMeant: (ms: nu
 
 function causeInKeys(history: History, leases: Leases, first: Job, second: Job, atMs: number): Explained | null {
   const takesOf = (job: Job): readonly KeyState[] => leases.get(job)!.takes.filter((take) => take !== null);
-  // Two clients of one process can claim the same key, but only one of them has taken it.
+  // Two jobs in one process can be matched with the same write, although only one of them has taken the key.
   const shared = takesOf(second).find(
     (take) => takesOf(first).includes(take) || (take.change === 'extended' && takesOf(first).includes(take.takenBy!)),
   );
@@ -120,7 +122,11 @@ function lossAfter(history: History, job: Job, take: KeyState, untilMs: number):
   return state === undefined || state.change === 'taken' || state.atMs > untilMs ? null : { job, state };
 }
 
-/** @param others The writes of the other holder. */
+/**
+ * Explains a job that began without having taken the lock.
+ * @param others The writes with which the other holder took the lock.
+ * @param servers Number of servers on which `job` did take the lock.
+ */
 function notTaken(history: History, job: Job, others: readonly KeyState[], servers: number): Explained {
   const { call, enteredMs } = job;
   const requests = requestsOf(history, call.process, call.calledMs, enteredMs).filter(
@@ -128,7 +134,8 @@ function notTaken(history: History, job: Job, others: readonly KeyState[], serve
   );
   const isOpen = (one: Request): boolean => hasFailed(one) || one.executedMs > enteredMs || one.fate === 'hold-answer';
   const request = requests.at(-1);
-  // A command that waits in the client, for example for a new connection, has not reached the server.
+  // Also checks for a fault during the call, because a command that waits in the Redis client, for example for a new
+  // connection, is not among the recorded requests.
   const isCutOff = impairmentsOf(history, call.process, request?.atMs ?? call.calledMs, enteredMs).some(
     ({ kind, untilMs }) => kind !== 'pause' && kind !== 'minority' && untilMs >= enteredMs,
   );
@@ -146,7 +153,7 @@ function notTaken(history: History, job: Job, others: readonly KeyState[], serve
   return { name: nameOf(), cause, request, ms: enteredMs - call.calledMs };
 }
 
-/** A lock that is released within this many ms after the start of its job gets the name `job-not-awaited`. */
+/** If a client releases its lock within this many ms after its job began, the finding is named `job-not-awaited`. */
 const atOnceMs = 20;
 
 function changeOf(history: History, job: Job, state: KeyState): Explained {
@@ -175,7 +182,7 @@ function changeOf(history: History, job: Job, state: KeyState): Explained {
   return { name: nameOf(), cause, request, ...(ms === undefined ? {} : { ms: Math.max(0, ms) }) };
 }
 
-/** Returns the equal request whose answer was lost before, if `request` repeats it. Otherwise returns `request`. */
+/** If `request` repeats an equal request whose answer was lost, returns that earlier request. Otherwise `request`. */
 export function firstSendOf({ requests }: History, request: Request): Request {
   const text = request.commands.flat().join();
   const before = requests
@@ -194,12 +201,12 @@ function earlyExpiry({ keys, ttlMs }: History, job: Job, atMs: number): Explaine
       lock === job.call.lock && endMs <= atMs && endMs > job.call.calledMs && change !== 'deleted',
   );
   const ms = state === undefined ? Infinity : state.endMs - state.atMs;
-  // In real time, the key is seen only some time after it was written.
+  // Uses a lower limit if the write is unknown, as in real time. The key is then seen only some time after the write.
   if (ms >= (state?.request === null ? 0.7 : promisedShare) * ttlMs) return null;
   return { name: 'short-lease', cause: { kind: 'expired', job }, request: state!.request ?? undefined, ms };
 }
 
-/** Looks for the cause if the key does not show who holds the lock, or if its writers are unknown. */
+/** Looks for the cause of an overlap if the key does not show who holds the lock, or if its writers are unknown. */
 function causeInRequests(history: History, first: Job, second: Job): Explained | null {
   const atMs = second.enteredMs;
   const isSingle = history.facts.servers === 1;
@@ -222,14 +229,14 @@ function causeInRequests(history: History, first: Job, second: Job): Explained |
       .slice(take + 1)
       .find(({ change, request }) => request !== null && /deleted|overwritten/.test(change));
     if (take < 0 || lost === undefined) continue;
-    // In a key that several clients share, such as a list, a write of another client proves nothing.
+    // Blames an overwrite only if the key had one owner. In a shared key, such as a list, other clients may write too.
     if (lost.change === 'deleted' || lost.takenBy !== null) return changeOf(history, job, lost);
     isShared = true;
   }
   const keptMs = first.call.returnedMs - first.enteredMs;
   if (first.call.returnedMs < first.leftMs && first.call.returnedMs < atMs + 5 * atOnceMs)
     return { name: keptMs < 2 * atOnceMs ? 'job-not-awaited' : 'released-early', ms: keptMs };
-  // A third client has ended its job while the first one held the lock.
+  // Looks for a third client that ended its job while `first` held the lock. Its release may have freed that lock.
   const isThird = ({ call, leftMs }: Job): boolean =>
     call !== first.call && call.lock === first.call.lock && leftMs < atMs && call.returnedMs > first.enteredMs;
   const request = history.requests.findLast(

@@ -32,14 +32,14 @@ export interface Probe {
 export interface Prober {
   readonly isVirtual: boolean;
   probe(story: StoryPlan, facts: LockFacts): Promise<Probe>;
-  /** Describes a lock that stays for `ms` after its job. */
+  /** Describes a lock that stays taken for `ms` after its job has ended. */
   keptText(history: History, job: Job, ms: number): string;
 }
 
 export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingSuffixes' | 'handOverMs'>> {
   readonly facts: LockFacts;
   readonly notes: readonly LockFinding[];
-  /** True if no job was long enough to see a renewal, because the lease is too long for real time. */
+  /** True if the renewal was not tested, because the lease is too long to wait for in real time. */
   readonly isRenewalUnseen: boolean;
 }
 
@@ -47,9 +47,7 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
 export const listedAfterMs = { held: 0, left: 150 } as const;
 const probeJobMs = 100;
 const usualTtlMs = 1_000;
-/**
- * If a lock renews too slowly for the test's TTL, the TTL is increased. This applies to renewal intervals below 60 s.
- */
+/** If a lock renews too rarely for the test's TTL, the TTL is increased, but only for renewal intervals below this. */
 const rareMs = 60_000;
 /** Real-time tests skip the stories that wait for a lease to expire if the lease is longer than this, in ms. */
 export const longestRealLeaseMs = 3_000;
@@ -325,7 +323,7 @@ async function renewalOf(prober: Prober, facts: LockFacts): Promise<LockFacts['r
     extensions.length > 0
       ? extensions.flatMap(({ request }) => request ?? [])
       : requestsOf(history, 1, fromMs, job.leftMs).filter(isAttempt);
-  // Some locks use one script for both release and renewal. Count the request only if it did not release the key.
+  // Some locks use one script for both release and renewal. A request that has released the key is not a renewal.
   if (
     attempts.length === 0 ||
     history.keys.some(({ request, change }) => request === attempts[0] && change !== 'extended')

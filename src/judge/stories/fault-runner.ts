@@ -27,7 +27,7 @@ const greetingMs = 30;
  * process counts as recovered.
  */
 const restMs = 10_000;
-/** Number of lock calls after which a permanent fault ends. Some bugs appear only after several failed calls. */
+/** A permanent fault ends after this many lock calls. Some bugs appear only after several failed calls. */
 const mostCalls = 8;
 
 export interface FaultListener {

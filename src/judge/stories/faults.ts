@@ -67,7 +67,7 @@ export interface FaultKind {
   begin(hit: Hit): Fate | void;
   /**
    * Describes the fault for the report.
-   * @param who Names of the clients in the affected process, such as "A and B".
+   * @param who Name of the first client in the affected process, such as "A".
    */
   text(who: string, server: string, time: string, target: Target): string;
 }

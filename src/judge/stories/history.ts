@@ -23,8 +23,10 @@ export interface LockFacts {
   /** True if the lock is held exactly while its key exists. False for a lock that stores its expiry in the value. */
   readonly showsLease: boolean;
   /**
-   * Describes automatic lease renewal: its interval, the commands it sends, and for how long after its call it has kept
-   * a job running in a trial. Null if the lock does not renew.
+   * Describes automatic lease renewal. Null if the lock does not renew.
+   * - `everyMs`: the interval.
+   * - `requests`: the signatures of the requests that renew.
+   * - `lastsMs`: the time from the lock call to the end of the long job in the trial run.
    */
   readonly renewal: { readonly everyMs: number; readonly requests: readonly string[]; readonly lastsMs: number } | null;
   readonly canExtend: boolean;
@@ -67,7 +69,7 @@ export interface Job {
   /** Time at which the job last stopped working. A job also stops during `extend`, and resumes only on success. */
   leftMs: number;
   hasFailed: boolean;
-  /** True if the job has stopped early, because the lock has aborted its signal. */
+  /** True if the job has stopped early, because the lock has aborted the job's `AbortSignal`. */
   isAborted: boolean;
   readonly fence: bigint | null;
   /** The `acquire` result as text if it looks like a failure, such as `{ acquired: false }`. Otherwise null. */
@@ -119,8 +121,8 @@ export interface KeyState {
   /** Number of the process that wrote the value. Null if unknown. */
   readonly owner: number | null;
   /**
-   * The write that had taken the key which this change replaces. Null if there was no key, or if it is not certain
-   * that the key belonged to the sender of that write alone.
+   * The earlier write that took the key, which this change now affects. Null if the key did not exist, or if the sender
+   * of that write may not have been its only owner.
    */
   readonly takenBy: KeyState | null;
   /** The arguments of `request` that the key now contains, and that are long enough to identify an owner. */
@@ -179,7 +181,7 @@ export interface History {
   readonly requests: Request[];
   /** All changes of the lock keys. Empty if `facts.showsLease` is false. */
   readonly keys: KeyState[];
-  /** Like `keys`, but recorded for every lock. Used only to explain failures. */
+  /** Like `keys`, but also recorded if `facts.showsLease` is false. Used only to explain failures. */
   readonly writes: KeyState[];
   /** The time at which each process was launched, by process number. */
   readonly starts: Map<number, number>;
@@ -188,9 +190,9 @@ export interface History {
   readonly waiters: Waiter[];
   readonly steps: Step[];
   readonly agings: Aging[];
-  /** The keys on the first server at the end. Only listed for a story that is told. */
+  /** The keys on the first server at the end. Only listed in virtual time, when a story is recorded in detail. */
   leftKeys: readonly StoredKey[];
-  /** The injected faults. They are used to explain a failure, but never to decide whether the lock failed. */
+  /** The injected faults. The checks mostly use `impairments` instead. This list mainly serves to explain a failure. */
   readonly faults: {
     readonly atMs: number;
     readonly kind: string;
@@ -270,8 +272,8 @@ export function requestsOf(
 }
 
 /**
- * Returns what the process of a request was doing. If it had several calls, a job that has ended counts first. A
- * request that arrives after its call has returned belongs to that call.
+ * Returns what the sending process was doing when a request arrived. If it had several calls running, `releases` comes
+ * before `works`, and `works` before `asks`. If it had none running, its last call counts.
  */
 export function roleOf(history: History, { process, atMs }: Request): 'starts' | 'asks' | 'works' | 'releases' {
   const calls = history.calls.filter((one) => one.process === process && one.calledMs <= atMs);

@@ -20,8 +20,8 @@ export interface StrictRules {
 
 export interface Verdict {
   /**
-   * Contains the first bug, or all warnings if there is no bug. Later bugs are omitted, because the first may cause
-   * them.
+   * Contains the first bug, or all warnings if there is no bug. Later bugs are omitted, because they may be
+   * consequences of the first.
    */
   readonly violations: readonly Violation[];
   /** Pairs of an expired job and the next lock holder. A fencing token would block the write of the expired job. */
@@ -50,7 +50,8 @@ export function judge(history: History, strict: StrictRules = {}): Verdict {
     ...late.flatMap(([job]) => (job.fence === null ? about('late-write', 'late-write', job.leftMs, job) : [])),
   ];
   const [first] = mistakes.toSorted((a, b) => a.atMs - b.atMs);
-  // A command that changes the lock of another client counts under the graver rule if two jobs then overlap.
+  // If a command changes the lock of another client, and two jobs overlap as a result, reports the overlap. It is the
+  // more serious violation.
   const isConsequence = ({ rule, request }: Violation): boolean =>
     rule === 'overlap' &&
     request?.signature === first!.request!.signature &&
@@ -142,7 +143,7 @@ function wasPausedPastLease(history: History, { call, enteredMs }: Job): boolean
   const { facts, jobs } = history;
   const sentMs = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1)?.executedMs ?? Infinity;
   const isPaused = impairmentsOf(history, call.process, sentMs, enteredMs).some(({ kind }) => kind === 'pause');
-  // The holder before may have handed the lock over during the pause, with a new lease.
+  // The previous holder may have handed the lock over during the pause. The job would then have a new lease.
   const mayBeHandedOver = jobs.some(
     (one) => one.enteredMs < sentMs && one.call.returnedMs > sentMs && one.call !== call,
   );

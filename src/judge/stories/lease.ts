@@ -40,7 +40,8 @@ export function leaseOf(history: History, job: Job): Lease {
   const { enteredMs, leftMs, call } = job;
   const states = knowsWriters(history, call.lock) ? statesOn(history, call.lock) : [];
   const writes = states.map((one) => ownWrites(one, job));
-  // If a delayed call shares its process with another one, either may have made the later writes.
+  // If a fault hit this call while another call ran in the same process, either call may have made the later writes.
+  // Renewals then do not count on a server with several such writes.
   const isAmbiguous =
     impairmentsOf(history, call.process, call.calledMs, enteredMs).length > 0 &&
     history.calls.some(
@@ -93,7 +94,7 @@ function startOf(
   const impairments = impairmentsOf(history, call.process, call.calledMs, enteredMs);
   const impairedMs = Math.max(call.calledMs, Math.min(enteredMs, ...impairments.map(({ fromMs }) => fromMs)));
   if (!knowsWriters(history, call.lock)) {
-    // After a fault, a lock with automatic renewal may give an old lease to a new job.
+    // Assumes an earlier start after a fault, because a lock with automatic renewal may give an old lease to a new job.
     const mayBeOld =
       facts.renewal !== null && impairmentsOf(history, call.process, call.calledMs - ttlMs, leftMs).length > 0;
     // Prefer the time of the last request to the start of the job. A busy machine can delay the start unnoticed.

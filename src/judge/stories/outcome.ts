@@ -16,11 +16,14 @@ export interface OpenStep extends KeyLife {
   readonly kind: string;
 }
 
-/** A broken rule, reduced to what tells it from others without a look at the source lines. */
+/** A short form of a `Violation`. It has the fields that tell violations apart, but no source line. */
 export interface Suspect {
   readonly rule: LockRule;
   readonly name: LockFindingName;
-  /** The kind of command, by its effect and its moment, such as "deleted releases". Equal in all versions of a lock. */
+  /**
+   * The kind of cause. For example, "deleted releases" is a command that deleted the key during a release. It does not
+   * depend on the lock's code, so it can be compared between two versions of a lock.
+   */
   readonly kind: string;
   /** The signature of the request. Empty if there is none. */
   readonly signature: string;
@@ -42,7 +45,7 @@ export function hasMistake({ suspects }: Pick<Outcome, 'suspects'>): boolean {
   return suspects.some(({ name }) => isMistakeName(name));
 }
 
-/** Returns whether a rule takes a long wait to detect. Tests skip the wait once it is known to be broken. */
+/** Returns whether only a long wait shows that a rule is broken. After one such violation, stories skip the wait. */
 export function needsLongWait({ rule }: { readonly rule?: LockRule }): boolean {
   return /^(locked-out|never-returns|never-expires|renewal-goes-on)$/.test(rule ?? '');
 }
@@ -70,7 +73,7 @@ export function outcomeOf(story: StoryPlan, history: History, strict: StrictRule
   };
 }
 
-/** Returns whether a run has ended too early to tell that the lock goes on working. */
+/** Returns true if a run ended too early to show whether the lock keeps working. */
 export function hasNoResult({ isCutShort, isVirtual, waiters, jobs, deaths }: History): boolean {
   const isOpen = ({ call }: Job): boolean =>
     call.returnedMs === Infinity && !deaths.some(({ process }) => process === call.process);

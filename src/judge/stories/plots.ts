@@ -1,6 +1,6 @@
 /**
- * Defines the plots, such as one holder and one waiting client. The search runs each of them as
- * it is, and then again with faults injected.
+ * Defines the plots. A plot is a basic story, such as one holder and one waiting client. The search runs each plot
+ * unchanged, and then again with faults injected.
  */
 import type { Random } from '../../base/random.js';
 import { faultKinds, lastMomentMs, lateMs, longMs } from './faults.js';
@@ -86,7 +86,7 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
         [2, 3],
       ),
     ),
-    // During a pause of the holder, the other client gets the lock and releases it again.
+    // If a fault pauses the holder, the other client gets the lock and releases it again before the holder resumes.
     ...onlyIf(canExtend, plot('short-job-in-between', [1], [long(1, 0, 0.6 * leaseMs), client(2, 100, 50)], [])),
     plot('dead-holder', [1], [client(2, 0, 50, { end: 'dies' }), waiter]),
     plot('waiter-in-one-process', [1], [client(1, 0), waiter], [2, 3]),

@@ -67,7 +67,7 @@ export function blockedForEver(history: History): readonly Violation[] {
 export function endlessCalls(history: History): readonly Violation[] {
   const { jobs, deaths, endMs, isVirtual } = history;
   const ms = endMs - busyUntilMs(history, endMs);
-  // In real time, the wait is too short to tell an endless call from one with many retries.
+  // Only in virtual time. A real-time wait is too short to tell an endless call from one with many retries.
   if (!isVirtual || ms < 0.9 * patienceOf(history)) return [];
   return jobs.flatMap(({ call: { process, client, returnedMs } }): Violation[] => {
     if (returnedMs < Infinity || deaths.some((one) => one.process === process)) return [];
@@ -113,7 +113,8 @@ function endlessRenewal(history: History, idleMs: number): Violation | null {
 }
 
 /**
- * Minimum number of failed requests that proves a row never expires. A correct lock may need a few to replace the row.
+ * A lock's database row counts as never expiring only after this many requests were refused. A correct lock may need a
+ * few requests to replace an expired row.
  */
 const leastRefusals = 6;
 
@@ -180,7 +181,8 @@ function whyWaiting(history: History, { call, sinceMs }: Waiter, idleMs: number)
   const isPending = calls.some(({ process, returnedMs }) => process === call.process && returnedMs === Infinity);
   if (isPending && hasLostConnection(history, call.process)) return found('stuck', 'stuck');
   if (isPending && requestsOf(history, call.process, sinceMs, endMs).length > 0) return found('never-granted');
-  // After a simulated crash, the cause could be leftover state in an npm package. Simulated processes share packages.
+  // Reports nothing after a simulated crash. Simulated processes share npm packages, so the cause could be state that
+  // the dead process has left in a package.
   if (deaths.length > 0) return null;
   return found(isWithoutSome ? 'needs-all-servers' : isPending ? 'never-granted' : 'locked-out');
 }

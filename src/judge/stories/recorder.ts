@@ -44,7 +44,7 @@ function tokensOf({ commands }: Request, value: string): readonly string[] {
 interface LastSeen {
   state: KeyState | null;
   value: string | null;
-  /** The expiry at the last look, also if it differed too little for a new state. */
+  /** The expiry time that was last read, even if it changed too little to create a new state. */
   endMs: number;
   /** The write that has taken the key. Null if the owner of the key is not certain. */
   take: KeyState | null;
@@ -91,7 +91,7 @@ export class KeyRecorder {
     const leftMs = (before?.endMs ?? -Infinity) - atMs;
     const isSame =
       value === oldValue && (endMs === before?.endMs || Math.abs(endMs - (before?.endMs ?? 0)) <= toleranceMs);
-    // Small differences can add up. Then the last request is not known to have caused any of them.
+    // Small differences can add up to more than the tolerance. Such a change is not attributed to the last request.
     const request =
       value === oldValue && leftMs > 0 && Math.abs(endMs - last.endMs) <= toleranceMs ? null : lastRequest;
     last.endMs = endMs;
@@ -118,7 +118,8 @@ export class KeyRecorder {
     last.value = value;
     last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner, takenBy, tokens };
     if (change !== 'extended' && change !== 'shortened') {
-      // A hand-over writes the token of another client. On several servers, it can also create the key.
+      // Decides whether the sender owns the key. If the value has no token from the request, the sender may have handed
+      // the lock over to another client. With several servers, such a hand-over can even create the key.
       const isCertain = tokens.length > 0 ? !isShared : change === 'taken' && this.history.facts.servers === 1;
       last.take = isCertain && request !== null ? last.state : null;
     } else if (value !== oldValue && !hasToken) last.take = null;

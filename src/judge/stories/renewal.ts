@@ -36,8 +36,8 @@ function expiryOf({ keys, facts }: History, { call, enteredMs }: Job, { lasts }:
 }
 
 /**
- * Detects a job that the lock has aborted, although nothing failed and the lock keeps other jobs running for longer.
- * Such a job can never finish. If it ignores the signal, it works without a lock.
+ * Detects a job that the lock has aborted without any fault, although the lock let a longer job run in the trial run.
+ * Such a job can never finish. If it ignores the `AbortSignal`, it works without a lock.
  */
 export function abortedWithoutFault(history: History, job: Job): Violation | null {
   const { call, enteredMs, leftMs, isAborted } = job;

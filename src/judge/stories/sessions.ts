@@ -104,7 +104,7 @@ export function misplacedUnlock(history: History): Request | undefined {
 }
 
 /**
- * Finds a session that has kept its advisory lock after its call had returned, because the unlock or the job had
+ * Finds a session that still holds its advisory lock after the lock call has returned, because the unlock or the job
  * failed. Returns the failed unlock, or else the request that took the lock.
  * @param untilMs The time by which the call must have returned.
  */
@@ -116,7 +116,7 @@ export function keptBySession(history: History, untilMs: number): Request | unde
     if (take === undefined || returnedMs > untilMs || deaths.some((one) => one.process === process)) continue;
     const later = laterOnConnection(history, take, endMs);
     const count = (what: RegExp): number => later.filter((request) => succeeds(what, request)).length;
-    // A session can take its lock again, and then needs one more unlock.
+    // Counts the calls, because a session can take the same lock several times, and needs one unlock for each.
     if (count(unlock) > count(forSession) || count(unlockAll) > 0) continue;
     const failed = later.find((request) => does(unlock, request) && hasError(request));
     if (failed !== undefined || job.hasFailed) return failed ?? take;

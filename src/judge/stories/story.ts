@@ -1,6 +1,6 @@
 /**
- * Describes a story as plain data: when each client requests a lock, how its job ends, and which
- * faults are injected.
+ * A story is one test scenario for a lock. This file describes it as plain data: when each client requests the lock,
+ * how its job ends, and which faults are injected.
  */
 import { LockbenchError } from '../../contract/index.js';
 
@@ -25,7 +25,8 @@ export interface FaultPlan {
   readonly kind: string;
   readonly process: number;
   /**
-   * The step at which to inject the fault. Each command and each job start is one step. Step 0 is the process startup.
+   * The step at which to inject the fault. Each command and each job start is one step. Step 0 is the start of
+   * the story.
    */
   readonly step: number;
   readonly forMs: number;

@@ -3,12 +3,12 @@ import type { LockFindingName, LockRule } from '../../contract/index.js';
 import type { Job, KeyState, Request } from './history.js';
 
 /**
- * The recorded fact that has cost `job` its exclusive lock.
- * - changed: a request has deleted, overwritten or re-timed its key, and `state` is the result
- * - not-taken: the job began although its commands had taken the key on only so many `servers`
- * - expired: its key lived for less than the TTL
- * - not-extended: `extend` reported a success that the key does not show
- * - server-lost: the server has lost the key without a request
+ * The recorded reason why `job` did not have the lock for itself.
+ * - changed: a request deleted or overwrote the job's key, or changed its expiry. `state` is the result
+ * - not-taken: the job began without the lock. `servers` is the number of servers on which it had taken the key
+ * - expired: the job's key lived for less than the TTL
+ * - not-extended: `extend` reported success, but did not extend the key
+ * - server-lost: the server lost the key, and no request caused this
  * - released-beside: a third client released its lock while the job ran. The effect on the key is not known
  * - shared-session, no-transaction: see `sessions.ts`
  */
@@ -24,7 +24,7 @@ export type Cause = { readonly job: Job } & (
 /** A rule that one test run has broken, with the recorded facts. */
 export interface Violation {
   readonly rule: LockRule;
-  /** The name for `--accept`. It is derived from the facts, and decides nothing else. */
+  /** The name of the finding, as `--accept` takes it. It is more specific than `rule`, and derived from the facts. */
   readonly name: LockFindingName;
   /** The time at which the problem became certain. */
   readonly atMs: number;

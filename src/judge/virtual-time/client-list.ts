@@ -1,11 +1,11 @@
 /**
- * Makes the command `CLIENT` describe the simulated connections. The real connections are reused, so their IDs repeat,
- * and their ages are in real time.
+ * Makes the Redis command `CLIENT` describe the simulated connections instead of the real ones. The real connections
+ * are reused, so their IDs would repeat, and their ages would be in real time.
  */
 import { notSimulated } from './refusal.js';
 import type { ServerConnection } from './server-connection.js';
 
-/** Subcommands that would close, silence or pause a real connection, on which the simulation depends. */
+/** Subcommands that would close, silence or pause a real connection. The simulation needs these connections. */
 const unsupported = /^(KILL|REPLY|PAUSE)$/;
 const firstPort = 40_000;
 
@@ -29,7 +29,10 @@ export function withRealIds(
   return words.map((word, at) => (isId(at) && /^\d+$/.test(word) ? realId(word) : word));
 }
 
-/** Converts the reply to `HELLO`, `CLIENT INFO` or `CLIENT LIST`. Returns all other replies unchanged. */
+/**
+ * Puts the simulated IDs and ages into the reply to `HELLO`, `CLIENT INFO` or `CLIENT LIST`. Returns all other replies
+ * unchanged.
+ */
 export function withShownIds(
   [name = '', about = '']: readonly string[],
   answer: string,

@@ -1,4 +1,4 @@
-/** Decides which mistakes of a lock an older version has too. */
+/** Finds out which mistakes of a lock already exist in an older version of it. */
 import type { LockFinding, StrategyPlan } from '../../contract/index.js';
 import { faultKinds } from '../stories/faults.js';
 import type { Outcome } from '../stories/outcome.js';
@@ -13,14 +13,15 @@ export interface Version {
 
 /** The delays of the network decide some races, so a story without a fault is tried with several seeds. */
 const seeds = 6;
-/** Limit for the stories that one mistake gets. Only stories with several faults reach it. */
+/** Maximum number of stories to play for each fault of a mistake. Only mistakes that need several faults reach it. */
 const mostStories = 400;
 
 const planOf = ({ story }: LockFinding): StoryPlan => parseStory(story!.text!, Object.keys(faultKinds));
 
 /**
- * Returns the mistakes of `now` that `before` has too: the same kind of command breaks a rule in the same plot, with
- * the same faults at any step. Lines and step numbers of the two versions are never compared.
+ * Returns the mistakes of `now` that `before` has too. A mistake is the same if the same kind of command breaks a rule
+ * with the same clients and faults. The faults may be at any step, because source lines and step numbers can differ
+ * between the versions.
  */
 export async function oldMistakesOf(
   before: Version,
@@ -36,7 +37,8 @@ export async function oldMistakesOf(
     await withRunner({ strategy: before.strategy, signal }, async (runner) => {
       for (const mistake of open()) if (await breaksAtAnyStep(runner, planOf(mistake), mistake.kind!)) old.add(mistake);
     });
-  // A short story can depend on the timing of one version. So the story of the old version is tried on the new one too.
+  // A shortened story may fail only with the timing of one version of the lock. So the stories that fail with `before`
+  // are also played with `now`.
   if (open().some((one) => alike(one).length > 0))
     await withRunner({ strategy: now.strategy, signal }, async (runner) => {
       for (const mistake of open())
@@ -69,7 +71,7 @@ async function breaksAtAnyStep(runner: VirtualRunner, story: StoryPlan, kind: st
   return outcomes.some(breaks);
 }
 
-/** Leaves out the findings that a search without `isCompared` would have told as one with an earlier finding. */
+/** Keeps only the first of several findings for one bug. A search with `isCompared` reports them separately. */
 export function withoutVariants(mistakes: readonly LockFinding[]): readonly LockFinding[] {
   const groupOf = ({ kind = '', rule, place, cure }: LockFinding): string =>
     `${rule} ${cure !== undefined || /^(deleted|overwritten|extended|shortened) /.test(kind) ? place : kind.split(' ')[0]}`;

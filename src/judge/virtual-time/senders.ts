@@ -1,7 +1,7 @@
 /**
- * Finds out which client and which line of the user's code have sent a command. The stack at the socket does not show
- * this if the Redis client has queued the command, or sends it again. So the commands are also noted where they enter
- * ioredis and node-redis.
+ * Finds out which client and which line of the user's code have sent a command. The stack trace at the socket does not
+ * show this if the Redis client has queued the command, or sends it again. So the sender is also recorded when the
+ * command is passed to ioredis or node-redis.
  */
 import { createRequire } from 'node:module';
 import type { Sender } from '../stories/history.js';
@@ -49,7 +49,10 @@ export class Senders {
     };
   }
 
-  /** Returns the sender of a command. Prefers `atSocket` if that is certain, because equal commands can have two senders. */
+  /**
+   * Returns the sender of a command. If `atSocket`, the sender from the stack trace at the socket, names a client, it
+   * is used. The recorded sender is less reliable, because two clients can send equal commands.
+   */
   of(process: number, words: readonly string[], atSocket: Sender): Sender {
     return atSocket.client === null ? (this.#senders.get(`${process} ${words.join()}`) ?? atSocket) : atSocket;
   }

@@ -15,7 +15,7 @@ import { judgeFigure } from '../metrics/thresholds.js';
 import type { AgainstDocument } from './against-document.js';
 import { costChanges } from './cost-changes.js';
 
-/** Judges only the thresholds, because nothing else can differ between identical versions. */
+/** Checks only the thresholds. A comparison is not needed, because the two versions are identical. */
 export async function identicalPart(
   { candidate, thresholds }: { readonly candidate: StrategyPlan; readonly thresholds: readonly ThresholdPlan[] },
   { observer, signal }: { readonly observer: Observer; readonly signal: AbortSignal },
@@ -39,9 +39,10 @@ export async function identicalPart(
   };
 }
 
-/** Returns undefined if the lock cannot run in virtual time. */
+/** Measures the costs of a lock in virtual time. Returns undefined if the lock cannot run there. */
 async function costsOf(strategy: StrategyPlan, signal: AbortSignal): Promise<Costs | undefined> {
-  // Connections to other servers could reach a simulated server.
+  // A lock that also connects to outside servers is not simulated, because such a connection could end up at a
+  // simulated server by mistake.
   if (strategy.file!.startsWith('exec:') || (await lookAtLock(strategy)).servers.length > 0) return undefined;
   try {
     return (await simulate({ strategy, signal, hasCosts: true, stories: 1 })).test?.costs;

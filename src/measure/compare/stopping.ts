@@ -1,7 +1,6 @@
 /**
- * Decides whether the measurement of `compare --against` can end before its budget is used up. It never ends early with
- * a regression. An alarm still needs all planned measurements and their confirmation, so ending early adds no false
- * alarms.
+ * Decides whether the measurement of `compare --against` can end before its time budget is used up. Ending early adds
+ * no false alarms, because a regression is reported only after all planned measurements and their confirmation.
  */
 import { countsOf, windowsOf } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
@@ -20,29 +19,33 @@ export interface StoppingRule {
   readonly inconclusiveFails: boolean;
 }
 
-/** Even on a noisy machine, the measurement goes on until it has ruled out that the candidate takes twice as long. */
+/**
+ * A slowdown by a factor of 2, as a logarithm. Even on a noisy machine, the measurement goes on until it has ruled out
+ * such a slowdown.
+ */
 const clearSlowdown = Math.log(2);
 
 /** Returns why no further set of workers is needed. Null if the measurement must go on. */
 export function earlyEndOf(generations: readonly WorkerSetResults[], rule: StoppingRule): EarlyEnd | null {
   const { planned, floors, seed, inconclusiveFails } = rule;
   if (generations.length === 0 || generations.length >= planned) return null;
-  // A violation counts only if the baseline has none, so the baseline needs all its time to show one.
+  // Goes on if the candidate has had two holders at once. That counts as a new bug only if the baseline never has, so
+  // the baseline must get its full time.
   if (countsOf(windowsOf(generations, 'candidate'), true).violations > 0) return null;
   const metrics = judge(generations, floors, seed);
   const p99 = metrics.find(({ name }) => name === 'acquireP99')!;
-  // The p99 has no interval yet. It can still become a regression if it looks like one.
+  // Goes on if the p99 looks slower. It has no confidence interval yet, so it can still turn out to be a regression.
   if (p99.baseline !== null && p99.candidate !== null && p99.candidate > (1 + p99.floor) * p99.baseline) return null;
   const slowdowns = decidingMetrics(metrics).map((metric) => {
     const { estimate, low, high } = slowdownOf(metric);
     const floor = logOf(metric.floor);
-    // An interval shrinks with the square root of the number of measurements.
+    // Predicts the final confidence interval. Its width shrinks with the square root of the number of measurements.
     const finalMargin = ((high - low) / 2) * Math.sqrt(generations.length / planned);
     return { estimate, high, floor, finalHigh: estimate + finalMargin };
   });
   const isTooNoisy = noiseOf(generations).tooNoisy.length > 0;
   if (!isTooNoisy && slowdowns.every(({ high, floor }) => high < floor)) return 'decided';
-  // One set of workers says too little about the noise that is still to come.
+  // `undecidable` needs at least two sets of workers, because one set is too few to predict the noise.
   if (inconclusiveFails || generations.length < 2) return null;
   if (slowdowns.some(({ estimate, high, floor }) => estimate > floor || high >= clearSlowdown)) return null;
   return isTooNoisy || slowdowns.some(({ floor, finalHigh }) => finalHigh >= floor) ? 'undecidable' : null;

@@ -11,10 +11,10 @@ export interface Revision {
   readonly isBranch: boolean;
 }
 
-/** Generations that a shallow clone fetches in each round. For git, the last number means all. */
+/** The depth of history that a shallow clone fetches in each round. For git, the last number means all of it. */
 const depths = [16, 256, 2 ** 31 - 1];
 
-/** Splits a name such as origin/main. For a name without a remote, returns the first remote. */
+/** Splits a name such as origin/main into remote and branch. A name without a remote gets the first remote. */
 function onRemote({ remotes }: TempRepository, name: string): readonly [remote: string | undefined, name: string] {
   const remote = remotes.find((one) => name.startsWith(`${one}/`));
   return remote === undefined ? [remotes[0], name] : [remote, name.slice(remote.length + 1)];
@@ -62,8 +62,8 @@ export async function findRevision(repository: TempRepository, revision: string)
 }
 
 /**
- * Returns the newest commit of a branch that the work tree contains. If they have no commit in common, returns the
- * newest commit of the branch.
+ * Returns the merge base: the newest commit that both the branch and the work tree contain. If they have no commit in
+ * common, returns the newest commit of the branch.
  */
 export async function baseOf(repository: TempRepository, { name, commit }: Revision): Promise<string> {
   const findAll = async (names: readonly string[]): Promise<string[]> =>
@@ -73,9 +73,9 @@ export async function baseOf(repository: TempRepository, { name, commit }: Revis
   // During a merge, the work tree also contains MERGE_HEAD.
   const heads = await findAll(['HEAD', 'MERGE_HEAD']);
   if (heads.length === 0) return commit;
-  // The local branch is often older than the remote one on which the change was rebased.
+  // Also uses the remote branches, because the change is often rebased on one that is newer than the local branch.
   const tips = [commit, ...(await findAll(repository.remotes.map((remote) => `refs/remotes/${remote}/${name}`)))];
-  // The text of a commit names its parents even if a shallow clone lacks them.
+  // Reads the parents from the raw commit, because it names them even if a shallow clone lacks them.
   const header = (await repository.git('cat-file', 'commit', heads[0]!)).split('\n\n')[0]!;
   const parents = [...header.matchAll(/^parent (\w+)$/gm)].map(([, hash]) => hash!);
   if (heads.length === 1 && tips.every((tip) => tip === commit) && parents.includes(commit)) return commit;
@@ -83,17 +83,18 @@ export async function baseOf(repository: TempRepository, { name, commit }: Revis
   for (let round = 0; ; round += 1) {
     const found = await Promise.all(heads.map((head) => lines('merge-base', '--all', head, ...tips).catch(() => [])));
     const bases = found.flat().length === 0 ? [] : await lines('merge-base', '--independent', ...found.flat());
-    // A newer common commit can be hidden behind the place where a shallow clone ends.
+    // A shallow clone may lack a newer common commit. `ends` lists the commits from which to fetch more history.
     const isExact = [heads, tips].some((side) => side.every((one) => bases.includes(one)));
     const shallow = isExact ? [] : repository.shallowCommits();
     const newer = shallow.length === 0 ? [] : await lines('rev-list', ...heads, ...tips, '--not', ...bases);
     const ends = shallow.filter((one) => newer.includes(one));
-    // After a pull request was merged, both parents of its test merge are in the branch. The first one is the baseline.
+    // CI often checks out a temporary merge commit of a pull request. Once the pull request is merged, the branch
+    // contains both parents of that commit. The first parent is then the baseline.
     if (ends.length === 0 || round === depths.length)
       return bases.find((one) => one === parents[0]) ?? bases[0] ?? commit;
     if (round === 0) {
       repository.onPhase(`fetching history from ${remote}, to find the commit that your change is built on`);
-      // A CI machine that reuses its clone can have an outdated branch.
+      // Fetches the branch too, because it can be outdated on a CI machine that reuses its clone.
       const newest = await repository.fetch(remote, [branch], depths[0]!).catch(() => null);
       if (newest !== null) tips.push(newest.commit);
     }

@@ -1,4 +1,7 @@
-/** Copies packages into the copy of a revision so that no link leads out of it. A build can then write anywhere in it. */
+/**
+ * Copies packages into the temporary copy of a git revision, so that no link points out of that copy. A build in the
+ * copy then cannot change the user's files through a link.
+ */
 import {
   constants,
   existsSync,
@@ -46,15 +49,16 @@ export function placeInCopy({ root, tree }: Trees, path: string): string {
 }
 
 /**
- * Copies node_modules folders, and makes all symbolic links of the copy point into the copy. A link to the user's
- * repository gets the revision's file as its target. A package elsewhere, as after `npm link`, is copied too.
+ * Copies node_modules folders, and makes all symbolic links of the copy point into the copy. A link to a file in the
+ * user's repository then points to the same path in the copy. A linked package outside the repository, as after
+ * `npm link`, is copied too.
  */
 export async function copyWithoutLinksOut(
   trees: Trees,
   modules: readonly (readonly [from: string, to: string])[],
 ): Promise<void> {
   const { root, tree } = trees;
-  /** Files and folders to copy. The set grows while it is copied. */
+  /** Files and folders to copy. `link` adds more of them during the copying. */
   const sources = new Set<string>();
 
   function link(target: string, at: string): void {
@@ -68,17 +72,17 @@ export async function copyWithoutLinksOut(
       else if (!isOwn && existsSync(join(target, 'package.json')))
         for (const one of [target, ...folders.map((above) => join(above, 'node_modules'))].filter(existsSync))
           sources.add(one);
-      // Other folders, such as one for logs, can be of any size.
+      // Other folders, such as one for logs, are created empty, because they can be very large.
       else if (!isOwn) mkdirSync(place, { recursive: true });
     }
     if (place !== at) symlinkSync(relative(dirname(at), place) || '.', at);
   }
 
   const visited = new Set<string>();
-  /** Copies a folder. If `from` is in the copy already, only replaces its links. */
+  /** Copies a folder. If `from` is already inside the copy, only replaces the links in that folder. */
   async function visit(from: string): Promise<void> {
     const to = placeInCopy(trees, from);
-    // A folder that the copy has installed itself is not mixed with the user's packages.
+    // If the copy already has this folder, such as its own node_modules, the user's packages are not added to it.
     if (visited.has(from) || (from !== to && visited.has(to))) return;
     visited.add(from);
     mkdirSync(to, { recursive: true });
@@ -93,7 +97,8 @@ export async function copyWithoutLinksOut(
     }
     const copy = async (name: string): Promise<void> => {
       if (from !== to) return copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE);
-      // pnpm and Bun install hard links to their cache, so the user's node_modules can have the same file.
+      // Replaces a hard link by a real copy. pnpm and Bun install hard links to their cache, so the user's node_modules
+      // can share this file.
       if (statSync(join(to, name)).nlink === 1) return;
       await copyFile(join(to, name), join(to, `${name}.lockbench`), constants.COPYFILE_FICLONE);
       await rename(join(to, `${name}.lockbench`), join(to, name));

@@ -32,7 +32,7 @@ export function firstDifference(trees: Trees, results: string): string | null {
 
   function compare(ownPath: string, copiedPath: string): string | null {
     const [own, copied] = [targetOf(ownPath), targetOf(copiedPath)];
-    // The copy has links to the user's packages. Links can also form a circle.
+    // Skips a link from the copy to the user's own packages. Also skips a known pair, because links can form a cycle.
     if (own === copied || visited.has(`${own}\0${copied}`)) return null;
     visited.add(`${own}\0${copied}`);
     const [a, b] = [own, copied].map((path) => statSync(path, { throwIfNoEntry: false }));

@@ -1,6 +1,6 @@
 /**
- * The git repository in the copy of a revision. It reads the objects of the user's repository through git's
- * "alternates", and keeps everything that is fetched. So the user's .git folder never changes.
+ * The git repository in the temporary copy of a revision. It reads the objects of the user's repository through git's
+ * "alternates", and stores all fetched objects itself. So the user's .git folder never changes.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -27,7 +27,10 @@ export class TempRepository {
     private readonly objects: string,
     /** The names of the user's remotes, with origin first. */
     readonly remotes: readonly string[],
-    /** The user's settings for a fetch, in the format of `git -c`. Tokens stay out of files and command lines. */
+    /**
+     * The user's settings for a fetch, in the format of `git -c`. They are passed to git in the environment, to keep
+     * tokens out of files and command lines.
+     */
     private readonly settings: string,
     readonly onPhase: (text: string) => void,
   ) {}
@@ -42,7 +45,7 @@ export class TempRepository {
     if (existsSync(resolve(root, shallow))) copyFileSync(resolve(root, shallow), join(tree, '.git/shallow'));
     const settingsIn = async (folder: string): Promise<string[]> =>
       (await git(folder, ['config', '--list', '-z'])).split('\0');
-    // Leaves out global settings, because git would send a header twice.
+    // Leaves out global settings, because this repository has them already, and git would send an HTTP header twice.
     const known = await settingsIn(tree);
     const settings = (await settingsIn(root))
       .filter((entry) => fetchSettings.test(entry) && !known.includes(entry))
@@ -74,7 +77,7 @@ export class TempRepository {
 
   /**
    * Fetches branches, tags or commits, and returns the first one.
-   * @param depth Number of generations. Null for all
+   * @param depth The depth of history to fetch, in commits. Null for the whole history
    */
   async fetch(
     remote: string,
@@ -92,7 +95,10 @@ export class TempRepository {
     return { commit: await this.git('rev-parse', 'FETCH_HEAD^{commit}'), isBranch };
   }
 
-  /** Runs git in the user's repository, which has the filters for files. New objects go to this repository. */
+  /**
+   * Runs git in the user's repository, because its settings define the file filters, such as Git LFS. New objects are
+   * written to the temporary repository.
+   */
   #asUser(words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
     const own = join(this.trees.tree, '.git');
     const off = ['sparseCheckout', 'splitIndex'].map((name) => `core.${name}=false`);
@@ -104,7 +110,7 @@ export class TempRepository {
       'maintenance.auto=false',
       `lfs.storage=${own}/lfs`,
     ];
-    // Git LFS finds the user's large files through the second variable.
+    // Git LFS finds the user's large files through `GIT_ALTERNATE_OBJECT_DIRECTORIES`.
     const objects = {
       GIT_OBJECT_DIRECTORY: join(own, 'objects'),
       GIT_ALTERNATE_OBJECT_DIRECTORIES: JSON.stringify(this.objects),
@@ -116,7 +122,7 @@ export class TempRepository {
   async checkOut(commit: string): Promise<readonly string[]> {
     const { tree } = this.trees;
     try {
-      // `git archive` would skip files that are marked export-ignore.
+      // Uses `read-tree`, because `git archive` would skip files that are marked export-ignore.
       const words = [`--work-tree=${tree}`, 'read-tree', '--reset', '-u', '--no-recurse-submodules', commit];
       await this.#asUser(words, { GIT_INDEX_FILE: join(tree, '.git/index') });
       await this.git('update-ref', '--no-deref', 'HEAD', commit);
@@ -135,7 +141,7 @@ export class TempRepository {
     return paths;
   }
 
-  /** A submodule that cannot be had is no error yet, because the lock may not need it. */
+  /** Writes the files of a submodule. A missing one is only added to `gaps`, because the lock may not need it. */
   async #checkOutSubmodule(path: string, commit: string): Promise<readonly string[]> {
     const trees = { root: join(this.trees.root, path), tree: join(this.trees.tree, path) };
     const lacks = (why: string): never[] => {
@@ -165,7 +171,7 @@ export class TempRepository {
     }
   }
 
-  /** Returns the path that one of the user's files had in a commit. Null if git sees no renaming. */
+  /** Returns the path that one of the user's files had in a commit. Null if git detects no rename. */
   async earlierName(commit: string, paths: readonly string[]): Promise<string | null> {
     const list = await this.#asUser(['diff-index', '-M', '--diff-filter=R', '--name-status', '-z', commit]);
     return [...list.matchAll(/R\d+\0([^\0]+)\0([^\0]+)/g)].find(([, , now]) => paths.includes(now!))?.[1] ?? null;
