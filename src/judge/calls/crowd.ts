@@ -1,4 +1,4 @@
-/** Plays many equal calls in one process, more than its pool has connections. */
+/** Tests a crowd: many identical calls at once in one process, more than its pool has connections. */
 import { replayed, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
 import type { Run } from './record.js';
@@ -9,13 +9,16 @@ import type { Suspicion } from './rule/suspicion.js';
 import { waitSuspicion } from './rule/waits.js';
 import type { CallStory } from './story.js';
 
-/** The second size is for a pool that has room for the first one. PostgreSQL allows 100 connections. */
+/**
+ * Numbers of calls to run at once. The second size is tried only if the pool has a connection for every call of the
+ * first size. It stays below PostgreSQL's limit of 100 connections.
+ */
 export const crowdSizes = [25, 90] as const;
 
-/** The rows of a larger crowd are not compared, because its calls in a row would take too long. */
+/** If a run has more steps than this, its rows are not compared, because the sequential run would take too long. */
 const mostComparedSteps = 1500;
 
-/** @param alone A run of one such call. */
+/** @param alone A run in which one of the story's calls ran alone. */
 export async function tryCrowd(
   player: Player,
   noise: Noise,
@@ -41,7 +44,7 @@ export async function tryCrowd(
     };
     const waited = waitSuspicion(run, context);
     if (waited !== null) return waited;
-    // A check may be written for two calls only.
+    // A failed `check` counts only if it passes in a sequential run, because it may be written for only two calls.
     if (run.failedCheck !== null && (await inRow(false)).failedCheck === null) return checkSuspicion(run);
     return run.steps.length > mostComparedSteps ? null : crowdSuspicion(run, alone, noise, inRow);
   };

@@ -1,4 +1,4 @@
-/** Chooses the moments at which a switch can change the outcome, and ranks them. The lowest rank is played first. */
+/** Finds the points at which a switch to the other call can change the outcome, and ranks them. */
 import { areInConflict, anything } from './gates/gate.js';
 import type { Fork, Run, Step } from './record.js';
 
@@ -6,8 +6,9 @@ const conflicts = (step: Step, others: readonly Step[]): boolean =>
   others.some(({ access }) => areInConflict(step.access, access));
 
 /**
- * Returns null if the switch gives the same result as an earlier one, or as no switch.
- * @param usual The steps that the calls take in the single orders. The other call may take them after the switch.
+ * Returns the rank of a switch at `fork`, from 0 to 4. The lowest rank is played first. Returns null if the switch
+ * would give the same result as an earlier switch, or as no switch.
+ * @param usual The steps of both sequential runs. They predict what the other call may do after the switch.
  */
 export function rankOf({ steps }: Run, fork: Fork, usual: readonly Step[], isOneProcess: boolean): number | null {
   const isMine = ({ caller }: Step): boolean => caller === fork.caller;
@@ -20,9 +21,10 @@ export function rankOf({ steps }: Run, fork: Fork, usual: readonly Step[], isOne
   if (done.length === 0 || rest.length === 0) return null;
   const matters = (all: readonly Step[]): boolean =>
     conflicts(done.at(-1)!, all) && rest.some((step) => conflicts(step, all));
-  // In one process, calls also share memory. And after a switch, the other call may take steps that it has left out.
+  // Without a conflict in this run, a switch still gets the last rank in two cases. First, calls in one process also
+  // share memory. Second, after a switch the other call may take steps that it did not take in this run.
   if (!matters(others)) return (hasOtherBegun ? matters(possible) : isOneProcess) ? 4 : null;
-  // Most races read something, and then write it.
+  // A switch between a read and a write of the same table or key ranks first, because most races have this form.
   const read = new Set(done.flatMap(({ access }) => access.reads.filter((name) => !access.writes.includes(name))));
   const writesRead = ({ access }: Step): boolean => access.writes.some((name) => name !== anything && read.has(name));
   const next = rest.find((step) => conflicts(step, others))!;

@@ -1,4 +1,7 @@
-/** Two calls with their single orders. It judges their stories, and confirms a suspicion before it becomes a finding. */
+/**
+ * A pair of calls and its sequential runs, in which one call runs after the other. `Pair` compares each concurrent run
+ * with the sequential ones, and confirms a suspected problem before it becomes a finding.
+ */
 import { delay, nowMs } from '../../base/clock.js';
 import { isCallMistake } from '../../contract/finding-names.js';
 import type { CallPlan } from '../../contract/index.js';
@@ -10,18 +13,18 @@ import { bothOrders, judgePair } from './rule/rule.js';
 import type { Suspicion } from './rule/suspicion.js';
 import type { CallStory } from './story.js';
 
-/** A suspicion that replays have confirmed, with a run that knows its source lines. */
+/** A suspected problem that replays have confirmed. The steps of `run` include their source lines. */
 export interface Confirmed {
   readonly story: CallStory;
   readonly run: Run;
   readonly suspicion: Suspicion;
-  /** A run of the first call alone, with source lines. Only for a pool. */
+  /** A run of only the call `suspicion.holder`, with source lines. Only set for an exhausted pool. */
   readonly alone?: Run;
   /** True if the calls ran one after the other. */
   readonly isInTurn?: true;
 }
 
-/** A time in whole seconds differs between two runs only if they are this far apart, in ms. */
+/** Time in ms between two runs that are compared. It is over a second, so that timestamps in whole seconds differ. */
 const apartMs = 1100;
 
 export const twoWays = (what: string, where: string): Undecided =>
@@ -29,7 +32,7 @@ export const twoWays = (what: string, where: string): Undecided =>
     `${what} ends in two ways from the same rows and keys, which shows in ${where}. The app may keep something in memory. Turn that off for the test, or name it in ignore`,
   );
 
-/** Judges a story of a crowd or a pair twice more. Returns null unless both replays show the same. */
+/** Plays and judges a story twice more. Returns null unless both replays give a suspicion with the same name. */
 export async function replayed(
   story: CallStory,
   { name }: Suspicion,
@@ -49,7 +52,7 @@ export class Pair {
     { run: Run; readonly options: PlayOptions; readonly atMs: number; isChecked: boolean }
   >();
 
-  /** @param later The calls that show what a story has left behind. */
+  /** @param later Extra calls to run after a story, to reveal what it has left behind. */
   constructor(
     private readonly player: Player,
     private readonly noise: Noise,
@@ -71,7 +74,7 @@ export class Pair {
     return this.#orders.get(key)!.run;
   }
 
-  /** Returns a finding if `check` fails for a single order. */
+  /** Returns a finding if the user's `check` fails even when the calls run one after the other. */
   async failedOrder(): Promise<Confirmed | null> {
     for (const order of bothOrders) {
       if ((await this.inOrder(order)).failedCheck === null) continue;
@@ -92,7 +95,7 @@ export class Pair {
     });
   }
 
-  /** Plays each order that the rule has used once more, later and more slowly, and learns what differs. */
+  /** Repeats each sequential run that was used so far, later and more slowly. Values that differ count as noise. */
   async #checkOrders(): Promise<void> {
     for (const order of [...this.#orders.values()].filter(({ isChecked }) => !isChecked)) {
       await delay(Math.max(0, order.atMs + apartMs - nowMs()));
@@ -104,15 +107,17 @@ export class Pair {
   }
 
   /**
-   * Returns null if the suspicion was noise. Throws if it stays, but a replay does not show it.
-   * @param isCareful False for a note, which is not worth a wait or a verdict
+   * Confirms the problem in `run` by replays. Returns null if it came only from values that differ between runs.
+   * @param isCareful True to throw `Undecided` if a replay does not show a mistake again. False returns null instead,
+   * because a finding that does not count as a mistake should not make the search undecided.
    */
   async confirm(story: CallStory, run: Run, isCareful: boolean): Promise<Confirmed | null> {
     const play = (options: PlayOptions): Promise<Run> => this.player.play(story, options);
     await this.#checkOrders();
     const suspicion = await this.judge(story, run);
     if (suspicion === null) return null;
-    // A value that only this story writes can be noise, too. With other steps, a difference may be the race itself.
+    // Learns noise from a replay too, because some values are written only in this story. This needs a replay with the
+    // same steps, because otherwise a difference may be the race itself.
     const again = await play({});
     const stepsOf = ({ steps }: Run): string => steps.map(({ caller, access }) => `${caller}${access.verb}`).join();
     if (stepsOf(again) === stepsOf(run)) this.noise.learn(run, again);

@@ -1,4 +1,4 @@
-/** Starts the app, and plays stories on it. Before each story, the rows and keys of `setup` are put back. */
+/** Starts the app, and plays stories (test runs) on it. Before each one, restores the rows and keys of `setup`. */
 import { delay, nowMs } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
@@ -15,11 +15,14 @@ import { ids as usualIds, type CallStory } from './story.js';
 export interface PlayOptions {
   /** Runs only these callers, one after the other. Default: all calls at once */
   readonly order?: readonly number[];
-  /** The calls to run afterwards. Default: none */
+  /** Extra calls to run after the story, to reveal what it has left behind. Default: none */
   readonly later?: readonly CallPlan[];
   /** True to find the source line of each step. Default: false */
   readonly isTraced?: boolean;
-  /** Makes each step take time, and lets this time in ms pass at the end. It shows which values depend on the clock. */
+  /**
+   * Virtual time in ms that passes after the story's calls. If it is set, each step also takes a few ms. This reveals
+   * which values depend on the clock.
+   */
   readonly idleMs?: number;
 }
 
@@ -62,7 +65,10 @@ export class Player {
     });
   }
 
-  /** The second process loads its code at once. It reaches the servers only after `between`, like a later deployment. */
+  /**
+   * Starts both processes of the app. The second one loads its code immediately, but reaches the servers only after
+   * `between` has run, as if it were deployed later.
+   */
   async #startApps(between: (first: App) => Promise<void>): Promise<void> {
     const { stage, servers } = this;
     const apps = [new App(servers.variables), new App(servers.variables)] as const;
@@ -84,7 +90,10 @@ export class Player {
     servers.bypasses = 0;
   }
 
-  /** Runs a task to its end. A timer fires after a tenth of its time, because the app may wait for something unseen. */
+  /**
+   * Runs a task to its end. Before it fires a timer, it waits for a tenth of the timer's delay in real time, because
+   * the app may be waiting for something that lockbench cannot see.
+   */
   async #finish(app: App, owner: Owner, what: string): Promise<Answer> {
     const { stage } = this;
     const untilMs = nowMs() + loadLimitMs();
@@ -122,7 +131,7 @@ export class Player {
       await this.#restore();
       await this.#startApps(() => Promise.resolve());
     }
-    // The processes count as spoiled until the story has ended well.
+    // Stays true if the story throws or hangs, so that the next story gets new processes.
     this.isSpoiled = true;
     stage.callers.clear();
     stage.answers.clear();
@@ -228,7 +237,7 @@ export class Player {
     return null;
   }
 
-  /** Runs a call, lets the timers of the background fire for a minute, and returns the steps of the background. */
+  /** Runs a call, then fires background timers for about a virtual minute. Returns the steps of the background work. */
   async watchBackground(call: CallPlan): Promise<readonly Step[]> {
     const { stage } = this;
     await this.play({ ...calm, calls: [call], isOneProcess: true });

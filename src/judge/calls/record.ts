@@ -1,4 +1,4 @@
-/** What one run of calls has done and left behind. The rule reads only this. */
+/** The record of one run of calls: what they did, and which data they changed. The code in `rule/` judges it. */
 import type { TableChanges } from '../../backends/postgres/postgres-snapshot.js';
 import type { Place } from '../../base/user-code/user-code.js';
 import type { CallPlan } from '../../contract/index.js';
@@ -7,54 +7,57 @@ import type { Access, Gate, GateRequest, Result } from './gates/gate.js';
 import type { KeyChange } from './gates/redis-gate.js';
 import type { CallFault } from './story.js';
 
-/** A request or an effect of a call, before which the scheduler can switch to another call. */
+/**
+ * A request or an effect of a call. An effect is an outside action, such as a mail, that the app reports with
+ * `effect()`. The scheduler can switch to another call before each step.
+ */
 export interface Step {
   readonly caller: number;
   readonly access: Access;
-  /** Null for an effect. Its name is the target of `access`. */
+  /** The server that gets the request. Null for an effect, whose name is in `access.target`. */
   readonly server: Gate['server'] | null;
-  /** Identifies the connection. 0 for an effect. */
+  /** Identifies the connection. 0 if the step is an effect, and not a request. */
   readonly connection: number;
-  /** The commands with their arguments. Empty for an effect. */
+  /** The commands with their arguments. Empty if the step is an effect, and not a request. */
   readonly commands: GateRequest['commands'];
-  /** The same as a short text, or the name of the effect. */
+  /** The commands as a short text, or the name of the effect. */
   readonly text: string;
   readonly places: readonly Place[];
   /** Virtual time since the start of the story. */
   readonly atMs: number;
   /** Null until the reply has come. */
   result: Result | null;
-  /** If the request had to wait for another call: the number of steps before its reply. */
+  /** Number of steps that all calls had done when the reply came. Only set if the request had to wait. */
   answeredAt?: number;
 }
 
-/** A moment at which another call could have gone on instead. */
+/** A point in a run at which the scheduler could have switched to the other call. */
 export interface Fork {
   readonly caller: number;
   /** Number of steps that this call has done. */
   readonly step: number;
   /** Number of steps that all calls have done. */
   readonly at: number;
-  /** True if the other call sleeps, so that time has to pass for it. */
+  /** True if the other call is waiting for a timer, so that a switch to it must advance the time. */
   readonly isSleeping: boolean;
 }
 
-/** A time in which two or more calls were unfinished, and none ended. */
+/** A long period in which two or more calls were unfinished, and none of them ended. */
 export interface Standstill {
   readonly ms: number;
   /** The call that ended first afterwards. Null if none did. */
   readonly ended: number | null;
-  /** A key that two calls have asked for, and that expired meanwhile. */
+  /** A key that two calls tried to write, and that expired during the standstill. Null if there is none. */
   readonly expired: string | null;
-  /** Number of steps when the calls had stood still for a second. */
+  /** Number of steps that were done before the standstill was detected. */
   readonly at: number;
-  /** The calls that have waited, and for what: a lock of the server, a retry, or something inside the process. */
+  /** Maps each waiting call to what it waited for: a lock on the server, a retry, or something inside its process. */
   readonly waits: ReadonlyMap<number, 'server' | 'retry' | 'process'>;
   readonly pool: {
     /** Number of connections to PostgreSQL that were in use, and the package that has opened them. */
     readonly size: number;
     readonly library: string | null;
-    /** The calls that had a transaction or a lock of a session open. */
+    /** The calls that had an open transaction or a session-level lock. */
     readonly holders: readonly number[];
     /** Number of processes in which the calls ran. */
     readonly processes: number;
@@ -62,7 +65,7 @@ export interface Standstill {
 }
 
 export interface LaterCall extends CallPlan {
-  /** The call runs twice in a row. */
+  /** Two answers, because the call runs twice, one run after the other. */
   readonly answers: readonly Answer[];
   readonly effects: readonly string[];
 }
@@ -74,7 +77,7 @@ export interface Run {
   readonly effects: readonly string[];
   readonly rows: readonly TableChanges[];
   readonly keys: readonly KeyChange[];
-  /** The calls that ran afterwards, to show what the story has left in Redis or in sessions. */
+  /** Extra calls that ran after the story. They reveal what it left behind in Redis or in PostgreSQL sessions. */
   readonly later: readonly LaterCall[];
   /** The message of `check`. Null if it passed or did not run. */
   readonly failedCheck: string | null;
@@ -85,11 +88,11 @@ export interface Run {
   readonly hanging: string | null;
   /** An error that nobody has handled, and that would have ended the process. */
   readonly crash: string | null;
-  /** Where the fault was injected, and how much time has passed for it. Null if it was not injected. */
+  /** The injected fault, the number of steps before it, and the time that was skipped for it. Null without a fault. */
   readonly fault: { readonly kind: CallFault; readonly at: number; readonly forMs: number } | null;
   /** Number of steps before each switch that was made. */
   readonly switchedAt: readonly number[];
-  /** True if work in the background has written something. */
+  /** True if background work, which belongs to no call, has written something or caused an effect. */
   readonly hasBackground: boolean;
   /** True if a connection still has a transaction or a lock after the calls. */
   readonly isHolding: boolean;

@@ -1,6 +1,6 @@
 /**
- * Runs calls at once, one step at a time. A call goes on until it ends or has to wait, or until the story says that
- * it is switched out. Time passes only if no call can go on.
+ * Runs calls concurrently, one step (a request or an effect) at a time. A call continues until it ends, until it has to
+ * wait, or until the story switches to the other call. Virtual time advances only if no call can continue.
  */
 import { delay } from '../../base/clock.js';
 import type { CallPlan } from '../../contract/index.js';
@@ -20,26 +20,29 @@ interface Running extends Actor {
   owner: Owner | null;
   steps: number;
   isEnded: boolean;
-  /** How often the call has got each reply since anything else has happened. */
+  /** How often the call has got each reply since the last successful write, effect or wait. Detects busy loops. */
   readonly repeats: Map<string, number>;
 }
 
-/** Virtual time in ms for which a story may hold back one call, so that the other one can sleep. No lease ends in it. */
+/**
+ * Longest virtual time in ms for which one call may stay suspended while the other call waits for its timers.
+ * `#canSleep` also makes sure that no lease expires in this time.
+ */
 const mostHeldMs = 500;
-/** A call that gets the same reply this often, without a pause, waits in a loop. */
+/** A call that gets the same reply this many times, without sleeping in between, is in a busy loop. */
 const spinLimit = 5;
-/** Virtual time in ms without an ending call that is a standstill. */
+/** If no call ends for this virtual time in ms, the wait is recorded as a standstill. */
 const standstillMs = 1000;
 const hangMs = 300_000;
-/** Timers of an ended call still fire within this time in ms, for work that it has not awaited. */
+/** After the calls have ended, their timers still fire for this time in ms, to finish work that was not awaited. */
 const afterMs = 1000;
-/** The timers of the background stand still, unless the calls have no timer that is this near, or have waited long. */
+/** Background timers fire only if no timer of a call is due within this time in ms, or after a wait of `longWaitMs`. */
 const nearMs = 2500;
 const longWaitMs = 30_000;
-/** A key that lives longer than this, in ms, is no lease that a pause could outlast. */
+/** A key with a longer TTL than this, in ms, does not count as a lease, because no realistic pause lasts that long. */
 const longestLeaseMs = 900_000;
 const mostSteps = 20_000;
-/** Real time in ms for work that lockbench cannot see, before a far timer fires. */
+/** Real time in ms to wait before skipping to a distant timer, in case the app does work that lockbench cannot see. */
 const patienceMs = 15;
 
 export class Scheduler {
@@ -49,12 +52,12 @@ export class Scheduler {
   fault: Run['fault'] = null;
   readonly #calls: readonly Running[];
   #last: Running;
-  /** The call that goes on through its sleeps, because the story has switched to it while it slept. */
+  /** The call that was waiting for a timer when the story switched to it. It keeps its turn during further sleeps. */
   #sleeper: Running | null = null;
   #heldMs = 0;
   /** True if the fault has killed the process of the first call. */
   #isDead = false;
-  /** The time since a call has ended. */
+  /** The current wait for a call to end. It starts again each time that a call ends. */
   #wait: {
     fromMs: number;
     at: number;
@@ -103,7 +106,7 @@ export class Scheduler {
         await stage.rest();
         if (this.#calls.some((call) => this.#heldOf(call) !== undefined)) continue;
         const timer = stage.nextTimer((owner) => this.owners.includes(owner));
-        // An interval never ends, so each timer uses up some of the time.
+        // Each timer uses up at least 50 ms of `lingerMs`, because an interval timer never stops by itself.
         if (timer === null || (lingerMs -= Math.max(50, timer.inMs)) <= 0) return null;
         await stage.fire(timer);
       }
@@ -127,7 +130,7 @@ export class Scheduler {
     return this.stage.ready.map(callOf).find((call) => call !== undefined && !this.#isSpinning(call)) ?? null;
   }
 
-  /** Returns whether a sleeping call can go on while the other one is held, without a timeout or an expiry. */
+  /** Returns whether time can skip to this call's next timer without a timeout of the other call or a key's expiry. */
   #canSleep({ owner, isEnded }: Running): boolean {
     const timer = isEnded ? null : this.stage.nextTimer((one) => this.owners.includes(one));
     if (timer?.owner !== owner || this.#heldMs + timer.inMs > mostHeldMs) return false;
@@ -151,7 +154,7 @@ export class Scheduler {
     if (isSleeping && (this.#isSpinning(second) || !this.#canSleep(second))) return usual;
     const wanted = this.story.switches[this.switchedAt.length];
     const at = this.stage.steps.length;
-    // After a switch, the other call does at least one step.
+    // Never switches twice at the same point, so that the other call does at least one step after a switch.
     if (this.switchedAt.at(-1) === at) return usual;
     if (wanted === undefined) this.forks.push({ caller: usual.caller, step: usual.steps, at, isSleeping });
     if (wanted?.caller !== usual.caller || wanted.step !== usual.steps) return usual;
@@ -179,7 +182,7 @@ export class Scheduler {
     const { access, text, result } = await stage.step(held);
     call.steps += 1;
     const isFutile = result !== null && access.verb !== 'effect' && (result.isEmpty || access.writes.length === 0);
-    // A failed attempt can have another token each time.
+    // Identifies a failed attempt only by its command and target, because its lock token can differ each time.
     const key =
       result?.isEmpty === true
         ? `${access.verb} ${access.target}`
@@ -221,7 +224,7 @@ export class Scheduler {
     const busy = lines.filter(({ connection }) => connection.isHolding || connection.isWaiting);
     const holders = busy.filter(({ sent }) => sent === null).flatMap(({ user }) => stage.callers.get(user) ?? []);
     const processes = new Set(this.#calls.map(({ app }) => app)).size;
-    // A call that holds a lock comes before one that has only begun its transaction.
+    // Sorts calls that have done a step first. They may hold a lock, while the others have only begun a transaction.
     const hasSteps = (caller: number): number => Number(stage.steps.some((step) => step.caller === caller));
     holders.sort((a, b) => hasSteps(b) - hasSteps(a));
     wait.state = {
@@ -231,7 +234,7 @@ export class Scheduler {
     };
   }
 
-  /** Lets time pass until something happens. Returns false if nothing will. */
+  /** Advances virtual time to the next timer or timeout. Returns false if the calls count as hanging for ever. */
   async #passTime(): Promise<boolean> {
     const { stage } = this;
     const waitedMs = stage.storyMs - this.#wait.fromMs;
@@ -248,7 +251,8 @@ export class Scheduler {
     const timer = isNear && waitedMs < longWaitMs ? own : stage.nextTimer(() => true);
     const nextMs = Math.max(0, Math.min(timer?.inMs ?? Infinity, blockedMs, isSpinning ? 1 : Infinity));
     if (waitedMs + nextMs > hangMs) return false;
-    // In a long wait, timers fire a little late. This saves most of the polls, and lets no renewed lease end.
+    // In a long wait, timers fire a little late, which skips most polls of the app. The delay is limited to a quarter
+    // of the shortest TTL, so that a lease is still renewed in time.
     const ms = Math.max(nextMs, waitedMs < standstillMs ? 0 : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4));
     if (waitedMs + ms >= standstillMs) {
       this.#noteStandstill();
@@ -292,7 +296,7 @@ export class Scheduler {
     return true;
   }
 
-  /** Returns the time until the first of the keys that these steps have written has expired. 0 if none will. */
+  /** Returns the time in ms until the first key expires that `steps` have written. 0 if none of the keys is a lease. */
   #leaseMs(steps: readonly Step[]): number {
     const written = new Set(steps.flatMap(({ access }) => access.writes));
     const keys = (this.stage.servers.redis?.keys() ?? []).filter(({ name }) => written.has(name));
@@ -300,7 +304,7 @@ export class Scheduler {
     return ms > longestLeaseMs ? 0 : ms + 1;
   }
 
-  /** Freezes the process of a call until its lease has ended. Returns how long that took. */
+  /** Freezes the process of a call, and advances the time until its lease has expired. Returns the skipped ms. */
   async #stop({ app }: Running, isDead: boolean): Promise<number> {
     const { stage } = this;
     const ms = this.#leaseMs(stage.steps);
@@ -313,7 +317,10 @@ export class Scheduler {
     return ms;
   }
 
-  /** Ends a pause as soon as the other call has ended, or waits for a lock of the server. */
+  /**
+   * Unfreezes the paused first call if the other call has ended, waits for a lock in PostgreSQL, or has waited for
+   * longer than `standstillMs`. Returns true if the pause has ended.
+   */
   #resume(): boolean {
     const { app } = this.#calls[0]!;
     const isBlocked = this.stage.lines.some(
@@ -325,7 +332,7 @@ export class Scheduler {
     return true;
   }
 
-  /** Lets a call whose process has died run to its end, so that the process can play the next story. */
+  /** A simulated crash only freezes a process. This finishes its call, so that the next story can reuse the process. */
   async revive(): Promise<string | null> {
     this.#calls[0]!.app.isFrozen = false;
     await this.stage.flow();

@@ -1,6 +1,7 @@
 /**
- * Searches the orders of an app's calls: each call alone, all pairs with the most promising orders first, a crowd of
- * each call, a seeded sample of orders with more switches, and faults. It ends at the first mistake.
+ * Searches for mistakes in an app's calls, and stops at the first one. It first runs each call alone. Then it plays
+ * interleavings of all pairs of calls, the most promising ones first. Then it runs many copies of each call at once (a
+ * crowd), and injects faults. Last, it plays a seeded sample of interleavings with more than two switches.
  */
 import { nowMs } from '../../base/clock.js';
 import { seededRandom } from '../../base/random.js';
@@ -29,12 +30,15 @@ import { findingOf } from './tell.js';
 import { untestedWork, warmUp } from './warm-up.js';
 
 export interface SearchOptions {
-  /** Faults whose outcomes count as mistakes. If there are any, only they are injected. */
+  /** Faults after which a wrong outcome counts as a mistake. If the list is not empty, no other faults are injected. */
   readonly faults: readonly CallFault[];
   /** Names of findings that do not count, such as `race`, `race:pay+refund` or `race:pay@one-id`. */
   readonly accepted: readonly string[];
   readonly seed: number;
-  /** Number of orders to play. Default: those with up to two switches and a sample of more, within a limit of work */
+  /**
+   * Number of interleavings to play. Default: all with up to two switches between the calls, and a sample of those with
+   * more switches, within a budget of requests
+   */
   readonly stories?: number;
   readonly forMs?: number;
   onProgress?(played: number, leftMs: number): void;
@@ -46,7 +50,7 @@ interface Task {
   readonly story: CallStory;
 }
 
-/** The default limits of work, in requests of the app. */
+/** The default budgets for interleavings and for faults, as numbers of requests that the app sends. */
 const orderWork = 15_000;
 const faultWork = 3000;
 const leastSample = 10;
@@ -59,7 +63,7 @@ export class CallSearch {
   readonly undecided: string[] = [];
   /** Number of stories by their kind. */
   readonly played: Record<string, number> = {};
-  /** Number of stories with a fault that the search knows. */
+  /** Number of planned stories with a fault, including those that were not played. */
   faultStories = 0;
   readonly #noise: Noise;
   readonly #alone = new Map<string, Run>();
@@ -113,7 +117,7 @@ export class CallSearch {
   #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess'>): Pair {
     const isWriting = ({ name }: CallPlan): number => Number(hasWritten(this.#alone.get(name)!, 0));
     const used = [...new Set(story.calls.map(({ id }) => id))];
-    // Readers come first, because a writer may repair what the story has left.
+    // Calls that only read come first, because a call that writes may repair the wrong data that the story has left.
     const later = [...this.#alone.keys()].flatMap((name) => used.map((id) => ({ name, id })));
     return new Pair(
       this.player,
@@ -153,7 +157,8 @@ export class CallSearch {
         whyFailing ??
           `no call changes a row or a key, or has an effect. ${names[0]} answers ${JSON.stringify(runs[0]!.answers[0]!.value).slice(0, 200)}`,
       );
-    // Calls that write and then throw, such as a failed login, can show a mistake. They cannot pass.
+    // The search continues even if all calls throw, because a call that writes and then throws, such as a failed login,
+    // can show a mistake. If the search finds no mistake, its result is "not decided".
     if (whyFailing !== null) this.undecided.push(whyFailing);
     for (const isOneProcess of [false, true])
       for (const id of ids)
@@ -169,7 +174,8 @@ export class CallSearch {
             this.#open.push({ rank: this.#rankOfPair(pair) - 1, pair, story: pair.story });
           }
     const starts = this.#open.map(({ pair }) => pair);
-    // On a connection that calls share, the second call can get between two requests only if it has started with the first.
+    // Adds stories in which both calls start together. If the calls share a connection, only such a start can put a
+    // request of the second call between two requests of the first call.
     for (const pair of starts.filter(({ story }) => story.isOneProcess))
       this.#open.push({ rank: this.#rankOfPair(pair), pair, story: { ...pair.story, isTogether: true } });
     const isLimited = options.stories === undefined && options.forMs === undefined;
@@ -218,7 +224,8 @@ export class CallSearch {
     for (const fork of run.forks) {
       const own = rankOf(run, fork, usual, isOneProcess);
       if (own === null) continue;
-      // Pairs take turns, so that a long call cannot use up the work of the others.
+      // Each further switch in this run ranks a little later. So the pairs of calls take turns, and a call with many
+      // steps cannot use up the whole budget of requests.
       const turn = counts.set(own, (counts.get(own) ?? 0) + 1).get(own)!;
       const rank = own + 3 * switches.length + this.#rankOfPair(pair) + Math.min(0.9, turn / 50);
       const next = { ...story, switches: [...switches, { caller: fork.caller, step: fork.step }] };
@@ -234,7 +241,7 @@ export class CallSearch {
       return await play();
     } catch (error) {
       if (!(error instanceof Undecided)) throw error;
-      // The outcome of a fault is only a note, unless the user has asked for it.
+      // A story with a fault can make the search undecided only if the user has asked for faults with `--fault`.
       if (!callFaults.some((fault) => fault === kind) || this.options.faults.length > 0)
         this.undecided.push(error.message);
       return null;
@@ -289,7 +296,8 @@ export class CallSearch {
     for (const { pair, story } of tasks.sort((a, b) => a.rank - b.rank)) {
       if (this.#hasMistake || this.#work > untilWork || costly.has(story.fault.kind)) continue;
       await this.#play(pair, story, story.fault.kind);
-      // A new start of the app can take many seconds, which a note is not worth more than once.
+      // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
+      // restart can take many seconds, which is too long for findings that do not count as mistakes.
       if (this.player.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
     }
   }
@@ -309,7 +317,10 @@ export class CallSearch {
     );
   }
 
-  /** Notes are told once for each outcome, and accepted mistakes once for each pair. */
+  /**
+   * Returns a key for merging findings. A note (a finding that is not a mistake) is reported once for each outcome. An
+   * accepted mistake is reported once for each pair of calls.
+   */
   #keyOf({ story, suspicion: { name, focus, atOnce } }: Confirmed): string {
     if (story.fault !== null) return `fault ${focus[0] ?? name} ${atOnce.startsWith('never')}`;
     return isCallMistake(name) ? narrowName(name, story) : `${name} ${focus[0]}`;
@@ -332,7 +343,7 @@ export class CallSearch {
     if (found === null || this.#isKnown(found)) return;
     this.#reported.add(this.#keyOf(found));
     const isAccepted = this.#isAccepted(found) && { isAccepted: true as const };
-    // The other pairs come first, because further orders of this one would mostly show the same.
+    // Postpones this pair of calls, because its other interleavings would mostly show the same accepted finding.
     if (isAccepted && found.story.fault === null) this.#postponed.add(narrowName('', found.story));
     this.findings.push({
       ...findingOf(found, callStoryText(found.story)),

@@ -1,4 +1,4 @@
-/** Starts the servers that the variables of `--env` ask for, and gives each one a gate. */
+/** Starts the servers that `--env` names variables for. Each server gets a gate, which controls the app's requests. */
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { once } from 'node:events';
 import { ServerHosts } from '../../backends/open-servers.js';
@@ -13,7 +13,7 @@ import type { Gate } from './gates/gate.js';
 import { PostgresGate } from './gates/postgres-gate.js';
 import { RedisGate } from './gates/redis-gate.js';
 
-/** The file of calls and its servers. */
+/** The user's file that defines the calls, and the servers that it needs. */
 export interface CallsPlan {
   readonly file: string;
   readonly label: string;
@@ -74,8 +74,9 @@ export class CallServers {
   }
 
   /**
-   * Gives a gate an address. The app's sockets never connect to it. A program that does, such as a migration tool, is
-   * passed on to the server and counted.
+   * Opens a port for a gate, and puts its address into the app's variables. The app's own sockets are intercepted, and
+   * never connect to this port. Other programs, such as a migration tool, can connect. Their traffic is forwarded to
+   * the server, and counted in `bypasses`.
    */
   async #publish(gate: Gate, names: readonly string[], endpoint: NodeEndpoint): Promise<void> {
     const door: Server = createServer((client) => {

@@ -1,4 +1,4 @@
-/** Starts the servers and the app, searches its calls, and returns the result. */
+/** Starts the servers and the app, searches for concurrency mistakes in the app's calls, and returns the result. */
 import { LockbenchError, type Simulation, type Story } from '../../contract/index.js';
 import { clockShimAvailable } from '../../servers/preload/clock.js';
 import { wantsPreloadedClock } from '../virtual-time/server-time/server-time.js';
@@ -19,7 +19,7 @@ export function simulateCalls(request: CallsRequest): Promise<Simulation> {
   return withClock((hasPreloadedClock) => simulateOn(request, hasPreloadedClock));
 }
 
-/** Runs `use` again with a preloaded clock, if Redis needs that. */
+/** Runs `use`. If Redis needs a preloaded clock library for virtual time, runs `use` again with that library. */
 export function withClock<T>(use: (hasPreloadedClock: boolean) => Promise<T>): Promise<T> {
   return use(false).catch((error: unknown) => {
     if (wantsPreloadedClock(error) && clockShimAvailable().available) return use(true);

@@ -1,6 +1,6 @@
 /**
- * Connects the processes of the app with the gates. It passes on every request whose moment cannot matter, and holds
- * the steps of calls until the scheduler lets them go.
+ * Connects the processes of the app with the gates in front of the servers. A request whose timing cannot matter is
+ * forwarded immediately. The other requests and the effects of calls are steps, which wait for the scheduler.
  */
 import { RequestChild } from '../../base/child-process.js';
 import { wallClock } from '../../base/clock.js';
@@ -27,12 +27,12 @@ export class App {
   readonly lines = new Map<number, Line>();
   timers: AppAnswer['timers'] = new Map();
   isBusy = false;
-  /** True while the process gets nothing, and its requests stay where they are. */
+  /** True while the process gets no replies and no timers, and its requests are not forwarded. */
   isFrozen = false;
 
   constructor(variables: Readonly<Record<string, string>>) {
     this.child = new RequestChild('the app', new URL('./app/app-main.js', import.meta.url), {
-      // Certificates slow down the start, and the app reaches no server with TLS.
+      // Loads no extra certificates, because they slow down the start, and the app never uses TLS in this test.
       env: { ...process.env, ...variables, NODE_EXTRA_CA_CERTS: '' },
       quiet: true,
       lostError: (reason) => new LockbenchError('WORKER_LOST', `a process of the app has failed: ${reason}`),
@@ -50,15 +50,15 @@ export interface Line {
   readonly library: string | null;
   readonly queue: Held[];
   sent: { readonly held: Held; readonly step: Step | null; isBlocked: boolean } | null;
-  /** The owner of the last request. */
+  /** The call or other task that sent the last request on this connection. */
   user: Owner;
-  /** True if the connection breaks instead of the next reply. */
+  /** True if the connection must break before the app gets the next reply. */
   isCut: boolean;
-  /** The owner of a step whose script the server did not know. Its next request repeats that step. */
+  /** A step that Redis has answered with NOSCRIPT. The next request of the same owner counts as the same step. */
   repeats: { readonly owner: Owner; readonly step: Step } | null;
 }
 
-/** A request or an effect that the app has started, and that has not gone through yet. */
+/** A request that the app has sent, or an `effect()` that it has started, which still waits to be let through. */
 export type Held = {
   readonly app: App;
   readonly owner: Owner;
@@ -77,7 +77,7 @@ export class Stage {
   storyMs = 0;
   /** Number of requests so far. */
   requests = 0;
-  /** The caller of each owner whose steps are held. All other work goes through at once. */
+  /** Maps each call that the scheduler controls to its index in the story. Requests of other work are not delayed. */
   readonly callers = new Map<Owner, number>();
   readonly answers = new Map<Owner, Answer>();
   steps: Step[] = [];
@@ -85,7 +85,7 @@ export class Stage {
   /** The steps of work that no call has caused. */
   backgroundSteps: Step[] = [];
   crash: { readonly app: App; readonly error: string } | null = null;
-  /** The other servers that work in the background has tried to reach. */
+  /** Addresses outside the test to which background work has tried to connect. */
   readonly keptAway = new Set<string>();
   #heldEffects: Held[] = [];
   #count = 0;
@@ -104,7 +104,7 @@ export class Stage {
     return wallClock().getTime() + this.storyMs;
   }
 
-  /** Sets the clocks of the app and of Redis back to that of PostgreSQL, and forgets the last story. */
+  /** Resets the clocks of the app and of Redis to the real time, which PostgreSQL uses. Clears the last run's data. */
   begin(): void {
     this.storyMs = 0;
     this.servers.redis?.setClock(this.clockMs);
@@ -118,7 +118,7 @@ export class Stage {
     this.servers.redis?.run(() => {}, ms);
   }
 
-  /** Starts a task. With a `caller`, its steps are held. */
+  /** Starts a task. If `caller` is given, each step of the task waits until the scheduler lets it through. */
   async start(app: App, task: Task, caller?: number): Promise<Owner> {
     const owner = (this.#count += 1);
     if (caller !== undefined) this.callers.set(owner, caller);
@@ -150,7 +150,7 @@ export class Stage {
         return;
       }
       case 'close': {
-        // What the app has written before still reaches the server, so an empty request marks the end.
+        // Requests that are still queued must reach the server first. So the close is queued too, as an empty request.
         const line = app.lines.get(event.socket);
         if (line?.queue.length === 0) return this.#drop(line);
         return void line?.queue.push({ app, owner, order: 0, places: [], line, request: { bytes: '', commands: [] } });
@@ -171,7 +171,7 @@ export class Stage {
     line.connection.close();
   }
 
-  /** Returns everything that could go through now, the oldest first. A connection keeps the order of its requests. */
+  /** Returns the requests and effects that can be let through now, oldest first, with at most one per connection. */
   get ready(): readonly Held[] {
     const requests = this.lines.flatMap(({ queue, sent, connection }) =>
       sent === null && !connection.isWaiting ? queue.slice(0, 1) : [],
@@ -184,7 +184,7 @@ export class Stage {
     return held.line.connection.accessOf(held.request);
   }
 
-  /** Lets one request or effect through. Returns null if it is no step. */
+  /** Lets one request or effect through, and returns it as a step. Returns null if its timing cannot matter. */
   async #release(held: Held, access: Access | null): Promise<Step | null> {
     const { app, owner, places } = held;
     const line = 'line' in held ? held.line : null;
@@ -226,7 +226,7 @@ export class Stage {
     return step!;
   }
 
-  /** Delivers replies and passes on requests, until only steps of calls are left. */
+  /** Delivers replies and forwards requests, until the only ones left are steps that wait for the scheduler. */
   async flow(): Promise<void> {
     const known = new Set<Held>();
     for (let [passes, hasMoved] = [0, true]; hasMoved; passes += 1) {
@@ -242,7 +242,8 @@ export class Stage {
         if (access !== null && this.callers.has(held.owner) && !isRepeat) known.add(held);
         else [hasMoved] = [true, await this.#release(held, access)];
       }
-      // A connection that the app has closed may have freed a lock.
+      // Checks again after any change on PostgreSQL, because a connection that the app has closed may have freed a
+      // lock.
       hasMoved ||= this.servers.postgres?.isChanged === true;
     }
   }
@@ -252,7 +253,7 @@ export class Stage {
     if (!app.lines.has(socket)) return false;
     if (sent !== null && connection.isWaiting) return !(sent.isBlocked = true);
     const bytes = connection.take();
-    // A message that nobody has asked for, such as one of Pub/Sub, is for a call that waits in this process.
+    // Bytes that answer no request, such as a Pub/Sub message, are assigned to a call that waits in this process.
     const waiter = [...this.callers.keys()].find((owner) => app.timers.has(owner) && !this.answers.has(owner));
     const owner = sent?.held.owner ?? waiter ?? background;
     line.sent = null;

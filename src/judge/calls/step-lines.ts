@@ -1,4 +1,4 @@
-/** Puts the steps of a story into words, and weighs them, because a story has room for only a few of them. */
+/** Describes the steps of a run in words. Each line gets a weight, because the report shows only the important ones. */
 import type { Place } from '../../base/user-code/user-code.js';
 import type { StoryEvent } from '../../contract/index.js';
 import { areInConflict } from './gates/gate.js';
@@ -44,7 +44,10 @@ function replyText({ access, result }: Step, columns: readonly string[] = []): s
   return second === undefined || first.length + second.length > longestReply ? first : `${first}, ${second}`;
 }
 
-/** Returns the core of a race: for each switch, the last read of the held call, and its first write afterwards. */
+/**
+ * Returns the main steps of a race. For each switch, these are two steps of the suspended call: its last step before
+ * the switch (usually a read), and its first write or effect afterwards. Only steps that pass `isInFocus` count.
+ */
 function coreOf({ steps, switchedAt }: Run, isInFocus: (step: Step) => boolean): ReadonlySet<Step | undefined> {
   return new Set(
     switchedAt.flatMap((at) => {
@@ -57,7 +60,10 @@ function coreOf({ steps, switchedAt }: Run, isInFocus: (step: Step) => boolean):
   );
 }
 
-/** Returns the line that tells the most about a step. A helper that sends all queries tells less than its caller. */
+/**
+ * Returns a function that picks the most specific source line of a step. That is the line which the fewest kinds of
+ * steps share. So it avoids a helper that sends all queries, and prefers the code that calls the helper.
+ */
 export function placeFinder({ steps }: Run): (step: Step | undefined) => Place | undefined {
   const uses = new Map<string, Set<string>>();
   const keyOf = ({ file, line }: Place): string => `${file}:${line}`;

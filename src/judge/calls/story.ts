@@ -1,23 +1,26 @@
-/** A story about calls as data and as text, such as `pay:1,refund:1,switch@A.2`. */
+/**
+ * A story describes one test run: its calls, their interleaving and a fault. This file converts stories to and from
+ * text, such as `pay:1,refund:1,switch@A.2`.
+ */
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
 
 export const callFaults = ['pause-holder', 'crash-holder', 'cut-replies'] as const;
 export type CallFault = (typeof callFaults)[number];
 
-/** Before its next step, a call that has done `step` steps lets the other call go on. */
+/** Suspends the call `caller` after it has done `step` steps, and lets the other call continue. */
 export interface Switch {
   readonly caller: number;
   readonly step: number;
 }
 
 export interface CallStory {
-  /** Two calls, or a crowd. */
+  /** Two calls, or a crowd (many identical calls in one process). */
   readonly calls: readonly CallPlan[];
   readonly isOneProcess: boolean;
   /** True if both calls start in the same moment, and their requests take turns. Such a story has no switches. */
   readonly isTogether?: true;
   readonly switches: readonly Switch[];
-  /** Hits the first call when it has done `step` steps. */
+  /** The fault to inject into the first call after it has done `step` steps. */
   readonly fault: { readonly kind: CallFault; readonly step: number } | null;
 }
 
@@ -35,7 +38,7 @@ export function isCrowd({ calls }: { readonly calls: readonly unknown[] }): bool
 export const callsOf = ({ calls }: Pick<CallStory, 'calls'>): string =>
   [...new Set(calls.map(({ name }) => name))].sort().join('+');
 
-/** Returns the word for `--accept` that covers a finding in this story, and as little else as possible. */
+/** Returns the most specific value for `--accept` that covers a finding in this story, such as `race:pay@one-id`. */
 export function narrowName(name: string, story: Pick<CallStory, 'calls'>): string {
   return `${name}:${callsOf(story)}@${story.calls[0]!.id === story.calls[1]!.id ? 'one-id' : 'two-ids'}`;
 }

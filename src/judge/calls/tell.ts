@@ -1,4 +1,4 @@
-/** Turns a confirmed suspicion into a finding: one sentence, and a short story with a column for each call. */
+/** Turns a confirmed problem into a finding: one sentence, and a short table of steps with a column for each call. */
 import { basename, relative } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
@@ -11,7 +11,7 @@ import type { Run, Step } from './record.js';
 import { placeFinder, stepLines, type Line } from './step-lines.js';
 import { isCrowd, letterOf, narrowName, type CallFault } from './story.js';
 
-/** With the line of the column heads, a story has 15 lines. */
+/** Limits the table of steps to 15 lines, including its header. */
 const mostLines = 14;
 const troubles: Readonly<Record<CallFault, Trouble>> = {
   'pause-holder': 'paused',
@@ -37,7 +37,11 @@ function faultText(kind: CallFault, { fault }: Run): string {
   return kind === 'crash-holder' ? 'the process of A dies' : 'the connection of A breaks before the answer';
 }
 
-/** Returns the step at which the finding has its place: the first one after the first switch, the fault or the wait. */
+/**
+ * Returns the source line that the finding names. For an exhausted pool, this is the request that needs a second
+ * connection. For a fault, it is the next step of the first call. Otherwise, it is the last step before the wait, or
+ * before the first switch.
+ */
 function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place | undefined {
   const { steps, switchedAt, fault } = run;
   const find = placeFinder(run);
@@ -104,7 +108,8 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       ...(line.place !== undefined && { file: basename(line.place.file) }),
     }));
   const hasTwoIds = story.calls[0]!.id !== story.calls[1]!.id;
-  // A full pool sends the request of a waiting call in the context of the call that frees a connection.
+  // A call can succeed without any step of its own, because a full pool sends a queued request in the async context of
+  // the call that frees a connection. The column header then says that the column has steps of several calls.
   const isMixed = run.answers.some(
     (answer, caller) => answer?.error === null && run.steps.every((step) => step.caller !== caller),
   );

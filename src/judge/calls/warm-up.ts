@@ -1,4 +1,7 @@
-/** Looks at each call alone: what is noise in its outcome, whether it depends on memory, and what it leaves to others. */
+/**
+ * Runs each call alone. This shows which values differ from run to run (noise), whether the outcome depends on state
+ * inside the process, and which work the call passes on to background workers.
+ */
 import { Undecided } from './gates/gate.js';
 import { changesRows } from './gates/sql-access.js';
 import { twoWays } from './pair.js';
@@ -10,7 +13,7 @@ import { ids } from './story.js';
 
 const rounds = 3;
 
-/** Plays a call several times in each process, and learns its noise. Returns the last run. */
+/** Runs a call several times in each process, and learns which values differ from run to run. Returns the last run. */
 export async function warmUp(player: Player, noise: Noise, name: string): Promise<Run> {
   const story = { calls: [{ name, id: ids[0] }], isOneProcess: true, switches: [], fault: null };
   const play = async (process: number): Promise<Run> => {
@@ -27,7 +30,10 @@ export async function warmUp(player: Player, noise: Noise, name: string): Promis
   return others.at(-1)!;
 }
 
-/** Returns the queues that calls fill, and the tables and keys that workers in the background use. */
+/**
+ * Describes the work that is not tested: queues that calls fill, tables and keys that calls write and background
+ * workers use, and background connections to other servers.
+ */
 export async function untestedWork(player: Player, alone: ReadonlyMap<string, Run>): Promise<readonly string[]> {
   const found = new Set<string>();
   for (const [name, { steps, keys }] of alone) {
@@ -47,7 +53,7 @@ export async function untestedWork(player: Player, alone: ReadonlyMap<string, Ru
       if (error instanceof Undecided) return [];
       throw error;
     });
-    // A write also reads the tables of its foreign keys, which is no work on them.
+    // For SQL, only the target table counts as used, because `reads` also lists the tables linked by foreign keys.
     const names = background.flatMap(({ access, server }) =>
       server === 'Redis' ? access.reads : access.target.split(' ', 1),
     );

@@ -41,7 +41,7 @@ let isStarting = true;
 let refusal: LockbenchError | null = null;
 let network: OwnNetwork | null = null;
 let file: Calls;
-/** The owner of the task that has loaded the file, and the virtual time at which it has ended. */
+/** The owner of the `load` task, and the virtual time at which the file was loaded. */
 let loaded = { owner: background, atMs: Infinity };
 
 function uncontrolled(what: string, hint: string): void {
@@ -52,7 +52,8 @@ function install(servers: readonly string[]): void {
   network = new OwnNetwork({
     servers,
     refuse(error, address) {
-      // A timer from the start of the app, as for telemetry, may fire only because lockbench has let time pass.
+      // A connection from a background timer, such as one for telemetry, is reported but does not end the test. Perhaps
+      // the timer has fired only because lockbench has skipped time.
       const isOfStart = [background, loaded.owner].includes(time.current.number) && time.nowMs > loaded.atMs;
       if (address === undefined || !isOfStart) refusal ??= error;
       else events.push({ kind: 'kept-away', owner: background, address });
@@ -96,9 +97,10 @@ function install(servers: readonly string[]): void {
     if (!isCompiling()) programs.add(child.once('close', () => programs.delete(child)));
     return go();
   });
-  // A request to the app arrives in the context of its connection, which an earlier call may have opened.
+  // Assigns an HTTP request to the call that is running now. By default, the handler would run in the async context of
+  // its connection, which an earlier call may have opened.
   around(Server.prototype, 'emit', (_, go, [name]) => (name === 'request' ? time.asCause(go) : go()));
-  // Apps for process managers send messages such as "ready", which are not for lockbench.
+  // Drops messages that are not for lockbench, such as the "ready" that an app sends to its process manager.
   around(process, 'send', (_, go, [message]) => !/^(ran|failed|uncaught)$/.test(Object(message).kind) || go());
   globals.publish();
   replaceExit(onCrash);
@@ -133,7 +135,8 @@ async function resultOf(task: Task): Promise<unknown> {
       return null;
     case 'call': {
       const value: unknown = await file.calls[task.name]!({ ...task.context, effect });
-      // The name is compared, because the first use of the global `Response` loads a large module.
+      // Compares the class name instead of using `instanceof`, because the first use of `Response` loads a large
+      // module.
       if (Object(value)[Symbol.toStringTag] !== 'Response') return plainData(value);
       const response = value as Response;
       return { status: response.status, body: response.bodyUsed ? null : await response.text() };
@@ -172,7 +175,8 @@ function apply(stimulus: Stimulus, owner: number): void {
 const turn = (): Promise<void> => new Promise((resolve) => real.setImmediate(resolve));
 
 /**
- * Waits until the app has nothing more to do. Threads are slow to check, so they count only if the app has not moved.
+ * Waits until the app has nothing more to do. Checking other threads is slow, so this function waits for them only if
+ * the app has reported no progress, such as a request or the end of a call.
  * @param isThorough True to wait for threads in any case.
  */
 async function settle(isThorough: boolean): Promise<void> {
@@ -188,7 +192,8 @@ async function settle(isThorough: boolean): Promise<void> {
     if (quiet === 0 || hasMoved || !(areThreadsBusy() || (isStarting && programs.size > 0))) continue;
     quiet = -1;
     await new Promise((resolve) => real.setTimeout(resolve, 1));
-    // While the app starts, the scheduler asks again, and shows the progress.
+    // While the app starts, returns after a second even if it is still busy. The parent process shows the loading
+    // progress, and sends further `wait` messages until the app is ready.
     if (isStarting && real.nowMs() > startMs + 1000) return;
     if (real.nowMs() > startMs + threadLimitMs)
       uncontrolled(`a thread of the app has worked for ${threadLimitMs / 1000} s`, 'Turn this work off for the test.');

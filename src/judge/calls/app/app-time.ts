@@ -3,7 +3,10 @@ import { real } from '../../virtual-time/virtual-globals.js';
 import { SimProcess, VirtualTime, type TimedEvent } from '../../virtual-time/virtual-time.js';
 import { background, type Owner } from './protocol.js';
 
-/** After this many timers without a delay for one stimulus, further ones wait like all others. This ends busy loops. */
+/**
+ * Limits the timers without a delay that fire immediately after one message from the scheduler. Further ones wait in
+ * virtual time like all other timers. This ends busy loops.
+ */
 const mostQuickTimers = 500;
 
 export class AppTime extends VirtualTime {
@@ -15,22 +18,22 @@ export class AppTime extends VirtualTime {
   #cause = this.#background;
 
   /**
-   * The call whose code is running. A pool or an HTTP server runs its callbacks in an old context. Such code belongs
-   * to the call that got the current stimulus.
+   * The call whose code is running. A pool or an HTTP server can run a callback in the async context of an old call.
+   * Such code counts for the call that the scheduler's latest message was for.
    */
   override get current(): SimProcess {
     const own = super.current;
     return own !== null && this.#owners.has(own.number) ? own : this.#cause;
   }
 
-  /** Runs a stimulus for the given owner. */
+  /** Runs `run`, which handles a message from the scheduler, in the async context of `owner`. */
   cause(owner: Owner, run: () => void): void {
     this.#quickLeft = mostQuickTimers;
     this.#cause = this.#owners.get(owner) ?? this.#background;
     this.runIn(this.#cause, run);
   }
 
-  /** Runs `run` for the owner of the current stimulus, whatever the context says. */
+  /** Runs `run` for the call that the scheduler's latest message was for, whatever the current async context is. */
   asCause(run: () => void): void {
     this.runIn(this.#cause, run);
   }

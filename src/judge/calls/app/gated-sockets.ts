@@ -1,4 +1,4 @@
-/** The app's sockets to the test servers. They never connect. Their bytes go to the scheduler, and come from it. */
+/** Intercepts the app's sockets to the test servers. They exchange bytes with the scheduler, and never connect. */
 import { AsyncResource } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { packagesIn } from '../../../base/user-code/user-code.js';
@@ -8,12 +8,12 @@ import { continueTrace, placesOf, traceHere, type Trace } from './tracer.js';
 
 interface Gated {
   readonly socket: Socket;
-  /** Keeps the context in which the socket was opened, because a real socket runs its listeners there. */
+  /** The async context in which the socket was opened. A real socket runs its listeners in that context. */
   readonly scope: AsyncResource;
   trace: Trace | null;
 }
 
-/** Packages that other packages use for their pools and connections. Users know the outer package better. */
+/** Low-level packages for pools and connections. Reports prefer the package that uses them, which users know better. */
 const innerPackages = /^(pg|pg-.*|tarn|sequelize-pool|retry-as-promised|@redis\/client)$/;
 
 /** Reads a setting that Node.js keeps under an internal symbol. */
@@ -22,7 +22,7 @@ function settingOf(socket: Socket, name: string): unknown {
   return symbol && Reflect.get(socket, symbol);
 }
 
-/** Passes bytes to a socket. postgres.js reads with the option `onread`, and gets no events. */
+/** Passes bytes to a socket. Supports the option `onread`, because postgres.js reads with it instead of with events. */
 function receive(socket: Socket, bytes: Buffer): void {
   const callback = settingOf(socket, 'kBufferCb') as ((length: number, buffer: Uint8Array) => void) | null | undefined;
   if (callback == null) return void socket.push(bytes);
@@ -59,7 +59,7 @@ export class GatedSockets {
     };
     const bytesOf = (chunk: Buffer | string, encoding: BufferEncoding): string =>
       (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk).toString('latin1');
-    // A client may connect a closed socket again.
+    // Makes a destroyed socket usable again, because a client may reconnect with the same socket.
     if (socket.destroyed) (socket as Socket & { _undestroy(): void })._undestroy();
     Reflect.deleteProperty(socket, 'write');
     socket.setTimeout(0);

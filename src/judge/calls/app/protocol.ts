@@ -1,6 +1,6 @@
 /**
  * The messages between the scheduler and one process of the app. The process does nothing by itself. It gets one
- * stimulus, runs until it has to wait, and reports what it has done.
+ * stimulus, such as a call to start or a server's reply. Then it runs until it has to wait, and reports what it did.
  */
 import type { CallContext, CallsOutcome } from '../../../contract/index.js';
 import type { Place } from '../../../base/user-code/user-code.js';
@@ -24,9 +24,9 @@ export type Stimulus =
   | { readonly kind: 'effect'; readonly effect: number }
   /** Fires the next timer of the owner. */
   | { readonly kind: 'timer' }
-  /** Hands the timers of all earlier calls to the background. `isTraced` turns on the search for source lines. */
+  /** Starts a new test run. Timers of earlier calls become background work. `isTraced` turns on source line tracing. */
   | { readonly kind: 'story'; readonly isTraced: boolean }
-  /** Only waits for threads. */
+  /** Starts nothing, and only waits until the other threads of the process are idle. */
   | { readonly kind: 'wait' };
 
 export interface AppRequest {
@@ -59,9 +59,9 @@ export type AppEvent = { readonly owner: Owner } & (
   | { readonly kind: 'close'; readonly socket: number }
   | { readonly kind: 'effect'; readonly effect: number; readonly name: string; readonly places: readonly Place[] }
   | { readonly kind: 'end'; readonly answer: Answer }
-  /** An error that would have ended a real process. */
   /** Work in the background has tried to connect to a server that is not part of the test. */
   | { readonly kind: 'kept-away'; readonly address: string }
+  /** An error that would have ended a real process. */
   | { readonly kind: 'crash'; readonly error: string }
 );
 

@@ -20,7 +20,7 @@ function isRunning(thread: string): boolean {
 
 export function areThreadsBusy(): boolean {
   if (hasStates) return readdirSync(folder).some((thread) => thread !== mainThread && isRunning(thread));
-  // Other systems show only the CPU time, which is measured while this thread sleeps.
+  // Without /proc, measures the CPU time of the process while this thread sleeps. Only other threads can use it.
   const before = process.cpuUsage();
   Atomics.wait(sleeper, 0, 0, sampleMs);
   const { user, system } = process.cpuUsage(before);

@@ -1,7 +1,7 @@
 /**
- * Finds the line of the user's code that has led to a request. The stack at the socket rarely shows it, because pools
- * and ORMs wait in between. So each promise and callback remembers the stack on which it was made. This is slow, and
- * only on while a story is told.
+ * Finds the line of the user's code that has led to a request. The stack at the socket rarely shows that line, because
+ * pools and ORMs send requests asynchronously. So each promise and callback remembers the stack on which it was
+ * created. This is slow, so it is turned on only for runs that need source lines.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { userPlacesIn, type Place } from '../../../base/user-code/user-code.js';
@@ -37,7 +37,7 @@ export function continueTrace(trace: Trace | null): void {
   traces.set(executionAsyncResource(), trace);
 }
 
-/** Returns the user's lines in the latest stack that has any, the innermost one first. */
+/** Returns the lines of the user's code, innermost first. They come from the newest stack that has such lines. */
 export function placesOf(trace: Trace | null): readonly Place[] {
   for (let one = trace; one !== null; one = one.parent) {
     one.places ??= userPlacesIn(one.stack);

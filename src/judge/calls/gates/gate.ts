@@ -4,7 +4,7 @@
 export interface Access {
   /** The statement or command in lower case, such as `update` or `set`. */
   readonly verb: string;
-  /** The table, key or lock, for a story. Empty if there is none. */
+  /** The table, key or lock, as the report shows it. Empty if there is none. */
   readonly target: string;
   /** Names of tables and keys. `anything` conflicts with every request. */
   readonly reads: readonly string[];
@@ -31,29 +31,29 @@ export interface Result {
   readonly text: string;
   /** The code of an error, such as the SQLSTATE 40P01. Null without an error. */
   readonly error: string | null;
-  /** True if the reply says no: nil, 0, false or no row. */
+  /** True if the reply is negative: nil, 0, false, no row, or an error. */
   readonly isEmpty: boolean;
-  /** What a script has done to its first key: it has set it with this TTL in ms (-1 for none), or deleted it. */
+  /** How a Redis script has changed its first key: created with this TTL in ms (-1 for no expiry), or deleted. */
   readonly change?: { readonly ttlMs: number } | 'deleted';
-  /** The first row of the result, by the names that the columns have in their tables. */
+  /** The first row of the result. Its keys are the column names of the table, not the aliases of the query. */
   readonly row: ReadonlyMap<string, string>;
 }
 
 export interface Connection {
-  /** True while the last request has no complete reply. After `Gate.settle`, this means that it waits for a lock. */
+  /** True while the last request has no complete reply. After `Gate.settle`, this means that the request is blocked. */
   readonly isWaiting: boolean;
   /** True inside a transaction, and after a statement that takes a lock for the whole session. */
   readonly isHolding: boolean;
   readonly isClosed: boolean;
   /** Adds bytes from the app. Returns the requests that are complete now. */
   split(bytes: string): readonly GateRequest[];
-  /** Returns null if the moment of the next request cannot matter, as for a greeting. */
+  /** Returns what the request can read and write. Null if its timing cannot matter, as for a connection handshake. */
   accessOf(request: GateRequest): Access | null;
   send(request: GateRequest): void;
-  /** Returns the bytes for the app that have arrived since the last call. */
+  /** Returns the bytes that the server has sent for the app since the last `take`. */
   take(): string;
   resultOf(request: GateRequest, reply: string): Result;
-  /** Ends the transaction and the locks of the session, as the death of its process would. The app learns nothing. */
+  /** Rolls back the transaction and frees the session's locks, as a crash of the app would. The app is not told. */
   release(): void;
   close(): void;
 }
@@ -68,7 +68,7 @@ export interface Gate {
 /** Thrown if a story cannot have a result. The message is the reason. */
 export class Undecided extends Error {}
 
-/** Decodes text of the wire, and shortens it for a story. */
+/** Decodes raw bytes as UTF-8, and shortens the text for the report. */
 export function shortText(bytes: string, most = 24): string {
   const text = Buffer.from(bytes, 'latin1').toString().replace(/\s+/g, ' ');
   return text.length > most ? `${text.slice(0, most - 1)}…` : text;

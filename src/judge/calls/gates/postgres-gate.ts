@@ -1,4 +1,7 @@
-/** The gate to a real PostgreSQL server. `pg_blocking_pids` tells a request that waits from one that is still running. */
+/**
+ * Forwards the app's requests to a real PostgreSQL server. It uses `pg_blocking_pids` to find out whether a request
+ * waits for a lock or is still running.
+ */
 import { connect, type Socket } from 'node:net';
 import type { PostgresSnapshot } from '../../../backends/postgres/postgres-snapshot.js';
 import { integerAt, messagesIn, serverErrorOf, wireMessage } from '../../../backends/postgres/postgres-wire.js';
@@ -24,7 +27,7 @@ const sync = wireMessage('S', '');
 const endsTransaction = /^\s*(commit|end|rollback|abort)\b/i;
 const noRow: ReadonlyMap<string, string> = new Map();
 
-/** Shows a value of a result. The client can ask for the binary form, in which only small integers are readable. */
+/** Formats a value of a query result. If the client has asked for binary format, only small integers are decoded. */
 function valueText(value: string): string {
   if (!Array.from(value).some((one) => one < '\t')) return shortText(value);
   return [1, 2, 4, 8].includes(value.length)
@@ -38,14 +41,14 @@ class PostgresConnection implements Connection {
   isListening = false;
   readonly #socket: Socket;
   readonly #statements = new Map<string, string>();
-  /** The last description of the columns for each statement, because a prepared statement gets it only once. */
+  /** The last column description for each SQL text. The server sends it only once for a prepared statement. */
   readonly #columns = new Map<string, string>();
   #sql = '';
   #isStarted = false;
   #unsent = '';
   #unread = '';
   #output = '';
-  /** What the server still owes: one byte, ReadyForQuery, a number of other messages, or the end of the connection. */
+  /** What is still expected from the server: one byte, ReadyForQuery, a number of other messages, or the close. */
   #awaited: 'byte' | 'ready' | 'close' | number = 0;
   #isHidden = false;
   #isInTransaction = false;
@@ -104,7 +107,7 @@ class PostgresConnection implements Connection {
   accessOf({ commands }: GateRequest): Access | null {
     const all = commands.flatMap((command): Access | [] => {
       const [, end] = endsTransaction.exec(command[0]!) ?? [];
-      // The end of a transaction shows its writes to others, and frees its locks.
+      // The end of a transaction counts as a write, because it makes the changes visible to others and frees the locks.
       if (end !== undefined && this.#written.size > 0)
         return { verb: end.toLowerCase(), target: '', reads: [], writes: [...this.#written] };
       return sqlAccess(command, this.gate.snapshot) ?? [];
@@ -130,7 +133,7 @@ class PostgresConnection implements Connection {
     const parse = messages.find(({ type }) => type === 'P');
     if (commands.length === 0 && parse !== undefined) this.#sql = parse.body.split('\0')[1]!;
     if (last === undefined) this.#write(bytes, bytes.length === 8 ? 'byte' : bytes.length === 16 ? 'close' : 'ready');
-    // After Flush, the server answers each message before it, and does not say that it is ready.
+    // After Flush (H), counts the replies, because the server answers each earlier message but sends no ReadyForQuery.
     else this.#write(bytes, last === 'H' ? messages.length - 1 : last === 'X' ? 'close' : 'ready');
   }
 
@@ -153,7 +156,7 @@ class PostgresConnection implements Connection {
         [this.#isInTransaction, this.#isHidden] = [body !== 'I', false];
         if (body === 'I') this.#written = new Set();
       }
-      // G asks for the data of COPY.
+      // Z is ReadyForQuery. G (CopyInResponse) also ends the reply, because the server then waits for the data of COPY.
       if (this.#awaited === 'ready' && 'ZG'.includes(type)) this.#awaited = 0;
       else if (typeof this.#awaited === 'number' && this.#awaited > 0)
         this.#awaited = type === 'E' ? 0 : this.#awaited - Number('123TnCIs'.includes(type));
@@ -197,7 +200,7 @@ class PostgresConnection implements Connection {
     return row;
   }
 
-  /** Sends a request of lockbench. The app gets only the notifications that come with its reply. */
+  /** Sends lockbench's own request on the app's connection. The app gets no reply, only notifications of NOTIFY. */
   sendHidden(bytes: string): void {
     if (this.isWaiting || this.pid === 0) return;
     this.#isHidden = true;
@@ -209,13 +212,16 @@ class PostgresConnection implements Connection {
     this.#hasSessionLock &&= this.isWaiting;
   }
 
-  /** Forgets the session's locks without freeing them. They are from the start of the app, such as that of a leader. */
+  /**
+   * Stops tracking the session's locks, so that `release` does not free them. This is for locks that the app takes at
+   * its start, such as a lock for leader election.
+   */
   keepLocks(): void {
     this.#hasSessionLock = false;
   }
 
   close(): void {
-    // A session that waits for a lock does not notice that its client is gone.
+    // Does not wait for the server to close, because a session that waits for a lock does not notice the disconnect.
     if (this.isWaiting) return void this.#socket.destroy();
     this.#write('', 'close');
     this.#socket.end();
@@ -249,7 +255,7 @@ export class PostgresGate implements Gate {
     this.hasTimeouts ||= /\b(lock|statement|idle_in_transaction_session|transaction)_timeout\b/i.test(sql);
   }
 
-  /** Throws if the first message of a client names another database, whose rows would not be put back. */
+  /** Throws if a client's startup message names another database, because lockbench would not restore its rows. */
   checkStart(bytes: string): void {
     this.noteSql(bytes.replaceAll('\0', ' '));
     const fields = bytes.slice(8).split('\0');
@@ -273,7 +279,8 @@ export class PostgresGate implements Gate {
   async settle(): Promise<void> {
     if (!this.isChanged) return;
     await this.#waitForReplies();
-    // A notification can arrive after the reply to its COMMIT. It comes before the reply to any later message.
+    // A notification can arrive after the reply to the COMMIT that caused it, but always before the reply to a later
+    // message. So a Sync on each listening connection collects all notifications.
     for (const one of this.connections) if (one.isListening) one.sendHidden(sync);
     await this.#waitForReplies();
   }
@@ -290,7 +297,7 @@ export class PostgresGate implements Gate {
       if (waiting().length < before.length) continue;
       const blockers = await this.snapshot.blockers(before.map(({ pid }) => pid));
       const isBlocked = before.every(({ pid, isWaiting }) => isWaiting && blockers.get(pid)!.length > 0);
-      // PostgreSQL ends a deadlock by itself.
+      // In a deadlock, keeps waiting, because PostgreSQL resolves it by itself.
       if (isBlocked && !hasCircle(blockers)) break;
       if (nowMs() > untilMs) throw new Undecided(`a statement has run for ${statementLimitMs / 1000} s`);
     }

@@ -1,4 +1,7 @@
-/** The gate to a real Redis server. It uses the simulated network of locks, so keys expire in virtual time. */
+/**
+ * Forwards the app's requests to a real Redis server. It uses the same simulated network as the tests of locks, so keys
+ * expire in virtual time.
+ */
 import { LockbenchError } from '../../../contract/index.js';
 import { isSetup } from '../../virtual-time/command-kinds.js';
 import { epochMs, Network } from '../../virtual-time/network.js';
@@ -50,7 +53,7 @@ class GateSocket extends SimSocket {
 class RedisConnection implements Connection {
   readonly isHolding = false;
   #unsent = '';
-  /** What the last script has done to its first key. Its reply does not tell a release from an acquisition. */
+  /** How the last script changed its first key. The reply alone does not show whether it took or released a lock. */
   #change: Result['change'];
   /** The commands since MULTI. */
   #transaction: string[][] | null = null;
@@ -81,7 +84,7 @@ class RedisConnection implements Connection {
     return commands.map((words) => ({ bytes: request(...words), commands: this.#commandsOf(words) }));
   }
 
-  /** The commands of a transaction take effect with its EXEC. */
+  /** Returns the commands that this request executes. Commands after MULTI are returned only with their EXEC. */
   #commandsOf(words: readonly string[]): GateRequest['commands'] {
     const name = words[0]!.toUpperCase();
     const queued = this.#transaction;
@@ -212,7 +215,7 @@ export class RedisGate implements Gate {
         verb,
         verb === 'watch' || /^\+?readonly\r$/m.test(this.network.call('COMMAND', 'INFO', verb)),
       );
-    // A script can touch keys that it was not given, and a pattern can match any channel.
+    // Adds `anything`, because a script can touch keys that it was not given, and a pattern can match any channel.
     const names = keys.length === 0 || isScript || verb === 'psubscribe' ? [...keys, anything] : keys;
     const options = verb === 'set' ? words.slice(3).filter((word) => /^[NX]X$/i.test(word)) : [];
     const target = [

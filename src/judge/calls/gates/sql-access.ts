@@ -1,4 +1,4 @@
-/** Finds the tables that an SQL statement can touch. It may name too many, which only costs time. */
+/** Finds the tables that an SQL statement can touch. It may list too many tables, which only slows down the search. */
 import type { PostgresSnapshot } from '../../../backends/postgres/postgres-snapshot.js';
 import { anything, shortText, type Access } from './gate.js';
 
@@ -45,7 +45,7 @@ export function sqlAccess(
     target: isLockOnly
       ? shortText(given.join(' '))
       : `${table ?? own ?? ''}${rowLock === undefined ? '' : ` ${rowLock.toLowerCase().replace(/\s+/g, ' ')}`}`,
-    // A foreign key makes a write read and lock rows of the other table.
+    // Includes the tables linked by foreign keys, because a write also reads and locks rows in those tables.
     reads: [
       ...names,
       ...(changeAt >= 0 ? tables.flatMap(({ neighbours }) => neighbours) : []),

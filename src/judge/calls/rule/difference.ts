@@ -1,20 +1,20 @@
-/** Compares two lists of items, and says in words how a story differs from the single orders. */
+/** Compares two lists of items, and describes how a concurrent run differs from the sequential runs of its calls. */
 import { shortText } from '../gates/gate.js';
 import type { Item } from './items.js';
 import { itemText, unknownValue } from './noise.js';
 import { bookkeeping } from './refusals.js';
 
 export interface Difference {
-  /** Items that only the story has. */
+  /** Items that only the concurrent run has. */
   readonly extra: readonly Item[];
-  /** Items that only the order has. */
+  /** Items that only the sequential run has. */
   readonly missing: readonly Item[];
 }
 
-/** What calls do, in words that follow "two calls at once". */
+/** A difference in words. `atOnce` completes the sentence "two calls at once ...". */
 export interface Contrast {
   readonly atOnce: string;
-  /** The same for one call after the other. Follows "they". */
+  /** Completes the sentence "One after the other, they ...". */
   readonly inTurn: string;
   /** The tables, keys and effects that differ. */
   readonly focus: readonly string[];
@@ -136,8 +136,8 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
 }
 
 /**
- * Tells the gravest difference: an effect, then a changed row, then any row.
- * @param orders The rows and effects of the single orders, the nearest one first
+ * Describes the most serious difference. Effects come first, then changed rows, then all other rows.
+ * @param orders The rows and effects of each sequential run. The run that is most similar to `story` comes first.
  */
 export function contrastOf(
   { extra, missing }: Difference,
@@ -149,7 +149,8 @@ export function contrastOf(
     change === 'changed' && [...fields.keys()].some((path) => !bookkeeping.test(path));
   const rankOf = (item: Item): number =>
     (item.kind === 'effect' ? 0 : isTelling(item) ? 2 : item.change === 'changed' ? 6 : 4) + Number(!isUnique(item));
-  // A second payment says more than a third line in a log.
+  // At equal rank, the item that is rarer in the sequential run comes first. For example, a second payment matters more
+  // than a third row in a log.
   const usualCount = (item: Item): number => orders[0]!.filter((one) => isAlike(one, item)).length;
   const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b) || usualCount(a) - usualCount(b));
   const tell = (item: Item, against: typeof orders): Contrast =>
@@ -159,7 +160,7 @@ export function contrastOf(
     (items) => differenceOf(story, items).extra.toSorted((a, b) => rankOf(a) - rankOf(b))[0],
   );
   if (first === undefined || second === undefined || extra.some(isUnique)) return { ...tell(all[0]!, orders), focus };
-  // Each order has a part of the outcome, but none has all of it.
+  // The outcome mixes results of both sequential runs, and matches neither. So one difference from each is described.
   const [one, other] = [tell(first, orders.slice(0, 1)), tell(second, orders.slice(1))];
   return {
     ...one,

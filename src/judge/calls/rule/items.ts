@@ -1,4 +1,4 @@
-/** Splits what a run has left behind into items with fields, so that rows, effects, keys and answers compare alike. */
+/** Converts the rows, effects, keys and answers of a run to items with fields, so that the same code compares them. */
 import type { Row, TableChanges } from '../../../backends/postgres/postgres-snapshot.js';
 import type { Answer } from '../app/protocol.js';
 import type { KeyChange } from '../gates/redis-gate.js';
@@ -14,9 +14,12 @@ export interface Item {
   /** The table, the call, or the whole name of the effect or key. */
   readonly name: string;
   readonly change: 'added' | 'changed' | 'removed';
-  /** The primary key of a row of `setup`, such as "id 1". Empty for all other items. */
+  /** The primary key of a row that `setup` has created, such as "id 1". Empty for all other items. */
   readonly row: string;
-  /** A changed row has only the fields that have changed. The words of a name have the paths `#0`, `#1` and so on. */
+  /**
+   * For a changed row, only the fields that have changed. For an effect or a key, the words that are `*` in `source`
+   * are fields too, with the paths `#0`, `#1` and so on.
+   */
   readonly fields: Fields;
   /** The fields of a changed row before the story. */
   readonly before?: Fields;
@@ -29,7 +32,7 @@ export function fieldsOf(value: unknown, path = '', fields = new Map<string, str
     try {
       return fieldsOf(JSON.parse(value), path, fields);
     } catch {
-      // It only looks like JSON.
+      // The string only looks like JSON, so it stays a plain value.
     }
   const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
   for (const [name, inner] of entries)
@@ -61,7 +64,10 @@ function rowItems({ table: { name, primaryKey }, after, before }: TableChanges):
   return [...written, ...removed];
 }
 
-/** Words with a digit can be ids, and long words with many capitals can be random tokens. */
+/**
+ * Returns the item for an effect or a key. In `source`, `*` replaces the words of the name that may vary: words with a
+ * digit can be ids, and words with many capitals can be random tokens.
+ */
 function namedItem(kind: 'effect' | 'key', name: string, content: unknown): Item {
   const fields = new Map<string, string>();
   const source = name.replace(/[\w-]{20,}|[A-Za-z\d]+/g, (word) => {

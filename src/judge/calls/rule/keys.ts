@@ -1,6 +1,7 @@
 /**
- * Judges what calls leave in Redis. Many keys are caches, counters and locks, whose content may differ without harm.
- * So a key counts directly only if it holds data, and otherwise by what later calls answer.
+ * Judges what calls leave in Redis. Many keys are caches, counters and locks, whose content may differ without harm. So
+ * the content of a key is compared only if it holds primary data (see `holdsData`). A difference in any other key
+ * counts only if it changes the answers or effects of calls that run afterwards.
  */
 import type { Run } from '../record.js';
 import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf } from './difference.js';
@@ -17,7 +18,10 @@ interface Order {
 const isWord = ([path]: readonly [string, string]): boolean => path.startsWith('#');
 const nameOf = (item: Item): string => itemText({ ...item, fields: new Map([...item.fields].filter(isWord)) });
 
-/** Returns whether calls read the key or fill it as a queue, and it is no cache of rows. */
+/**
+ * Returns whether the key holds primary data: calls read it, or push to it as a queue, and it is not a cache. A key
+ * counts as a cache if it expires and the run also uses PostgreSQL.
+ */
 function holdsData({ steps, keys }: Run, { name }: Item): boolean {
   const isCache =
     keys.find((key) => key.name === name)!.expiresInMs !== null && steps.some(({ server }) => server === 'PostgreSQL');
@@ -25,7 +29,7 @@ function holdsData({ steps, keys }: Run, { name }: Item): boolean {
   return !isCache && uses.some(({ access }) => !access.writes.includes(name) || /[lr]push|xadd/.test(access.verb));
 }
 
-/** A key that holds data must have the content that it has in one of the orders. */
+/** Returns a race if a key with primary data has content that it has in none of the sequential runs. */
 export function keySuspicion(run: Run, story: Outcome, orders: readonly Order[]): Suspicion | null {
   for (const key of story.keys.filter((one) => one.change !== 'removed' && holdsData(run, one))) {
     const sameIn = ({ keys }: Outcome): readonly Item[] => keys.filter((one) => nameOf(one) === nameOf(key));
@@ -55,8 +59,9 @@ function entriesText({ fields }: Item): string {
 }
 
 /**
- * Returns the first field in which the later calls of the story differ from those of all given orders. Each later call
- * runs twice. A text counts only if it differs both times, because the first call may just report a cold cache.
+ * Compares the extra calls that ran after the story with those that ran after each sequential run. Returns the first
+ * effect or answer field that matches no sequential run. Each extra call runs twice. A field that is not a number
+ * counts only if it differs both times, because the first answer may just report a cold cache.
  */
 function laterDifference(story: Outcome, orders: readonly Outcome[]): Omit<Suspicion, 'name'> | null {
   for (const [at, { answers, effects }] of story.later.entries()) {
@@ -91,7 +96,10 @@ function laterDifference(story: Outcome, orders: readonly Outcome[]): Omit<Suspi
   return null;
 }
 
-/** If the story has left other keys than the orders, or a lock of a session, later calls must not notice. */
+/**
+ * Runs extra calls after the story if its keys match no sequential run, or if a session still holds a lock. Returns a
+ * suspicion if these calls hang, or behave differently than after the sequential runs.
+ */
 export async function laterSuspicion(
   run: Run,
   story: Outcome,

@@ -1,6 +1,7 @@
 /**
- * The rule for the rows and effects of a crowd. Its calls have too many orders to play, and some calls are refused. So
- * it compares only what is equal in two opposite orders, and only if the number of successful calls rules out refusals.
+ * Judges the rows and effects of a crowd: many identical calls at once. There are too many sequential orders to play
+ * them all, so it compares only values that are equal in the forward and the reverse order. Some calls may also be
+ * refused. So it compares only if all calls have succeeded, or more calls than in the sequential run.
  */
 import type { Run } from '../record.js';
 import { contrastOf, differenceOf } from './difference.js';
@@ -9,12 +10,16 @@ import type { Noise } from './noise.js';
 import { bookkeeping, changesOf, lookOf } from './refusals.js';
 import type { Suspicion } from './suspicion.js';
 
-/** In a crowd that takes this much longer than its calls in a row, a limit for each second may let more calls pass. */
+/**
+ * A run is not compared if it takes this many ms longer than the sequential run, because a rate limit per second may
+ * then let more calls pass.
+ */
 const slowerMs = 500;
 
 /**
- * Returns the number of calls that have done and answered what a lone call does and answers. It counts the changes of
- * all calls together, because a full pool sends the request of one call in the context of another.
+ * Returns the number of calls that made the same changes and gave the same kind of answer as a call that runs alone. It
+ * counts the changes of all calls together, because a full pool sends the request of one call in the async context of
+ * another call.
  */
 function successesOf(run: Run, alone: Run, noise: Noise): number {
   const look = lookOf(noise.outcomeOf(alone).answers[0]!);
@@ -27,7 +32,7 @@ function successesOf(run: Run, alone: Run, noise: Noise): number {
 }
 
 /**
- * @param alone A run of one such call.
+ * @param alone A run in which one of the calls ran alone.
  * @param inRow Returns a run of the same calls, one after the other.
  */
 export async function crowdSuspicion(

@@ -1,20 +1,24 @@
-/** Learns which values differ when one order is played twice, for each column or path, and hides them. */
+/**
+ * Noise is a value that differs between two runs of the same calls in the same order, such as a time or a new id. This
+ * file learns which columns and fields have noise, and hides it from comparisons.
+ */
 import type { Run } from '../record.js';
 import { answerItem, effectItem, itemsOf, keyItem, type Item } from './items.js';
 
-/** A run without its noise. */
+/** The results of a run, without the values that differ from run to run. */
 export interface Outcome {
   /** Rows and effects. */
   readonly items: readonly Item[];
   readonly keys: readonly Item[];
-  /** By caller. Null for a call that did not run, or did not end. */
+  /** The answer of each caller. Null for a call that did not run, or did not end. */
   readonly answers: readonly (Item | null)[];
   readonly later: readonly { readonly answers: readonly Item[]; readonly effects: readonly Item[] }[];
 }
 
 /**
- * How much of a value is compared. Each path starts at 0, and rises while two runs of one order differ in it.
- * - 1: the id of a new row stands for the content of that row, and a time for its day
+ * Levels that say how much of a value is compared. Each field starts at 0, which compares the value itself. Its level
+ * rises until the field is equal in two runs of the same calls in the same order.
+ * - 1: the content of a new row instead of its id, and the day of a timestamp instead of the exact time
  * - 2: only whether there is a value
  * - 3: nothing
  */
@@ -86,7 +90,8 @@ export class Noise {
       const days = ms === null ? null : Math.round((ms - fromMs) / dayMs);
       const meaning = days === null ? labels?.get(value.replaceAll('"', '')) : days === 0 ? 'now' : `in ${days} days`;
       const masked = level === byPresence ? unknownValue : isNow ? 'now' : level === byMeaning ? meaning : value;
-      // A time that was only refreshed is no change. With whole seconds, it shows only in some runs.
+      // Leaves out a field that was only refreshed, such as `updated_at`, because a timestamp in whole seconds changes
+      // only in some runs.
       const isRefreshed = (masked === unknownValue || masked === 'now') && item.before?.has(path) === true;
       if (!isRefreshed) fields.set(path, masked ?? value);
     }
@@ -123,8 +128,9 @@ export class Noise {
   }
 
   /**
-   * Hides whatever differs between two runs of one order. Learns nothing if more than values differ.
-   * @returns What has happened more often in one of the runs. Null if nothing has.
+   * Hides the values that differ between two runs of the same calls in the same order. Learns nothing if the numbers of
+   * added or removed rows, of effects or of errors differ.
+   * @returns The rows, effect or error whose number differs, in words. Null if only values differ.
    */
   learn(one: Run, other: Run): string | null {
     const kindsOf = (run: Run): readonly string[] => [
@@ -148,9 +154,9 @@ export class Noise {
   }
 
   /**
-   * Returns a column or effect that follows the memory of a process: it is equal in two processes with the same past,
-   * and differs after one more call. Null if there is none.
-   * @param rounds The runs of one call in each of the two processes, round after round
+   * Returns a column or effect that depends on state inside a process, such as a counter. Its value is equal in two
+   * processes that have run the same calls, and changes with each further call. Returns null if there is none.
+   * @param rounds For each round, one run of the call in each of the two processes.
    */
   followsMemory(rounds: readonly (readonly [Run, Run])[]): string | null {
     const values = rounds.map((runs) => runs.map((run) => this.#valuesOf(run)));
@@ -160,7 +166,8 @@ export class Noise {
       const isTime = pairs.some(
         ([text]) => timeOf(text!.split(/[ \n](?=["\d])/).at(-1)!, rounds[0]![0].clock[0]) !== null,
       );
-      // A measured duration can be equal by chance, so every round must have a value of its own.
+      // Requires a different value in every round, because a measured duration can be equal in both processes by
+      // chance.
       const isCounting =
         new Set(pairs.map(([first]) => first)).size === pairs.length && pairs.every(([a, b]) => a === b);
       if ((kind === 'row' || kind === 'effect') && isCounting && !isTime)

@@ -1,13 +1,16 @@
-/** Tells whether a call was refused, as by "busy" or an error. A refused call may be missing from the order. */
+/**
+ * Decides whether a call was refused, for example with the answer "busy" or with an error. The outcome may then match a
+ * sequential run without that call.
+ */
 import { changesRows } from '../gates/sql-access.js';
 import type { Run, Step } from '../record.js';
 import { effectItem, type Item } from './items.js';
 import { generalPath, itemText } from './noise.js';
 
-/** Fields of answers that say how a call went, and not what it did. Calls at once change them without any harm. */
+/** Matches fields that say how a call ran, such as cache hits and retries. Concurrent calls change them harmlessly. */
 export const bookkeeping = /cache|\bhits?\b|\bmiss(es)?\b|attempt|retr(y|ies)|tries|rate.?limit|waited/i;
 
-/** Returns the form of an answer: its fields, their texts, and its status. Other numbers may be anything. */
+/** Returns the shape of an answer: its field names, texts and status code. Leaves out other numbers and list values. */
 export function lookOf({ fields }: Item): string {
   const parts = [...fields]
     .filter(([path]) => !bookkeeping.test(path))
@@ -18,7 +21,7 @@ export function lookOf({ fields }: Item): string {
   return [...new Set(parts)].sort().join('\n');
 }
 
-/** Returns whether a call has changed a row or caused an effect. For an app without SQL, a key counts, too. */
+/** Returns whether a call has changed a row or used `effect()`. In a run without SQL, a write to Redis also counts. */
 export function hasWritten({ steps }: Run, caller: number): boolean {
   const hasSql = steps.some(({ server }) => server === 'PostgreSQL');
   const isChange = ({ server, access, result }: Step): boolean =>
@@ -28,14 +31,14 @@ export function hasWritten({ steps }: Run, caller: number): boolean {
   return steps.some((step) => step.caller === caller && isChange(step));
 }
 
-/** Returns whether the server has said no to a write of the call, such as SET NX, and never yes afterwards. */
+/** Returns whether a write of the call, such as SET NX, got a negative reply, and no retry of it succeeded. */
 function wasTurnedDown({ steps }: Run, caller: number): boolean {
   const writes = steps.filter((step) => step.caller === caller && step.access.writes.length > 0);
   const last = new Map(writes.map(({ access, result }) => [`${access.verb} ${access.target}`, result]));
   return [...last].some(([name, result]) => result?.isEmpty === true && !/^(del|unlink|delete) /.test(name));
 }
 
-/** Returns the changes of rows and the effects among these steps, without their values. */
+/** Returns a label without values for each step that changes rows, ends a transaction, or comes from `effect()`. */
 export function changesOf(steps: readonly Step[]): readonly string[] {
   return steps.flatMap(({ server, access: { verb, target }, result }) => {
     if (server === 'Redis' || result?.isEmpty !== false) return [];
@@ -55,8 +58,8 @@ function hasDoneAll(run: Run, other: Run, caller: number): boolean {
 }
 
 /**
- * @param usual The answers of this call when it comes first, and when it comes second.
- * @param asFirst The single order in which it comes first.
+ * @param usual The answers of this call in the two sequential runs: when it runs first, and when it runs second.
+ * @param asFirst The sequential run in which this call runs first.
  */
 export function isRefused(
   run: Run,
@@ -71,7 +74,8 @@ export function isRefused(
   if (hasDoneAll(run, asFirst, caller) && (!hasThrown || lookOf(answer) === lookOf(usual[0]))) return false;
   if (hasThrown) return true;
   if (usual.every((one) => lookOf(one) !== lookOf(answer))) return true;
-  // An answer that claims nothing, as that of a cron job, leaves only the requests to look at.
+  // An answer proves success only if it is not empty, and equals the answer that the call gives when it runs first.
+  // Otherwise, as for a cron job that returns nothing, the requests of the call decide.
   const claimsSuccess = answer.fields.size > 0 && itemText(answer) === itemText(usual[0]);
   return !claimsSuccess && (!hasWritten(run, caller) || wasTurnedDown(run, caller));
 }

@@ -1,6 +1,7 @@
 /**
- * The rule for two calls: what they do at once must be what they do in one of the single orders. Rows and effects
- * decide. A refused call may be missing from the order.
+ * The rule for two calls: running them at once must give the same outcome as running them one after the other, in
+ * either order. The outcome is mainly the rows and the effects (outside actions, such as a mail). If a call was
+ * refused, the outcome may also match a run without that call.
  */
 import { isCallMistake } from '../../../contract/finding-names.js';
 import type { Run } from '../record.js';
@@ -25,7 +26,7 @@ export const bothOrders = [
   [1, 0],
 ] as const;
 
-/** Returns the gravest thing that the rule has against a run. Null if it passes. */
+/** Returns the most serious problem in a run of two calls. Null if the run passes. */
 export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion | null> {
   const { noise, postgres } = evidence;
   const story = noise.outcomeOf(run);
@@ -43,7 +44,8 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion
     isRefused(run, caller, story.answers[caller]!, usualOf(caller), whole[caller]!.run),
   );
   const aloneMs = Math.max(...whole.map((one) => one.run.ms)) + (run.fault?.forMs ?? 0);
-  // A call that finds the work done is not refused, although it writes nothing.
+  // A call that finds its work already done writes nothing, but has not failed. So a refused call counts as failed only
+  // if its answer differs from its answers in both sequential runs.
   const hasFailed = (caller: number): boolean =>
     refused.includes(caller) &&
     usualOf(caller).every(
@@ -83,9 +85,12 @@ export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
 }
 
 /**
- * Returns a note if the story is an order plus leftovers: rows of a table that no order touches, or what a refused call
- * has written beside the right effects and the right rows of the other call. Null if it is more than that. After a
- * fault, the rows of a broken call are the outcome that the user wants to hear of.
+ * Returns a note if the outcome equals that of a sequential run, except for leftovers. Otherwise returns null.
+ * There are two kinds of leftovers:
+ * - New rows in a table that no sequential run changes, and effects of a refused call that no sequential run has.
+ * - Other rows that a refused call has written, if the effects and the rows of the other call are right.
+ *
+ * After a fault, only the first kind is accepted, because the user wants to know what an interrupted call has written.
  */
 function leftoverOf(run: Run, story: Outcome, all: readonly Candidate[], refused: readonly number[]): Suspicion | null {
   const known = all.flatMap(({ outcome }) => outcome.items);
@@ -98,7 +103,10 @@ function leftoverOf(run: Run, story: Outcome, all: readonly Candidate[], refused
     (item.kind === 'row' ? item.change === 'added' : isOfRefused(item));
   const isSameRow = (one: Item, other: Item): boolean =>
     one.change === 'changed' && one.source === other.source && one.row === other.row;
-  /** The refused call may have changed the row too, but only to values that an order has. */
+  /**
+   * Returns whether the story has made the row change `wanted`. A refused call may have changed the same row, so each
+   * field may have its value from any of the sequential runs.
+   */
   const isThere = (wanted: Item): boolean => {
     const found = story.items.find((one) => isSameRow(one, wanted));
     const values = (path: string): unknown[] =>
@@ -122,7 +130,7 @@ function leftoverOf(run: Run, story: Outcome, all: readonly Candidate[], refused
   return { name: 'leftovers', atOnce: `${atOnce}${although}`, focus };
 }
 
-/** The answers are wrong if each call changes something, and answers as only the first of the two can. */
+/** Returns a race if each call has given the answer that it gives only when it runs first and makes its change. */
 function answerSuspicion(story: Outcome, whole: readonly Candidate[]): Suspicion | null {
   const [a, b] = [0, 1].map((caller) => {
     const [first, second] = [whole[caller]!, whole[1 - caller]!].map(({ outcome }) => outcome.answers[caller]!);
@@ -137,7 +145,8 @@ function answerSuspicion(story: Outcome, whole: readonly Candidate[]): Suspicion
       : null;
   });
   if (a == null || b == null) return null;
-  // Two calls that each count the work of the other may both miss it. Only one of them can exclude the other, though.
+  // Two calls that each count the other's work may both miss it, so answers about different fields are allowed. But if
+  // neither call writes when it runs second, they exclude each other, and only one may answer as the first.
   const excludes = [0, 1].every((caller) => !hasWritten(whole[1 - caller]!.run, caller));
   if (a.path !== b.path && !excludes) return null;
   return {
@@ -154,7 +163,10 @@ function crashSuspicion({ crash }: Run, whole: readonly Candidate[]): Suspicion 
   return { name: 'crashes', atOnce: `crash the process with an error that nobody handles: ${crash}`, focus: [] };
 }
 
-/** An error that no single order has does no harm to the data, but callers must expect it. */
+/**
+ * Returns a note if a call throws here, but in neither sequential run. The data are right, but the app must be ready
+ * for this error.
+ */
 function errorSuspicion({ answers, fault }: Run, whole: readonly Candidate[]): Suspicion | null {
   const caller = answers.findIndex(
     (one, at) => one?.error != null && whole.every(({ run }) => run.answers[at]!.error === null),

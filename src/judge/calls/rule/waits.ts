@@ -12,7 +12,7 @@ interface WaitContext {
   isRefused(caller: number): boolean;
 }
 
-/** Calls may sleep for this long, in addition to their own time, before they count as waiting for each other. */
+/** Calls count as waiting for each other only if the wait is this many ms longer than their sequential run. */
 const allowedMs = 1000;
 
 function endText({ answers }: Run, { ms, ended, expired }: Standstill): string {
@@ -27,12 +27,13 @@ function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext):
   for (const standstill of run.standstills) {
     const { ms, ended, expired, waits, pool, at } = standstill;
     const kinds = new Set(waits.values());
-    // After a fault, it is normal that a call waits for the end of a lease, or gives up.
+    // After a fault, only an endless wait counts, because it is normal to wait for a lease to expire, or to give up.
     const isHarmful =
       ended === null ||
       (run.fault === null && ms > allowedMs + aloneMs && (expired !== null || context.isRefused(ended)));
     const holder = pool.holders.find((caller) => waits.get(caller) === 'process');
-    // In a crowd, some calls lose every retry, and give up without any deadlock.
+    // With many calls at once, some calls use up their retries and give up, which is not a deadlock. So such a wait
+    // counts only if it never ends, or if a call waits for a second connection.
     if (!isHarmful || (isCrowd(run) && holder === undefined && ended !== null)) continue;
     const needsClock = postgres?.hasTimeouts === true || (postgres?.readsClock === true && kinds.has('retry'));
     if (needsClock && (holder === undefined || kinds.has('server')))
@@ -52,7 +53,7 @@ function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext):
   return null;
 }
 
-/** Returns a mistake, or a note about a deadlock that the app has survived. Null if no call has waited in vain. */
+/** Returns a deadlock, an exhausted pool, or a note about a deadlock that the app has survived. Otherwise null. */
 export function waitSuspicion(run: Run, context: WaitContext): Suspicion | null {
   const standstill = standstillOf(run, context);
   if (standstill !== null) return standstill;
