@@ -186,7 +186,7 @@ export class PostgresSnapshot {
   /** Returns the sessions that each of the given sessions waits for. */
   async blockers(pids: readonly number[]): Promise<ReadonlyMap<number, readonly number[]>> {
     const text = 'select pid, pg_blocking_pids(pid) || pg_safe_snapshot_blocking_pids(pid) from unnest($1::int[]) pid';
-    const query = { name: 'blockers', text, values: [pids], rowMode: 'array' } as const;
+    const query = { name: 'blockers', text, rowMode: 'array' } as const;
     return new Map((await this.client.query<[number, number[]]>({ ...query, values: [pids] })).rows);
   }
 
