@@ -75,6 +75,7 @@ describe('the first lines of a report', () => {
     const retry = { kind: 'fixed', minMs: 20, maxMs: 20, limit: null } as const;
     const waitsByItself = { contenders: 8, attempts: 5000, tries: 5000, throughputHz: 200, holdMs: 2 };
     expect(answer('own', { ...waitsByItself, retry })).toContain('--retry had no effect');
+    expect(answer('own', { ...waitsByItself, retry: { ...retry, limit: 0 } })).not.toContain('had no effect');
     expect(answer('own', waitsByItself)).not.toContain('--retry');
     expect(answer('own', { ...waitsByItself, retry, tries: 9000 })).not.toContain('--retry');
     expect(answer('peer', { retry, options: { profile: 'default' } })).toContain('--retry had no effect');

@@ -185,7 +185,8 @@ function retryAnswer(run: RunResult): readonly string[] {
   const isDefault = (['kind', 'minMs', 'maxMs', 'limit'] as const).every((name) => retry[name] === defaultRetry[name]);
   if (isDefault || runsWithoutLock(run)) return [];
   const conflicts = contenders > keys ? attempts * useShare(run) : 0;
-  const isIgnored = options['profile'] === 'default' || (tries <= attempts && conflicts >= leastConflicts);
+  const hasNeverRetried = retry.limit !== 0 && tries <= attempts && conflicts >= leastConflicts;
+  const isIgnored = options['profile'] === 'default' || hasNeverRetried;
   return isIgnored ? [`${strategy}: --retry had no effect, because this lock decides by itself how clients wait.`] : [];
 }
 

@@ -129,16 +129,15 @@ function unfairness(run: RunResult): readonly string[] {
 }
 
 function refusals(run: RunResult): Finding[] {
-  const { attempts, waitMs } = run;
+  const { attempts, waitMs, retry } = run;
+  const when = retry.limit === null ? `after ${formatSettingMs(waitMs)}` : 'at the last try';
   const { busy, tooLate, unreachable } = run.refused;
   const refused = { busy: busy ?? 0, tooLate: tooLate ?? 0, unreachable: unreachable ?? 0 };
   const shareText = (count: number): string =>
     `${formatCount(count)} (${formatPercent(count / Math.max(1, attempts))})`;
   const found = [
     ...(refused.busy > 0 && refused.busy >= attempts * refusedShare
-      ? [
-          `${shareText(refused.busy)} failed because another client still held the lock after ${formatSettingMs(waitMs)}`,
-        ]
+      ? [`${shareText(refused.busy)} failed because another client still held the lock ${when}`]
       : []),
     ...(refused.tooLate > 0
       ? [`${shareText(refused.tooLate)} failed because the servers answered only after the lease had ended`]

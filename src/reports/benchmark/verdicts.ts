@@ -21,7 +21,7 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
   const times = timesText(violations);
   switch (check) {
     case 'real-jobs':
-      return evidence.map(sentence).join('. ');
+      return evidence.map(sentence).join('\n');
     case 'mutual-exclusion':
       return `two clients held the lock at the same time: ${n} of ${formatCount(checkedGrants(run))} holders still had a valid lease when another client got the lock`;
     case 'mutual-exclusion-recheck':
@@ -111,6 +111,8 @@ function failuresOf(run: RunResult): Finding[] {
   return failed
     .filter((verdict) => verdict !== second)
     .map((verdict) => {
+      // The text of this check already has all its evidence, and ends with a command that people copy.
+      if (verdict.check === 'real-jobs') return createFinding('violation', run, failureText(run, verdict));
       const secondCheck =
         verdict === first && second !== undefined
           ? `A second, independent check found the same problem ${timesText(second.violations)}`
