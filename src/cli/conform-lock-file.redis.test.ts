@@ -137,13 +137,12 @@ describe('bench conform with a lock file', () => {
     [
       'expires by the clock of the client',
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
-      'two clients worked at the same time, because the clocks of the app servers differ',
+      /^mine: two clients worked at the same time, .* the clock of \w is \S+ (fast|slow) \[client-clocks\]/,
     ],
   ])('fails if the lock %s', { tags: ['long'] }, async (_, source, mistake) => {
     const { code, out, err } = await conform(source);
     expect(code, out + err).toBe(5);
-    expect(out.replaceAll('\n', ' ')).toContain(`mine: ${mistake}`);
-    expect(out).toMatch(/^mine: /);
+    expect(out.replaceAll('\n', ' ')).toMatch(mistake);
   });
 
   it('fails if a minority of the servers is enough to get the lock', { tags: ['long'] }, async () => {

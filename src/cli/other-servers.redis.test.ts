@@ -160,7 +160,7 @@ it('shows no password that is in an error of the lock', { tags: ['long'] }, asyn
   const env = { DB_PASS: 'swordfish' };
   const reports = ['html', 'json', 'junit'].flatMap((format) => ['--report', `${format}=out.${format}`]);
   const texts: string[] = [];
-  for (const args of ['simulate ./lock.mjs --env REDIS_URL', `${shortRun} --verbose`]) {
+  for (const args of ['simulate ./lock.mjs --env REDIS_URL', `${shortRun} --retries 0 --verbose`]) {
     const { out, err } = await bench([...args.split(' '), ...reports], { room, env }).ended;
     const all = [out, err, ...['html', 'json', 'junit'].map((format) => readFileSync(join(room, `out.${format}`)))];
     texts.push(all.join());

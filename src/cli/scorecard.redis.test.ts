@@ -41,7 +41,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     const ended = await bench(['scorecard', './del-lock.mjs', '--strategy', 'single', '--quiet'], { room }).ended;
     expect(ended.code, ended.err).toBe(5);
     expect(ended.out.replace(/\s+/g, ' ')).toMatch(
-      /^\.\/del-lock\.mjs: two clients worked at the same time, because a late release/,
+      /^\.\/del-lock\.mjs: two clients worked at the same time, because A sent del .*\[late-release\]/,
     );
     expect(ended.out).toContain('use single');
   });

@@ -25,7 +25,11 @@ describe('the track record in virtual time', { timeout: 180_000 }, () => {
   eachCase([0, 1], errors, '%s', async (_, section) => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
-    const { found, message } = await simulateLock(lock!, { [option!]: option === 'fault' ? value : Number(value) });
-    expect(found?.mistake, message).toMatch(mistakes[check!]!);
+    const { found, findings, message } = await simulateLock(lock!, {
+      [option!]: option === 'fault' ? value : Number(value),
+    });
+    // An error in code that both takes and releases the lock gives a finding for each of the two commands.
+    const names = [found?.mistake, ...findings.flatMap(({ name, isMistake }) => (isMistake ? name : []))];
+    expect(names.join(' '), message).toMatch(mistakes[check!]!);
   });
 });

@@ -83,7 +83,9 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
       ];
     case 'never-returns':
       return [
-        `${time} after the job of ${client}, ${request ? `${sent(history, request)}, as it had done before` : 'its process sent nothing'}`,
+        request === undefined
+          ? `The call of ${client} was still open ${time} after its job`
+          : `${time} after the job of ${client}, ${sent(history, request)}, as it had done before`,
       ];
     case 'locked-out':
       return [

@@ -334,7 +334,7 @@ export default async () => {
     const careful = await play({ withLock: `if (${take}) await job().finally(() => ${free});` }, { stories: 1 });
     const careless = await play({ withLock: `if (${take}) await job().then(() => ${free});` }, { stories: 1 });
     expect([careful.staysAfterFailedJob, careless.staysAfterFailedJob]).toEqual([false, true]);
-    expect(careless.message).toContain('Release it in a finally block');
+    expect(careless.message).toContain('after a job has failed, its lock stays for 1.00s');
   });
 
   it('tells whether a cron job can run twice', { tags: ['slow'] }, async () => {
@@ -459,7 +459,7 @@ export default async () => {
     [0, 1],
     [
       ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'after its job had begun'],
-      ['not-refused', `${take}; await job();`, 'its commands had not taken the lock'],
+      ['not-refused', `${take}; await job();`, 'its last command had not taken the lock'],
     ] as const,
     'names the cause %s of an overlap',
     async (cause, withLock, words) => {

@@ -20,7 +20,10 @@ import type { Side } from './plan.js';
 afterAll(removeTempFolders);
 
 const single = new URL('../../../strategies/single.js', import.meta.url).href;
-const json = ({ out }: Ended): CompareDocument => JSON.parse(out) as CompareDocument;
+function json({ out, err }: Ended): CompareDocument {
+  expect(out, err).not.toBe('');
+  return JSON.parse(out) as CompareDocument;
+}
 const compare = (baseline: string, candidate: string, ...more: string[]): string[] =>
   ['compare', '--baseline', baseline, '--candidate', candidate, '--format', 'json', '--quiet'].concat(more);
 
@@ -66,7 +69,7 @@ async function waitUntilAllEnded(room: string): Promise<void> {
 
 describe('bench compare', { timeout: 180_000 }, () => {
   it('counts fewer round trips if all nodes are asked at the same time', { tags: ['long'] }, async () => {
-    const one = ['--contenders', '1', '--budget', '11s', '--seed', '1'];
+    const one = ['--contenders', '1', '--budget', '18s', '--seed', '1'];
     const { ended, room } = bench(compare('redlock@fanout=sequential', 'redlock', ...one));
     const document = json(await ended);
     if (whyDisturbed(document) === null) expect(document.verdict).not.toBe('regression');
