@@ -38,6 +38,8 @@ export interface LockFigures {
   readonly overruns: number;
   readonly longestOverrunUs: number | null;
   readonly renewals: number;
+  /** Number of calls that ended without releasing the lock. Only counted on Redis. */
+  readonly unreleased?: number;
 }
 
 export interface KeyFigures {
@@ -52,12 +54,24 @@ export interface KeyFigures {
   readonly mostHz: number | null;
 }
 
+/** The connections to PostgreSQL, as the server has listed them several times per second. Both counts are averages. */
+export interface SessionFigures {
+  /** Connections that run a statement, or have an open transaction. */
+  readonly inUse: number;
+  /** Connections that wait for a lock of any kind, such as a row that another transaction has updated. */
+  readonly blocked: number;
+  /** The statement that was blocked most often, without its values. Null if none was. */
+  readonly statement: string | null;
+}
+
 export interface CallsLoad {
   readonly calls: readonly CallFigures[];
   readonly locks: readonly LockFigures[];
   readonly hottestKeys: readonly KeyFigures[];
   /** The pool for which calls waited longest. `size` is for one worker. Null if no pool was seen. */
   readonly pool: { readonly library: string; readonly size: number | null } | null;
+  /** Missing if the app does not use PostgreSQL. */
+  readonly sessions?: SessionFigures;
   /** What could not be recognised, in sentences without a full stop. */
   readonly leftOut: readonly string[];
 }

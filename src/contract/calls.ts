@@ -68,6 +68,8 @@ export interface RedisLockKind {
   readonly release: string;
   /** Null if the key does not expire, or if the command names its TTL. */
   readonly ttlMs: number | null;
+  /** True if the script locks each of its keys. Default: only the first one */
+  readonly isOfAllKeys?: boolean;
 }
 
 /** What the workers of a load test get from `setup`, and from the quiet run. */

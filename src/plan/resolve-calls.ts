@@ -6,6 +6,7 @@ import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { defaultRetry, LockbenchError, type Addresses, type StrategyPlan } from '../contract/index.js';
 import type { Catalogue } from './catalogue.js';
+import type { RawOptions } from './options.js';
 import type { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
 import type { ChosenFault } from './resolve-faults.js';
@@ -118,6 +119,7 @@ export function callsStrategy(file: string, { env = [], backend, sql }: GivenOpt
 export function checkCalls(
   strategies: readonly StrategyPlan[],
   given: GivenOptions,
+  raw: RawOptions,
   faults: readonly ChosenFault[],
   external: Addresses,
   problems: Problems,
@@ -128,11 +130,7 @@ export function checkCalls(
   if (strategies.length > 1) problems.refuse('--strategy', app.label, 'a file of calls runs alone');
   const isSet = (name: keyof GivenOptions): boolean => ![undefined, defaultValues[name]].includes(given[name]);
   for (const name of [...onlyForLocks.filter(isSet), ...((given.hold ?? 0) > 0 ? ['hold' as const] : [])])
-    problems.refuse(
-      `--${name}`,
-      name === 'hold' ? '' : String(given[name]),
-      `this option is only for locks, but ${app.label} has calls`,
-    );
+    problems.refuse(`--${name}`, String(raw[name]), `this option is only for locks, but ${app.label} has calls`);
   for (const { plan } of faults.filter(({ fault }) => !faultsOfLoad.includes(fault.name)))
     problems.refuse(
       '--fault',

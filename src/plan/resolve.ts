@@ -73,7 +73,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const isolate = resolveIsolate(given, faults, catalogue, problems);
   const servers = resolveServers(given, external, problems);
   const strategies = resolveStrategies(given, catalogue, problems, external);
-  checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, faults, external, problems);
+  checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, raw, faults, external, problems);
   if (machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
   if (servers === 'external' && !options['allow-global-keys']) refuseGlobalKeys(strategies, problems);
   const latencyMs = resolveLatency(options.latency, strategies, problems);

@@ -115,7 +115,7 @@ export class Stage {
   skip(ms: number): void {
     this.nowMs += ms;
     this.storyMs += ms;
-    this.servers.redis?.run(() => {}, ms);
+    this.servers.redis?.skip(ms);
   }
 
   /** Starts a task. If `caller` is given, each step of the task waits until the scheduler lets it through. */

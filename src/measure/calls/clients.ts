@@ -28,12 +28,13 @@ export interface Seen {
 
 const header = 'x-lockbench-call';
 
-/** Replaces a method. `wrapper` runs only during a call of the app, such as `pay`, and not for background work. */
-function wrap(target: Foreign, name: string, wrapper: Wrapper): void {
+/** Replaces a method. `wrapper` runs only during a call of the app, such as `pay`, and `outside` for background work. */
+function wrap(target: Foreign, name: string, wrapper: Wrapper, outside?: (args: Foreign[]) => void): void {
   const original = target?.[name] as ((...args: unknown[]) => unknown) | undefined;
   if (original === undefined) return;
   target[name] = function (this: unknown, ...args: unknown[]) {
     const call = currentCall.getStore();
+    if (call === undefined) outside?.(args);
     return call === undefined
       ? original.apply(this, args)
       : wrapper(this, args, () => original.apply(this, args), call);
@@ -106,15 +107,28 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
   };
   // ioredis passes a command again when it leaves the queue of a lost connection.
   const known = Symbol('lockbench');
+  const sendCommand: Wrapper = (_, [one], go, call) => {
+    if (one[known] !== true) whenSettled(one.promise, command(call, one.name, one.args));
+    one[known] = true;
+    return go();
+  };
   for (const { default: Redis } of loaded('/ioredis/built/Redis.js'))
-    wrap(Redis.prototype, 'sendCommand', (_, [one], go, call) => {
-      if (one[known] !== true) whenSettled(one.promise, command(call, one.name, one.args));
-      one[known] = true;
-      return go();
+    wrap(Redis.prototype, 'sendCommand', sendCommand, ([one]) => {
+      if (one[known] !== true) locks.outside(String(one.name).toLowerCase(), one.args);
     });
+  // An automatic pipeline collects the commands of many calls, and sends them while the first of these calls runs.
+  for (const { default: Pipeline } of loaded('/ioredis/built/Pipeline.js'))
+    wrap(Pipeline.prototype, 'sendCommand', (pipeline, args, go, call) =>
+      pipeline.options?.enableAutoPipelining && pipeline._transactions === 0
+        ? sendCommand(pipeline, args, go, call)
+        : go(),
+    );
   for (const { default: Queue } of loaded('/client/dist/lib/client/commands-queue.js'))
-    wrap(Queue.prototype, 'addCommand', (_, [words], go, call) =>
-      timed([], go, call, command(call, words[0], words.slice(1))),
+    wrap(
+      Queue.prototype,
+      'addCommand',
+      (_, [words], go, call) => timed([], go, call, command(call, words[0], words.slice(1))),
+      ([words]) => locks.outside(String(words[0]).toLowerCase(), words.slice(1)),
     );
   for (const Client of loaded('/pg/lib/client.js'))
     wrap(Client.prototype, 'query', (_, args, go, call) => {
@@ -135,6 +149,13 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
       whenSettled(query, locks.statement(call, sql, query.args));
       return go();
     });
+  /** Starts to time the wait for a connection. Returns a function that ends it. */
+  const waitFor = (library: string, size: number | null, call: Stopwatch): (() => void) => {
+    if (!seen.pools.has(library)) seen.pools.set(library, { size, waitMs: 0 });
+    const fromMs = call.enter(part.poolWait);
+    return () => void (seen.pools.get(library)!.waitMs += call.leave(part.poolWait) - fromMs);
+  };
+  watchTransactions((call) => waitFor('postgres.js', null, call));
   const pools = [
     ['pg', loaded('/pg-pool/index.js'), 'connect', (pool: Foreign) => pool.options.max],
     ['knex', loaded('/tarn/dist/Pool.js').map(({ Pool }) => Pool), 'acquire', (pool: Foreign) => pool.max],
@@ -147,17 +168,27 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
   ] as const;
   for (const [library, classes, method, sizeOf] of pools)
     for (const Pool of classes)
-      wrap(Pool.prototype, method, (pool, args, go, call) => {
-        if (!seen.pools.has(library)) seen.pools.set(library, { size: Number(sizeOf(pool)) || null, waitMs: 0 });
-        const fromMs = call.enter(part.poolWait);
-        return timed(
-          args,
-          go,
-          call,
-          () => void (seen.pools.get(library)!.waitMs += call.leave(part.poolWait) - fromMs),
-        );
-      });
+      wrap(Pool.prototype, method, (pool, args, go, call) =>
+        timed(args, go, call, waitFor(library, Number(sizeOf(pool)) || null, call)),
+      );
   return { ...seen, forget: followRequests() };
+}
+
+/** From version 4 on, postgres.js publishes each transaction, and sets its field `connection` when it gets one. */
+function watchTransactions(waitFor: (call: Stopwatch) => () => void): void {
+  subscribe('tracing:postgres:transaction:start', (transaction) => {
+    const call = currentCall.getStore();
+    if (call === undefined) return;
+    let end: (() => void) | null = waitFor(call);
+    for (const name of ['connection', 'error']) {
+      let value = Reflect.get(transaction as object, name) as unknown;
+      const set = (given: unknown): void => {
+        end?.();
+        [value, end] = [given, null];
+      };
+      Object.defineProperty(transaction, name, { get: () => value, set });
+    }
+  });
 }
 
 /** The ES module of postgres.js is not in the cache of `require`. */

@@ -6,6 +6,7 @@ const hashes = new Map<unknown, string>();
 const mostHashes = 1000;
 
 export const isScript = (verb: string): boolean => verb.startsWith('eval') || verb.startsWith('fcall');
+export const isDelete = (verb: string): boolean => /^(del|unlink|getdel|delex|delifeq)$/i.test(verb);
 
 /** Returns the SHA-1 of a script, the name of a function, or else the command itself. */
 export function commandName(verb: string, first: unknown, encoding: BufferEncoding = 'utf8'): string {

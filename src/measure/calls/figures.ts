@@ -38,6 +38,7 @@ export function callsLoadOf(
       overruns,
       longestOverrunUs: overruns === 0 ? null : 1000 * Math.max(...all.map((one) => one.longestOverrunMs)),
       renewals: sum(all, (one) => one.renewals),
+      unreleased: sum(all, (one) => one.unreleased),
     };
   });
   const [pool] = byName(tallies.map(({ pools }) => pools)).toSorted(
@@ -47,13 +48,14 @@ export function callsLoadOf(
     const timeUs = summariseLatency(mergedHistogram(all.map(({ timeNs }) => timeNs)));
     const meanUs = (at: number): number => (1000 * sum(all, ({ partsMs }) => partsMs[at]!)) / Math.max(1, timeUs.count);
     const ifSeen = (isSeen: boolean, at: number): number | null => (isSeen && timeUs.count > 0 ? meanUs(at) : null);
+    const hasAsked = all.some((one) => one.hasAsked);
     return {
       name,
       timeUs,
       partsUs: {
-        lockWait: ifSeen(locks.length > 0, part.lockWait),
+        lockWait: ifSeen(hasAsked, part.lockWait),
         poolWait: ifSeen(pool !== undefined, part.poolWait),
-        holding: ifSeen(locks.length > 0, part.holding),
+        holding: ifSeen(hasAsked, part.holding),
         database: ifSeen(clients.size > 0, part.database),
         rest: meanUs(part.rest),
       },
@@ -85,6 +87,8 @@ export function callsLoadOf(
     })
     .sort((a, b) => b.askedRatio - a.askedRatio)
     .slice(0, mostHotKeys);
+  const lockless = calls.filter(({ timeUs, partsUs }) => timeUs.count > 0 && partsUs.holding === null);
+  const [sessions] = tallies.flatMap((one) => one.sessions ?? []);
   const leftOut = [
     ...(clients.size > 0
       ? []
@@ -94,13 +98,13 @@ export function callsLoadOf(
     ...(whyUnlearned === null
       ? []
       : [`The locks on Redis are unknown, because the quiet run has failed: ${whyUnlearned}`]),
-    ...(locks.length > 0 || clients.size === 0
+    ...(lockless.length === 0 || clients.size === 0
       ? []
       : [
-          'No lock was recognised. lockbench knows advisory locks, SELECT FOR UPDATE, and keys that one call sets and deletes',
+          `No lock was recognised${locks.length === 0 ? '' : ` in ${lockless.map(({ name }) => name).join(', ')}`}. lockbench knows advisory locks, SELECT FOR UPDATE, and keys that one call sets and deletes, but no semaphores. Sleeping for another kind of lock counts as rest`,
         ]),
     ...(clients.has('postgres.js')
-      ? ['postgres.js does not show its pool, so waiting for a connection counts as time of the statement']
+      ? ['With postgres.js, waiting for a connection is seen only at the start of a transaction, and from version 4 on']
       : []),
     ...new Set(
       tallies.flatMap(({ keptAway }) =>
@@ -113,6 +117,7 @@ export function callsLoadOf(
     locks,
     hottestKeys,
     pool: pool === undefined ? null : { library: pool[0], size: pool[1][0]!.size },
+    ...(sessions && { sessions }),
     leftOut,
   };
 }

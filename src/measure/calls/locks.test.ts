@@ -73,7 +73,16 @@ describe('the time of a call', () => {
       ['SELECT pg_try_advisory_lock($1) → [{"a":false}]', 5],
       { lockWait: 1, rest: 5 },
     ],
-    ['nobody waits with SKIP LOCKED', ['BEGIN', `${row} SKIP LOCKED`, 'COMMIT'], { database: 3 }],
+    [
+      'SKIP LOCKED holds the row that it finds',
+      ['BEGIN', `${row} SKIP LOCKED → [{}]`, 5, 'COMMIT'],
+      { database: 1, lockWait: 1, holding: 6 },
+    ],
+    [
+      'SKIP LOCKED can find none',
+      ['BEGIN', `${row} SKIP LOCKED → []`, 5, 'COMMIT'],
+      { database: 2, lockWait: 1, rest: 5 },
+    ],
   ])('%s', (_, steps, parts) => {
     expect(play(...steps).parts).toEqual(parts);
   });
@@ -87,6 +96,32 @@ it.each<[string, (string | number)[], number]>([
   ['a late renewal', [120, 'pexpire order:1 100 → 1', 10], 1],
 ])('counts the overruns of %s', (_, steps, overruns) => {
   expect(play(take, ...steps, 'del order:1').locks.counts.get('order:*')).toMatchObject({ overruns, ttlMs: 100 });
+});
+
+describe('a key that its call has not released', () => {
+  /** The call ends 5 ms after it has taken the key. Returns the counts 2 s later. */
+  function after(action: (locks: Locks, call: Stopwatch) => void): readonly [unreleased: number, heldMs: number] {
+    const [locks, call] = [new Locks([order]), new Stopwatch('pay', true)];
+    locks.command(call, 'set', take.split(' ').slice(1))('OK');
+    clockMs = 5;
+    locks.end(call);
+    clockMs = 20;
+    action(locks, call);
+    clockMs = 2000;
+    locks.finish();
+    return [locks.counts.get('order:*')!.unreleased, locks.keys.get('order:1')!.heldMs];
+  }
+
+  it('is held until its lease ends', () => expect(after(() => {})).toEqual([1, 100]));
+  it('can be released after the call', () =>
+    expect(after((locks, call) => locks.command(call, 'del', ['order:1'])(1))).toEqual([0, 20]));
+  it('can be released by background work', () =>
+    expect(after((locks) => locks.outside('del', ['order:1']))).toEqual([0, 20]));
+  it('is not blamed if the next call gets it early', () => {
+    const next = (locks: Locks): void =>
+      locks.command(new Stopwatch('pay', true), 'set', take.split(' ').slice(1))('OK');
+    expect(after(next)).toEqual([0, 5]);
+  });
 });
 
 it.each([

@@ -1,7 +1,8 @@
 /** Recognises the requests that take, renew and release a lock, and counts for how long each lock is held. */
 import type { LockFigures, RedisLockKind } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
-import { commandName, formOf, isScript } from './commands.js';
+import { commandName, formOf, isDelete, isScript } from './commands.js';
+import { statementOf, type Statement } from './statements.js';
 import { part, type Held, type Stopwatch } from './stopwatch.js';
 
 export interface LockCounts extends Pick<LockFigures, 'server'> {
@@ -10,6 +11,7 @@ export interface LockCounts extends Pick<LockFigures, 'server'> {
   overruns: number;
   longestOverrunMs: number;
   renewals: number;
+  unreleased: number;
 }
 
 export interface KeyCounts extends Pick<LockFigures, 'server'> {
@@ -22,55 +24,13 @@ export interface KeyCounts extends Pick<LockFigures, 'server'> {
 /** Receives the reply to a request, or undefined after an error. */
 export type OnReply = (reply: unknown) => void;
 
-interface Statement {
-  readonly kind: 'take' | 'try' | 'rows' | 'unlock' | 'other';
-  readonly pattern: string;
-  /** The arguments in the text of the statement. Each is a value, or the index of a parameter. */
-  readonly words: readonly (string | number)[];
-  readonly endsWithTransaction: boolean;
-  /** True if the request begins a transaction, or ends one. */
-  readonly begins: boolean;
-  readonly ends: boolean;
-}
-
 /** Only this many keys are counted, to limit the memory. A hot key is among the first ones that calls use. */
 const mostKeys = 10_000;
 const mostStatements = 2000;
-
-function wordsIn(sql: string): Statement['words'] {
-  return [...sql.matchAll(/\$(\d+)|'((?:[^']|'')*)'|(?<![\w"])(\d+)\b/g)].map(([, at, text, number]) =>
-    at === undefined ? (text ?? number!) : Number(at) - 1,
-  );
-}
-
-function lockIn(sql: string): Omit<Statement, 'begins' | 'ends'> {
-  const [, isTry, isXact, verb, rest] =
-    /\bpg_(try_)?advisory_(xact_)?(lock|unlock)(?:_shared)?\s*\(([^;]*)/i.exec(sql) ?? [];
-  if (verb !== undefined) {
-    const kind = verb.toLowerCase() === 'unlock' ? 'unlock' : isTry === undefined ? 'take' : 'try';
-    return { kind, pattern: 'advisory lock *', words: wordsIn(rest!), endsWithTransaction: isXact !== undefined };
-  }
-  // With SKIP LOCKED, nobody waits, and the statement does not say which row it gets.
-  const isRowLock = /^\s*select\b[^]*\bfor\s+(no\s+key\s+)?update\b(?![^]*\bskip\s+locked)/i.test(sql);
-  const [, table, where = ''] =
-    (isRowLock && /\bfrom\s+(?:"?\w+"?\.)?"?(\w+)(?:[^]*?\bwhere\b([^]*?)(?:\b(?:order|limit|for)\s|$))?/i.exec(sql)) ||
-    [];
-  if (table !== undefined)
-    return { kind: 'rows', pattern: `${table} *`, words: wordsIn(where), endsWithTransaction: true };
-  return { kind: 'other', pattern: '', words: [], endsWithTransaction: false };
-}
-
-/** One request can hold several statements, such as `BEGIN; SELECT ...`. */
-function statementOf(sql: string): Statement {
-  const code = sql.replace(/'[^']*'|--.*|\/\*[^]*?\*\//g, (text) => (text.startsWith("'") ? text : ' '));
-  const statements = code.replace(/'[^']*'|(\$\w*\$)[^]*?\1/g, '').split(';');
-  const has = (verbs: RegExp): boolean => statements.some((one) => verbs.test(one));
-  return {
-    ...lockIn(code),
-    begins: has(/^\s*(begin|start\s+transaction)\b/i),
-    ends: has(/^\s*(commit|end|rollback|abort)\b(?!(\s+(work|transaction))?\s+to\b)/i),
-  };
-}
+/** At the end of the run, a release can still follow for this time in ms after its call. */
+const lateReleaseMs = 1000;
+/** The key for all rows of SKIP LOCKED. It is left out of the hottest keys. */
+const anyRow = '(any row)';
 
 /** Returns the TTL in the options of SET, or in the argument of EXPIRE. */
 function ttlIn(verb: string, args: readonly unknown[]): number | null {
@@ -85,17 +45,43 @@ export class Locks {
   readonly keys = new Map<string, KeyCounts>();
   readonly #kinds: readonly (RedisLockKind & { readonly names: RegExp })[];
   readonly #statements = new Map<string, Statement>();
+  /** The call that has taken each key on Redis last, and has not released it. This call can have ended. */
+  readonly #holders = new Map<string, Stopwatch>();
+  /** The patterns of locks that the app has released after the end of their call. */
+  readonly #releasedLate = new Set<string>();
 
   constructor(kinds: readonly RedisLockKind[]) {
     const escaped = (text: string): string => text.replace(/[$()+.?[\\\]^{|}]/g, '\\$&').replaceAll('*', '.+');
-    this.#kinds = kinds.map((kind) => ({ ...kind, names: new RegExp(`^${escaped(kind.pattern)}$`) }));
+    // The longest pattern comes first, so that `account:bank` does not count as `account:*`.
+    this.#kinds = kinds
+      .map((kind) => ({ ...kind, names: new RegExp(`^${escaped(kind.pattern)}$`) }))
+      .sort((a, b) => b.pattern.length - a.pattern.length);
   }
 
   /** Starts to time a command of Redis. */
   command(call: Stopwatch, verb: string, args: readonly unknown[]): OnReply {
-    const key = String(args[isScript(verb) ? 2 : 0]);
+    const keys = this.#keysOf(verb, args);
+    if (keys.length === 0) return this.#other(call, () => {});
+    const all = keys.map((key) => this.#commandFor(key, call, verb, args));
+    return (reply) => all.forEach((onReply) => onReply(reply));
+  }
+
+  /** Notes a command that belongs to no call, because background work can release the lock of a call. */
+  outside(verb: string, args: readonly unknown[]): void {
+    if (this.#holders.size > 0) for (const key of this.#keysOf(verb, args)) this.#noteOther(key, verb);
+  }
+
+  /** Returns the keys of a command that can be locks. */
+  #keysOf(verb: string, args: readonly unknown[]): readonly string[] {
+    const first = String(args[isScript(verb) ? 2 : 0]);
+    const kinds = this.#kinds.filter(({ names }) => names.test(first));
+    if (kinds.length === 0) return [];
+    const isOfAllKeys = isScript(verb) && kinds.some((kind) => kind.isOfAllKeys === true);
+    return isOfAllKeys ? [...new Set(args.slice(2, 2 + Number(args[1])).map(String))] : [first];
+  }
+
+  #commandFor(key: string, call: Stopwatch, verb: string, args: readonly unknown[]): OnReply {
     const kinds = this.#kinds.filter(({ names }) => names.test(key));
-    if (kinds.length === 0) return this.#other(call, () => {});
     const name = commandName(verb, args[0]);
     const held = call.held.get(key);
     const isOverwrite = verb === 'set' && !args.slice(2).some((word) => /^NX$/i.test(String(word)));
@@ -104,9 +90,14 @@ export class Locks {
       const lock = { pattern: kind.pattern, ttlMs: ttlIn(verb, args) ?? kind.ttlMs, transaction: null };
       return this.#attempt(call, key, 'redis', lock, (reply) => formOf(reply) === kind.success);
     }
+    // Redlock also releases after a failed attempt, which does nothing to the lock of the holder.
+    if (held === undefined && !call.wanted.has(key)) this.#noteOther(key, verb);
     if (held === undefined) return this.#other(call, () => {});
     const sentMs = call.tick();
-    if (kinds.some(({ release }) => release === name))
+    held.mayBeReleased ||= isScript(verb) || isDelete(verb);
+    const isRelease = isDelete(verb) || kinds.some(({ release }) => release === name);
+    if (isRelease && call.endMs !== null) this.#releasedLate.add(held.pattern);
+    if (isRelease)
       return this.#other(call, (reply) => {
         if (reply !== undefined) this.#release(call, key, sentMs);
       });
@@ -116,6 +107,17 @@ export class Locks {
       if (held.ttlMs !== null && call.isMeasured) this.counts.get(held.pattern)!.renewals += 1;
       [held.ttlMs, held.leaseEndMs] = [ttlMs, call.tick() + ttlMs];
     });
+  }
+
+  /** Notes a command for a lock that its holder has not sent. */
+  #noteOther(key: string, verb: string): void {
+    const holder = this.#holders.get(key);
+    if (holder === undefined || !(isScript(verb) || isDelete(verb))) return;
+    const held = holder.held.get(key)!;
+    held.mayBeReleased = true;
+    if (holder.endMs === null) return;
+    this.#releasedLate.add(held.pattern);
+    this.#release(holder, key, holder.endMs);
   }
 
   /** Starts to time a statement of PostgreSQL. Its reply is the list of its rows. */
@@ -143,18 +145,46 @@ export class Locks {
   ): OnReply {
     if (kind === 'other') return this.#other(call, () => {});
     const texts = words.map((word) => (typeof word === 'number' ? String(values[word]) : word));
-    const key = `${pattern.slice(0, -1)}${texts.join(' ')}`.trim();
+    const key = kind === 'any-row' ? anyRow : `${pattern.slice(0, -1)}${texts.join(' ')}`.trim();
     if (kind === 'unlock') return this.#other(call, () => this.#release(call, key));
     if (call.held.has(key)) return this.#other(call, () => {});
+    if (kind === 'any-row')
+      return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, (rows) => {
+        // An empty queue is no refusal.
+        call.wanted.delete(key);
+        return (rows as unknown[]).length > 0;
+      });
     const isTaken = (rows: unknown): boolean =>
       kind !== 'try' ||
       Object.values(Object((rows as unknown[])[0]) as object).some((value) => value === true || value === 't');
     return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, isTaken);
   }
 
-  /** Ends a call. A lock that it has not released counts as held until now. */
+  /** Ends a call. Its locks count as held until now, except keys on Redis that nobody has tried to release. */
   end(call: Stopwatch): void {
-    for (const key of call.held.keys()) this.#release(call, key);
+    call.endMs = call.tick();
+    for (const [key, { mayBeReleased }] of call.held)
+      if (mayBeReleased || this.#holders.get(key) !== call) this.#release(call, key);
+    if (this.#holders.size > mostKeys) this.#settle(this.#holders.keys().next().value!, false);
+  }
+
+  /** Counts the keys that calls have left behind. Call it at the end of the run. */
+  finish(): void {
+    for (const key of this.#holders.keys()) this.#settle(key, false);
+  }
+
+  /** Counts a key if its call has ended without a release. It was then held until its lease ended. */
+  #settle(key: string, isTakenAgain: boolean): void {
+    const call = this.#holders.get(key);
+    if (call?.endMs == null) return;
+    const { pattern, ttlMs, leaseEndMs } = call.held.get(key)!;
+    const now = call.tick();
+    // A lease on the server ends a little earlier. If the key was free long before, a release was overlooked.
+    const hasExpired = now > leaseEndMs - 0.1 * (ttlMs ?? 0);
+    const mayFollow = now < call.endMs + lateReleaseMs || this.#releasedLate.has(pattern);
+    const isLeft = hasExpired || !(isTakenAgain || mayFollow);
+    if (isLeft && call.isMeasured) this.counts.get(pattern)!.unreleased += 1;
+    this.#release(call, key, call.endMs, isLeft ? Math.max(call.endMs, Math.min(now, leaseEndMs)) : call.endMs);
   }
 
   #other(call: Stopwatch, after: OnReply): OnReply {
@@ -182,8 +212,10 @@ export class Locks {
         overruns: 0,
         longestOverrunMs: 0,
         renewals: 0,
+        unreleased: 0,
       });
-    if (call.isMeasured && !this.keys.has(key) && this.keys.size < mostKeys)
+    call.hasAsked = true;
+    if (call.isMeasured && key !== anyRow && !this.keys.has(key) && this.keys.size < mostKeys)
       this.keys.set(key, { server, asked: 0, taken: 0, waitMs: 0, heldMs: 0 });
     const counts = call.isMeasured ? this.keys.get(key) : undefined;
     const fromMs = call.wanted.get(key);
@@ -196,20 +228,33 @@ export class Locks {
       call.wanted.set(key, now);
       if (reply === undefined || !isTaken(reply)) return call.noteFailure();
       call.wanted.delete(key);
+      if (server === 'redis') this.#settle(key, true);
+      if (server === 'redis') this.#holders.set(key, call);
       call.enter(part.holding);
       // The lease has begun before the reply, so an overrun is never counted by mistake.
-      call.held.set(key, { pattern, sinceMs: now, transaction, ttlMs, leaseEndMs: now + (ttlMs ?? Infinity) });
+      call.held.set(key, {
+        pattern,
+        sinceMs: now,
+        transaction,
+        ttlMs,
+        leaseEndMs: now + (ttlMs ?? Infinity),
+        mayBeReleased: false,
+      });
     };
   }
 
-  /** @param doneMs The end of the work under the lock. A slow answer to the release is no overrun. */
-  #release(call: Stopwatch, key: string, doneMs = call.tick()): void {
+  /**
+   * @param doneMs The end of the work under the lock. A slow answer to the release is no overrun.
+   * @param freeMs The time from which the lock was free. Default: now
+   */
+  #release(call: Stopwatch, key: string, doneMs = call.tick(), freeMs?: number): void {
     const held = call.held.get(key);
     if (held === undefined) return;
     call.held.delete(key);
+    if (this.#holders.get(key) === call) this.#holders.delete(key);
     const now = call.leave(part.holding);
     if (!call.isMeasured) return;
-    const [counts, ofKey, ms] = [this.counts.get(held.pattern)!, this.keys.get(key), now - held.sinceMs];
+    const [counts, ofKey, ms] = [this.counts.get(held.pattern)!, this.keys.get(key), (freeMs ?? now) - held.sinceMs];
     recordNs(counts.holdNs, 1e6 * ms);
     if (held.ttlMs !== null) counts.ttlMs = Math.min(held.ttlMs, counts.ttlMs ?? Infinity);
     if (doneMs > held.leaseEndMs)

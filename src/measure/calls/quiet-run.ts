@@ -8,36 +8,33 @@ import type { Step } from '../../judge/calls/record.js';
 import { effectItem } from '../../judge/calls/rule/items.js';
 import { CallServers, type CallsPlan } from '../../judge/calls/servers.js';
 import { withClock } from '../../judge/calls/simulate-calls.js';
-import { commandName, commonPattern, formOf } from './commands.js';
+import { commandName, commonPattern, formOf, isDelete } from './commands.js';
 
 const nameOf = ([verb, first]: readonly string[]): string => commandName(verb!.toLowerCase(), first, 'latin1');
 
 function locksIn(steps: readonly Step[]): readonly RedisLockKind[] {
-  return steps.flatMap(({ server, commands, access, result }, at): RedisLockKind | [] => {
+  return steps.flatMap(({ server, commands, access, result }, at): readonly RedisLockKind[] => {
     if (server !== 'Redis' || commands.length !== 1 || result === null) return [];
     const { change, isEmpty, text } = result;
     const isSetIfFree = access.verb === 'setnx' || (access.verb === 'set' && / NX$/i.test(access.target));
     if (typeof change !== 'object' && !(isSetIfFree && !isEmpty)) return [];
     const key = access.writes[0]!;
-    const [release] = steps
-      .slice(at + 1)
-      .flatMap((step) =>
-        step.result?.change === 'deleted' && step.access.writes[0] === key
-          ? step.commands
-          : step.commands.filter(
-              ([verb, first]) =>
-                /^(del|unlink|getdel|delex|delifeq)$/i.test(verb!) && first === Buffer.from(key).toString('latin1'),
-            ),
-      );
+    const releasesIn = (step: Step): Step['commands'] =>
+      step.result?.change === 'deleted' && step.access.writes[0] === key
+        ? step.commands
+        : step.commands.filter(([verb, first]) => isDelete(verb!) && first === Buffer.from(key).toString('latin1'));
+    const release = steps.slice(at + 1).find((step) => releasesIn(step).length > 0);
     if (release === undefined) return [];
-    return {
-      pattern: effectItem(key).source,
+    const isOfAllKeys = result.isOfAllKeys === true && release.result?.isOfAllKeys === true;
+    return (isOfAllKeys ? access.writes : [key]).map((one) => ({
+      pattern: effectItem(one).source,
       take: nameOf(commands[0]!),
       success: formOf(text.split(/[ ,]/)[0]),
-      release: nameOf(release),
+      release: nameOf(releasesIn(release)[0]!),
       // The TTL is read up to 1 ms after it was set, so 499 stands for 500.
       ttlMs: typeof change === 'object' && change.ttlMs > 0 ? change.ttlMs + Number(change.ttlMs % 10 === 9) : null,
-    };
+      isOfAllKeys,
+    }));
   });
 }
 
@@ -60,6 +57,8 @@ export function learnLocks(
     try {
       await servers.start(plan, hasPreloadedClock, () => {});
       await player.open(ids);
+      // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
+      servers.redis!.keepsKeys = true;
       const kinds: RedisLockKind[] = [];
       for (const name of player.loaded.names) {
         const locksOf = async (id: number): Promise<readonly RedisLockKind[]> =>

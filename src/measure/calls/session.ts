@@ -1,9 +1,10 @@
 /** Makes the calls of an app in one worker. To the worker, each call looks like a lock that is granted when the call ends. */
+import { watchSessions, type SessionWatch } from '../../backends/postgres/postgres-waits.js';
 import { nowMs, nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { messageOf, plainData } from '../../base/user-code/calls-file.js';
 import { effect, handleEffects } from '../../base/user-code/effect.js';
-import type { AcquireOutcome, Calls, CallsRun, LockSession } from '../../contract/index.js';
+import type { AcquireOutcome, Calls, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { watchClients, type Seen } from './clients.js';
 import { loadApp, type AppSource } from './load-app.js';
@@ -17,6 +18,8 @@ export interface CallCounts {
   firstError: string | null;
   unfinished: number;
   refused: number;
+  /** True if such a call has asked for a lock. */
+  hasAsked: boolean;
 }
 
 /** How often each effect and each answer has occurred. An answer is the JSON of the name, the id and the value. */
@@ -32,6 +35,8 @@ export interface CallsTally extends Seen, Pick<Locks, 'keys'> {
   readonly running: number;
   /** The other servers that work in the background has tried to reach. */
   readonly keptAway: ReadonlySet<string>;
+  /** Null without PostgreSQL, and in all workers but the first. */
+  readonly sessions: SessionFigures | null;
 }
 
 export interface SessionSetup {
@@ -61,12 +66,21 @@ export class CallsSession implements LockSession {
     private readonly locks: Locks,
     private readonly clients: Awaited<ReturnType<typeof watchClients>>,
     private readonly keptAway: ReadonlySet<string>,
+    private readonly sessions: SessionWatch | null,
   ) {
     this.#names = Object.keys(file.calls);
     this.#calls = new Map(
       this.#names.map((name) => [
         name,
-        { timeNs: emptyHistogram(), partsMs: [0, 0, 0, 0, 0], errors: 0, firstError: null, unfinished: 0, refused: 0 },
+        {
+          timeNs: emptyHistogram(),
+          partsMs: [0, 0, 0, 0, 0],
+          errors: 0,
+          firstError: null,
+          unfinished: 0,
+          refused: 0,
+          hasAsked: false,
+        },
       ]),
     );
     this.#outcomes = file.check == null ? null : { effects: new Map(), answers: new Map() };
@@ -86,7 +100,9 @@ export class CallsSession implements LockSession {
     });
     startedMs = nowMs() + startMs;
     const locks = new Locks(setup.run.locks);
-    return new CallsSession(setup, file, locks, await watchClients(setup.app.file, locks), keptAway);
+    const url = setup.callers.includes(0) ? setup.run.urls.postgres : undefined;
+    const sessions = url === undefined ? null : await watchSessions(url, () => setup.isMeasured(nowNs()));
+    return new CallsSession(setup, file, locks, await watchClients(setup.app.file, locks), keptAway, sessions);
   }
 
   #count(of: keyof Outcomes, text: string): void {
@@ -137,6 +153,7 @@ export class CallsSession implements LockSession {
     this.locks.end(call);
     if (!call.isMeasured) return;
     const counts = this.#calls.get(call.name)!;
+    counts.hasAsked ||= call.hasAsked;
     recordNs(counts.timeNs, 1e6 * (call.tick() - call.startMs));
     for (const [at, ms] of call.partsMs.entries()) counts.partsMs[at]! += ms;
   }
@@ -146,9 +163,11 @@ export class CallsSession implements LockSession {
     const running = this.#running.size;
     for (const call of this.#running) {
       this.#calls.get(call.name)!.unfinished += 1;
+      for (const held of call.held.values()) held.mayBeReleased = true;
       this.#end(Object.assign(call, { isMeasured: true }));
     }
     const { locks, clients, keptAway } = this;
+    locks.finish();
     return {
       calls: this.#calls,
       locks: locks.counts,
@@ -158,6 +177,7 @@ export class CallsSession implements LockSession {
       outcomes: this.#outcomes,
       running,
       keptAway,
+      sessions: this.sessions?.stop() ?? null,
     };
   }
 

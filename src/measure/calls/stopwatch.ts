@@ -13,6 +13,8 @@ export interface Held {
   readonly transaction: number | null;
   ttlMs: number | null;
   leaseEndMs: number;
+  /** True if a command was sent that can have released the lock, such as an unknown script. */
+  mayBeReleased: boolean;
 }
 
 export class Stopwatch {
@@ -22,6 +24,10 @@ export class Stopwatch {
   readonly held = new Map<string, Held>();
   /** The keys that the call has asked for without success so far, with the time of the last attempt. */
   readonly wanted = new Map<string, number>();
+  /** True if the call has asked for a lock. */
+  hasAsked = false;
+  /** The time at which the call has ended. Null while it runs. */
+  endMs: number | null = null;
   /** Number of open transactions. A call has several if it uses several connections. */
   transactions = 0;
   readonly #depths = [0, 0, 0, 0, 1];

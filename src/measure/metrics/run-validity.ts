@@ -8,14 +8,31 @@ import { because } from '../../judge/checks/shared/verdict.js';
 const reachedShare = 0.99;
 const fewOperations = 2;
 
-export function rateReached({ load, durationMs, attempts }: RunResult): boolean {
+/** Calls pile up if less than this share of them ends during the run, and their median time grows by this factor. */
+const endedShare = 0.95;
+const pileUpFactor = 1.5;
+
+/**
+ * Returns true if the calls of an app begin faster than they end. They still begin on time, because hundreds can run at
+ * once. Long calls also end after the run, but their time does not grow.
+ */
+function pileUp({ calls, series, attempts, faults }: RunResult): boolean {
+  if (calls === undefined || faults.length > 0) return false;
+  const ended = series.reduce((sum, { grants, failed = 0, errors = 0 }) => sum + grants + failed + errors, 0);
+  const [firstUs, ...laterUs] = series.flatMap(({ p50Us }) => p50Us ?? []);
+  const lastUs = Math.min(...laterUs.slice(-2));
+  return ended < endedShare * attempts - fewOperations && laterUs.length > 0 && lastUs > pileUpFactor * firstUs!;
+}
+
+export function rateReached(run: RunResult): boolean {
+  const { load, durationMs, attempts } = run;
   const { achievedHz, shape } = load;
   // In an uneven load, the number of requests that were due differs from the average.
   const targetHz = load.targetHz === null || shape === 'rate' ? load.targetHz : (1000 * attempts) / durationMs;
   // A run with a rising request rate is meant to overload the lock, so it need not reach its target rate.
   if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;
-  return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
+  return (achievedHz >= targetHz * reachedShare || missing <= fewOperations) && !pileUp(run);
 }
 
 export function hasLostTooManyServers({ unreachable, claims }: RunResult): boolean {
@@ -57,6 +74,9 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
   };
   const empty = repeats.filter(({ throughputHz }) => throughputHz === 0).map(({ round }) => String(round));
   const wanted = (operations ?? 0) * repeats.length;
+  const behind: Evidence = pileUp(run)
+    ? { kind: 'text', text: 'the calls began faster than they ended' }
+    : count('arrivals-per-second', load.achievedHz!, load.targetHz!);
   const reasons = [
     ...verdicts
       .filter(isInvalid)
@@ -64,7 +84,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
         ({ check, verdict, evidence }) => evidence.at(0) ?? ({ kind: 'text', text: `${check}: ${verdict}` } as const),
       ),
     ...[standstillEvidence(freeKey?.standstillMs ?? 0) ?? []].flat(),
-    ...(rateReached(run) ? [] : [count('arrivals-per-second', load.achievedHz!, load.targetHz!)]),
+    ...(rateReached(run) ? [] : [behind]),
     // The run is invalid if no client got a lock. Exception: the run was interrupted after the phase without contention
     // (`freeKey`), and that phase worked.
     ...(grants === 0 && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)

@@ -37,7 +37,7 @@ export function answerOf(result: Result): readonly string[] {
     });
   return [
     ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
-    ...runs.flatMap(diagnosisOf),
+    ...runs.flatMap((run) => diagnosisOf(run)),
     ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
     ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),

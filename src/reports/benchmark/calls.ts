@@ -12,6 +12,8 @@ const notableShare = 0.2;
 const notableUs = 2000;
 /** A key is hot if it is held for this share of the run. */
 const hotRatio = 0.5;
+/** Waiting in PostgreSQL is named from this share of the connections in use, and from half a connection on average. */
+const blockedShare = 0.3;
 
 const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom: string, words: string]>> = {
   lockWait: ['waits', 'for lock', 'waiting for a lock'],
@@ -39,6 +41,22 @@ function overrunTexts(load: CallsLoad): readonly string[] {
   );
 }
 
+function unreleasedTexts(load: CallsLoad): readonly string[] {
+  return load.locks.flatMap(({ pattern, unreleased = 0, ttlMs, holdUs }) =>
+    unreleased === 0
+      ? []
+      : `${formatCount(unreleased)} of ${formatCount(holdUs.count)} calls ended without releasing ${pattern}. Nobody else gets such a key${ttlMs === null ? ' again, because it has no TTL' : ` until its TTL of ${formatSettingMs(ttlMs)} has passed`}`,
+  );
+}
+
+function blockedTexts({ sessions }: CallsLoad): readonly string[] {
+  if (sessions === undefined || sessions.blocked < Math.max(0.5, blockedShare * sessions.inUse)) return [];
+  const { blocked, inUse, statement } = sessions;
+  return [
+    `calls wait for each other in PostgreSQL: on average, ${formatNumber(blocked, 2)} of ${formatNumber(inUse, 2)} connections in use waited for a lock, most often in "${statement}"`,
+  ];
+}
+
 /** Returns the texts about a hot key and a small pool, the cause before its consequence. */
 function waitTexts(load: CallsLoad): readonly string[] {
   const isNotable = (part: keyof CallParts): boolean =>
@@ -53,17 +71,20 @@ function waitTexts(load: CallsLoad): readonly string[] {
   const hotText = isHot
     ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of the calls asked for it, and it was held for ${percent(hot.busyRatio)} of the time. One key can carry at most ${formatNumber(hot.mostHz, 2)} calls per second`
     : [];
-  if (pool === null || !isNotable('poolWait')) return [hotText].flat();
+  const blocked = isHot && hot.server === 'postgres' ? [] : blockedTexts(load);
+  const causes = [hotText, blocked].flat();
+  if (pool === null || !isNotable('poolWait')) return causes;
   const size = pool.size === null ? '' : ` (${pool.size} ${plural(pool.size, 'connection')} in each worker)`;
   const waited = `calls spent ${percent(shareOf(load, 'poolWait'))} of their time waiting for a connection`;
   // A call that waits for a lock of PostgreSQL keeps its connection, so a larger pool would not help.
   const isConsequence = isHot && (hot.server === 'postgres' || meanUs(load, 'lockWait') > meanUs(load, 'poolWait'));
-  if (isConsequence) return [hotText, `Besides, ${waited} of the pool of ${pool.library}${size}`].flat();
   const isStuck = total(load, (call) => call.unfinished) > 0 && locks.some(({ server }) => server === 'postgres');
+  if (isConsequence || (blocked.length > 0 && !isStuck))
+    return [...causes, `Besides, ${waited} of the pool of ${pool.library}${size}`];
   return [
     `the pool of ${pool.library}${size} is ${isStuck ? 'used up' : 'too small for this load'}: ${waited}`,
-    hotText,
-  ].flat();
+    ...causes,
+  ];
 }
 
 function failureTexts(load: CallsLoad): readonly string[] {
@@ -104,6 +125,7 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
   const problems = [
     ...texts(isViolation).map((text) => `check fails after the load: ${text}`),
     ...overrunTexts(load),
+    ...unreleasedTexts(load),
     ...waitTexts(load),
     ...failureTexts(load),
     ...texts(isInvalid),
@@ -113,7 +135,7 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
   const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');
   return [
     ...problems.map(prefixed),
-    ...diagnosisOf(run),
+    ...diagnosisOf(run, waitTexts(load).length > 0),
     ...others,
     ...(run.grants === 0 ? [] : [prefixed(speedText(run, load), problems.length)]),
     ...load.leftOut.map((text) => `${text}.`),

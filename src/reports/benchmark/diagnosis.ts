@@ -17,9 +17,12 @@ const growthFactor = 3;
 /** A time interval counts as too slow if its throughput is below this share of the requested rate. */
 const keptUpShare = 0.95;
 
-/** Describes server outages, and whether the run kept up with a fixed or rising `--rate`. */
-export function diagnosisOf(run: RunResult): readonly string[] {
-  const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText(run) : rampTexts(run))];
+/**
+ * Describes server outages, and whether the run kept up with a fixed or rising `--rate`.
+ * @param hasCause True if the report has already said what the calls of an app wait for.
+ */
+export function diagnosisOf(run: RunResult, hasCause = false): readonly string[] {
+  const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText : rampTexts)(run, hasCause)];
   return texts.map((text) => `${run.strategy}${text.startsWith('cannot') ? '' : ':'} ${text}.`);
 }
 
@@ -53,7 +56,7 @@ function isBehind({ series, load }: RunResult, at: number): boolean {
   return load.shape !== 'bursts' && rateHzAt(series, at) < keptUpShare * wantedHz - chanceHz;
 }
 
-function rateText(run: RunResult): readonly string[] {
+function rateText(run: RunResult, hasCause: boolean): readonly string[] {
   const { load, series, throughputHz, resources, faults } = run;
   if (rateReached(run) || run.grants === 0) return [];
   const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
@@ -64,7 +67,7 @@ function rateText(run: RunResult): readonly string[] {
   const behind = [...series.keys()].filter((at) => isBehind(run, at));
   const isPartly = behind.length > 0 && behind.length < series.length / 2;
   const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
-  const cause = causeOf(run, resources.limitedBy);
+  const cause = causeOf(run, resources.limitedBy, hasCause);
   const result = cause.isOfLock
     ? `cannot carry ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
     : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
@@ -77,7 +80,11 @@ interface Cause {
   readonly text: string;
 }
 
-function causeOf({ keys, keyChoice, contenders, calls }: RunResult, limitedBy: Resources['limitedBy']): Cause {
+function causeOf(
+  { keys, keyChoice, contenders, calls }: RunResult,
+  limitedBy: Resources['limitedBy'],
+  hasCause: boolean,
+): Cause {
   if (limitedBy === 'server') return { isOfLock: true, text: 'The limit is the server, which used a whole core' };
   if (limitedBy === 'generator' && calls !== undefined)
     return {
@@ -89,6 +96,7 @@ function causeOf({ keys, keyChoice, contenders, calls }: RunResult, limitedBy: R
       isOfLock: false,
       text: 'The limit is lockbench, whose workers had no free time. Use more --workers, or --machines',
     };
+  if (limitedBy === 'machine' && hasCause) return { isOfLock: false, text: 'All cores of this machine were busy, too' };
   if (limitedBy === 'machine')
     return {
       isOfLock: false,
@@ -118,7 +126,7 @@ export function growthOf(series: readonly SeriesPoint[]): { readonly at: number;
   return at < series.length - 1 ? { at, firstUs } : null;
 }
 
-function rampTexts(run: RunResult): readonly string[] {
+function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   const { series, course } = run;
   const last = series.at(-1);
   if (last === undefined || run.grants === 0) return [];
@@ -140,7 +148,7 @@ function rampTexts(run: RunResult): readonly string[] {
   const reachedHz = median(behind.map((_, at) => rateHzAt(series, kept + 1 + at)));
   const causes = behind.map(({ limitedBy = 'unknown' }) => limitedBy);
   const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
-  const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!);
+  const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!, hasCause);
   // Reports the first requested rate that clearly exceeds the achieved rate. A lag at a lower rate may only be caused
   // by retry delays.
   const wanted = rate((behind.find(({ wantedHz }) => keptUpShare * wantedHz! > reachedHz) ?? last).wantedHz);

@@ -35,6 +35,8 @@ export interface Result {
   readonly isEmpty: boolean;
   /** How a Redis script has changed its first key: created with this TTL in ms (-1 for no expiry), or deleted. */
   readonly change?: { readonly ttlMs: number } | 'deleted';
+  /** True if the other keys of that script now exist, or are gone, as the first one. Only set together with `change`. */
+  readonly isOfAllKeys?: boolean;
   /** The first row of the result. Its keys are the column names of the table, not the aliases of the query. */
   readonly row: ReadonlyMap<string, string>;
 }

@@ -55,6 +55,7 @@ class RedisConnection implements Connection {
   #unsent = '';
   /** How the last script changed its first key. The reply alone does not show whether it took or released a lock. */
   #change: Result['change'];
+  #isOfAllKeys = false;
   /** The commands since MULTI. */
   #transaction: string[][] | null = null;
 
@@ -109,12 +110,15 @@ class RedisConnection implements Connection {
   }
 
   send({ bytes, commands }: GateRequest): void {
-    const [verb = '', , count, key] = commands[0] ?? [];
+    const [verb = '', , count, key, ...others] = commands[0] ?? [];
     const ttlOf = (): number => (/^(eval|fcall)/i.test(verb) && Number(count) > 0 ? this.gate.ttlOf(key!) : missing);
     const existed = ttlOf() !== missing;
     this.gate.run(() => this.gate.network.receive(this.socket, bytes, nobody));
     const ttlMs = ttlOf();
     this.#change = (ttlMs !== missing) === existed ? undefined : existed ? 'deleted' : { ttlMs };
+    this.#isOfAllKeys =
+      this.#change !== undefined &&
+      others.slice(0, Number(count) - 1).every((one) => (this.gate.ttlOf(one) === missing) === existed);
   }
 
   take(): string {
@@ -133,7 +137,7 @@ class RedisConnection implements Connection {
     const effect = change === undefined ? '' : change === 'deleted' ? ', deletes it' : ', sets it';
     return {
       text: `${text}${effect}`,
-      ...(change !== undefined && { change }),
+      ...(change !== undefined && { change, isOfAllKeys: this.#isOfAllKeys }),
       error: null,
       isEmpty: /^(nil|0|empty)$/.test(text),
       row: noRow,
@@ -153,6 +157,8 @@ export class RedisGate implements Gate {
   readonly time = new VirtualTime();
   readonly network: Network;
   readonly databases = new Set(['0']);
+  /** True if keys do not get older while the app sleeps. Blocking commands still time out. */
+  keepsKeys = false;
   readonly #app = new SimProcess(1);
   /** Whether each command only reads, by its name. */
   readonly #isReading = new Map<string, boolean>();
@@ -182,6 +188,12 @@ export class RedisGate implements Gate {
     const untilMs = time.nowMs + ms;
     while ((time.pending()[0]?.atMs ?? Infinity) <= untilMs) time.step();
     time.nowMs = untilMs;
+  }
+
+  /** Lets this time in ms pass, while the app sleeps. */
+  skip(ms: number): void {
+    if (this.keepsKeys) this.network.aheadMs -= ms;
+    this.run(() => {}, ms);
   }
 
   /** The time in ms until a blocking command times out. */
