@@ -82,17 +82,17 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
   it('names a row that UPDATE waits for, and a rate that was not reached', async () => {
     const file = join(makeTempFolder(), 'stock.mjs');
     writeFileSync(file, stock);
-    const { code, out, err } = await run(file, '--env DATABASE_URL --rate 40 --duration 3s --keys 1');
+    const { code, out, err } = await run(file, '--env DATABASE_URL --rate 50 --duration 3s --keys 1');
     expect(flat(out), err).toMatch(/^stock: calls wait for each other in PostgreSQL: .*"update stock .* Besides, /);
-    expect([code, flat(out)]).toEqual([6, expect.stringMatching(/cannot carry 40|reached only/)]);
+    expect([code, flat(out)]).toEqual([6, expect.stringMatching(/cannot carry 50|reached only/)]);
   });
 
   it('knows locks that always expire, have several keys, or are left behind', async () => {
     const file = join(makeTempFolder(), 'bank.mjs');
     writeFileSync(file, bank);
-    const { out, err, result } = await run(file, '--env REDIS_URL --operations 60 --contenders 2 --keys 4');
+    const { out, err, result } = await run(file, '--env REDIS_URL --operations 200 --contenders 2 --keys 4');
     const locks = Object.fromEntries(result.runs[0].calls!.locks.map((one) => [one.pattern, one]));
-    expect(Object.keys(locks).sort(), err).toEqual(['account:*', 'bank', 'mail:*', 'ship:*']);
+    expect(Object.keys(locks).sort(), err).toEqual(['account:*', 'bank', 'fenced:*', 'mail:*', 'ship:*']);
     expect(locks['mail:*'].overruns).toBe(locks['mail:*'].holdUs.count);
     expect(flat(out)).toMatch(/ended without releasing ship:\*\..* No lock was recognised in look\./);
     expect(['account:*', 'bank', 'mail:*'].map((pattern) => locks[pattern].unreleased)).toEqual([0, 0, 0]);
@@ -113,7 +113,9 @@ export default { setup: async () => void (await pool.query('create table stock a
 
 const bank = `import { setTimeout } from 'node:timers/promises';
 import Redis from 'ioredis';
+import { createClient } from 'redis';
 const redis = new Redis(process.env.REDIS_URL, { enableAutoPipelining: true });
+const other = await createClient({ url: process.env.REDIS_URL }).connect();
 const take = "if redis.call('exists', unpack(KEYS)) > 0 then return 0 end for _, key in ipairs(KEYS) do redis.call('set', key, 1, 'PX', 60000) end return 1";
 const names = ['', 'ann', 'bob', 'cleo', 'dan'];
 export default { calls: {
@@ -123,11 +125,13 @@ export default { calls: {
     if (await redis.get('mail:' + names[id])) await redis.del('mail:' + names[id]);
     else await redis.eval("return 0", 1, 'mail:' + names[id]);
   },
-  async transfer({ id }) {
+  async transfer({ id, caller }) {
+    await redis.eval("redis.call('set', KEYS[1], 1) return redis.call('incr', KEYS[2])", 2, 'fenced:' + caller, 'fence');
+    await redis.eval("return redis.call('del', KEYS[1])", 1, 'fenced:' + caller);
     if (await redis.eval(take, 2, 'account:' + id, 'bank')) await redis.eval("return redis.call('del', unpack(KEYS))", 2, 'account:' + id, 'bank');
   },
   async ship({ id }) {
-    if ((await redis.set('ship:' + id, 1, 'PX', 5, 'NX')) && id === 1) await redis.del('ship:' + id);
+    if ((await redis.set('ship:' + id, 1, 'PX', 5, 'NX')) && id < 3) await other.multi().incr('shipped').del('ship:' + id).exec();
   },
   look: ({ id }) => redis.get('name:' + id),
 } };`;

@@ -38,7 +38,7 @@ export interface LockFigures {
   readonly overruns: number;
   readonly longestOverrunUs: number | null;
   readonly renewals: number;
-  /** Number of calls that ended without releasing the lock. Only counted on Redis. */
+  /** Number of calls that ended without releasing the lock. On PostgreSQL: whose unlock returned false. */
   readonly unreleased?: number;
 }
 

@@ -123,13 +123,26 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
         ? sendCommand(pipeline, args, go, call)
         : go(),
     );
-  for (const { default: Queue } of loaded('/client/dist/lib/client/commands-queue.js'))
+  const outside = ([verb, ...args]: readonly unknown[]): void => locks.outside(String(verb).toLowerCase(), args);
+  for (const { default: Queue } of loaded('/client/dist/lib/client/commands-queue.js')) {
     wrap(
       Queue.prototype,
       'addCommand',
       (_, [words], go, call) => timed([], go, call, command(call, words[0], words.slice(1))),
-      ([words]) => locks.outside(String(words[0]).toLowerCase(), words.slice(1)),
+      ([words]) => outside(words),
     );
+    // Newer versions of node-redis send MULTI and pipelines with this method.
+    wrap(
+      Queue.prototype,
+      'addBatch',
+      (_, [all], go, call) => {
+        const replies = go() as Promise<unknown>[];
+        replies.forEach((reply, at) => whenSettled(reply, command(call, all[at].args[0], all[at].args.slice(1))));
+        return replies;
+      },
+      ([all]) => all.forEach(({ args }: Foreign) => outside(args)),
+    );
+  }
   for (const Client of loaded('/pg/lib/client.js'))
     wrap(Client.prototype, 'query', (_, args, go, call) => {
       const [query, values] = args;

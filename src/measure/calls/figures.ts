@@ -103,6 +103,7 @@ export function callsLoadOf(
       : [
           `No lock was recognised${locks.length === 0 ? '' : ` in ${lockless.map(({ name }) => name).join(', ')}`}. lockbench knows advisory locks, SELECT FOR UPDATE, and keys that one call sets and deletes, but no semaphores. Sleeping for another kind of lock counts as rest`,
         ]),
+    ...locks.flatMap(({ pattern, holdUs }) => (holdUs.count === 0 ? `No release of ${pattern} was seen` : [])),
     ...(clients.has('postgres.js')
       ? ['With postgres.js, waiting for a connection is seen only at the start of a transaction, and from version 4 on']
       : []),

@@ -83,6 +83,16 @@ describe('the time of a call', () => {
       ['BEGIN', `${row} SKIP LOCKED → []`, 5, 'COMMIT'],
       { database: 2, lockWait: 1, rest: 5 },
     ],
+    [
+      'a rollback to a savepoint ends later locks',
+      ['BEGIN', 'SAVEPOINT one', row, 'ROLLBACK TO SAVEPOINT one', 20, 'COMMIT'],
+      { database: 3, lockWait: 1, holding: 1, rest: 20 },
+    ],
+    [
+      'one statement ends all advisory locks',
+      ['SELECT pg_advisory_lock($1)', 'SELECT pg_advisory_unlock_all()', 20],
+      { lockWait: 1, holding: 1, rest: 20 },
+    ],
   ])('%s', (_, steps, parts) => {
     expect(play(...steps).parts).toEqual(parts);
   });
@@ -98,10 +108,22 @@ it.each<[string, (string | number)[], number]>([
   expect(play(take, ...steps, 'del order:1').locks.counts.get('order:*')).toMatchObject({ overruns, ttlMs: 100 });
 });
 
+it('counts an advisory lock whose unlock returns false', () => {
+  const { locks } = play('SELECT pg_advisory_lock($1)', 'SELECT pg_advisory_unlock($1) → [{"a":false}]');
+  expect(locks.counts.get('advisory lock *')?.unreleased).toBe(1);
+});
+
 describe('a key that its call has not released', () => {
   /** The call ends 5 ms after it has taken the key. Returns the counts 2 s later. */
-  function after(action: (locks: Locks, call: Stopwatch) => void): readonly [unreleased: number, heldMs: number] {
-    const [locks, call] = [new Locks([order]), new Stopwatch('pay', true)];
+  function after(
+    action: (locks: Locks, call: Stopwatch) => void,
+    seesReleases = true,
+  ): readonly [unreleased: number, heldMs: number] {
+    const [locks, call] = [
+      seesReleases ? play('set order:2 x NX', 'del order:2').locks : new Locks([order]),
+      new Stopwatch('pay', true),
+    ];
+    clockMs = 0;
     locks.command(call, 'set', take.split(' ').slice(1))('OK');
     clockMs = 5;
     locks.end(call);
@@ -120,8 +142,9 @@ describe('a key that its call has not released', () => {
   it('is not blamed if the next call gets it early', () => {
     const next = (locks: Locks): void =>
       locks.command(new Stopwatch('pay', true), 'set', take.split(' ').slice(1))('OK');
-    expect(after(next)).toEqual([0, 5]);
+    expect(after(next)).toEqual([0, 0]);
   });
+  it('is not blamed if no release was ever seen', () => expect(after(() => {}, false)).toEqual([0, 0]));
 });
 
 it.each([

@@ -2,7 +2,7 @@
 import type { LockFigures, RedisLockKind } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { commandName, formOf, isDelete, isScript } from './commands.js';
-import { statementOf, type Statement } from './statements.js';
+import { advisory, statementOf, type Statement } from './statements.js';
 import { part, type Held, type Stopwatch } from './stopwatch.js';
 
 export interface LockCounts extends Pick<LockFigures, 'server'> {
@@ -39,6 +39,8 @@ function ttlIn(verb: string, args: readonly unknown[]): number | null {
   return at < 0 ? null : Number(args[at + 1]) * (/^E/i.test(String(args[at])) ? 1000 : 1);
 }
 
+const valuesIn = (rows: unknown): unknown[] => Object.values(Object((rows as unknown[] | undefined)?.[0]) as object);
+
 export class Locks {
   /** By pattern. */
   readonly counts = new Map<string, LockCounts>();
@@ -49,6 +51,8 @@ export class Locks {
   readonly #holders = new Map<string, Stopwatch>();
   /** The patterns of locks that the app has released after the end of their call. */
   readonly #releasedLate = new Set<string>();
+  /** The patterns of locks whose release was seen at least once. Only then is a missing release the app's own. */
+  readonly #released = new Set<string>();
 
   constructor(kinds: readonly RedisLockKind[]) {
     const escaped = (text: string): string => text.replace(/[$()+.?[\\\]^{|}]/g, '\\$&').replaceAll('*', '.+');
@@ -96,6 +100,7 @@ export class Locks {
     const sentMs = call.tick();
     held.mayBeReleased ||= isScript(verb) || isDelete(verb);
     const isRelease = isDelete(verb) || kinds.some(({ release }) => release === name);
+    if (isRelease) this.#released.add(held.pattern);
     if (isRelease && call.endMs !== null) this.#releasedLate.add(held.pattern);
     if (isRelease)
       return this.#other(call, (reply) => {
@@ -133,7 +138,7 @@ export class Locks {
     call.transactions = Math.max(0, transaction - 1);
     return (rows) => {
       onRows(rows);
-      for (const [key, held] of call.held) if (held.transaction === transaction) this.#release(call, key);
+      this.#releaseIf(call, (held) => held.transaction === transaction);
     };
   }
 
@@ -146,7 +151,23 @@ export class Locks {
     if (kind === 'other') return this.#other(call, () => {});
     const texts = words.map((word) => (typeof word === 'number' ? String(values[word]) : word));
     const key = kind === 'any-row' ? anyRow : `${pattern.slice(0, -1)}${texts.join(' ')}`.trim();
-    if (kind === 'unlock') return this.#other(call, () => this.#release(call, key));
+    if (kind === 'savepoint') return this.#other(call, () => (call.savepoints ??= new Map()).set(key, call.tick()));
+    if (kind === 'rollback-to') {
+      const fromMs = call.savepoints?.get(key) ?? Infinity;
+      return this.#other(call, () =>
+        this.#releaseIf(call, (held) => held.transaction !== null && held.sinceMs > fromMs),
+      );
+    }
+    if (kind === 'unlock-all')
+      return this.#other(call, () =>
+        this.#releaseIf(call, (held) => held.transaction === null && held.pattern === advisory),
+      );
+    if (kind === 'unlock')
+      return this.#other(call, (rows) => {
+        if (call.held.has(key) && call.isMeasured && valuesIn(rows).some((value) => value === false || value === 'f'))
+          this.counts.get(pattern)!.unreleased += 1;
+        this.#release(call, key);
+      });
     if (call.held.has(key)) return this.#other(call, () => {});
     if (kind === 'any-row')
       return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, (rows) => {
@@ -155,8 +176,7 @@ export class Locks {
         return (rows as unknown[]).length > 0;
       });
     const isTaken = (rows: unknown): boolean =>
-      kind !== 'try' ||
-      Object.values(Object((rows as unknown[])[0]) as object).some((value) => value === true || value === 't');
+      kind !== 'try' || valuesIn(rows).some((value) => value === true || value === 't');
     return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, isTaken);
   }
 
@@ -182,9 +202,18 @@ export class Locks {
     // A lease on the server ends a little earlier. If the key was free long before, a release was overlooked.
     const hasExpired = now > leaseEndMs - 0.1 * (ttlMs ?? 0);
     const mayFollow = now < call.endMs + lateReleaseMs || this.#releasedLate.has(pattern);
-    const isLeft = hasExpired || !(isTakenAgain || mayFollow);
+    const isLeft = this.#released.has(pattern) && (hasExpired || !(isTakenAgain || mayFollow));
     if (isLeft && call.isMeasured) this.counts.get(pattern)!.unreleased += 1;
-    this.#release(call, key, call.endMs, isLeft ? Math.max(call.endMs, Math.min(now, leaseEndMs)) : call.endMs);
+    if (isLeft) this.#release(call, key, call.endMs, Math.max(call.endMs, Math.min(now, leaseEndMs)));
+    else {
+      // The end of this hold is unknown, so it does not count.
+      call.held.delete(key);
+      this.#holders.delete(key);
+    }
+  }
+
+  #releaseIf(call: Stopwatch, hasEnded: (held: Held) => boolean): void {
+    for (const [key, held] of call.held) if (hasEnded(held)) this.#release(call, key);
   }
 
   #other(call: Stopwatch, after: OnReply): OnReply {

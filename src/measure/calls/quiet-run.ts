@@ -25,7 +25,8 @@ function locksIn(steps: readonly Step[]): readonly RedisLockKind[] {
         : step.commands.filter(([verb, first]) => isDelete(verb!) && first === Buffer.from(key).toString('latin1'));
     const release = steps.slice(at + 1).find((step) => releasesIn(step).length > 0);
     if (release === undefined) return [];
-    const isOfAllKeys = result.isOfAllKeys === true && release.result?.isOfAllKeys === true;
+    const deleted = release.result?.isOfAllKeys === true ? release.access.writes : [];
+    const isOfAllKeys = result.isOfAllKeys === true && access.writes.every((one) => deleted.includes(one));
     return (isOfAllKeys ? access.writes : [key]).map((one) => ({
       pattern: effectItem(one).source,
       take: nameOf(commands[0]!),

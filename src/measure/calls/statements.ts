@@ -2,7 +2,7 @@
 
 export interface Statement {
   /** `any-row` is SKIP LOCKED. Its statement does not say which row it gets. */
-  readonly kind: 'take' | 'try' | 'rows' | 'any-row' | 'unlock' | 'other';
+  readonly kind: 'take' | 'try' | 'rows' | 'any-row' | 'unlock' | 'unlock-all' | 'savepoint' | 'rollback-to' | 'other';
   readonly pattern: string;
   /** The arguments in the text of the statement. Each is a value, or the index of a parameter. */
   readonly words: readonly (string | number)[];
@@ -11,6 +11,9 @@ export interface Statement {
   readonly begins: boolean;
   readonly ends: boolean;
 }
+
+export const advisory = 'advisory lock *';
+const noLock = { kind: 'other', pattern: '', words: [], endsWithTransaction: false } as const;
 
 function wordsIn(sql: string): Statement['words'] {
   return [...sql.matchAll(/\$(\d+)|'((?:[^']|'')*)'|(?<![\w"])(\d+)\b/g)].map(([, at, text, number]) =>
@@ -23,15 +26,19 @@ function lockIn(sql: string): Omit<Statement, 'begins' | 'ends'> {
     /\bpg_(try_)?advisory_(xact_)?(lock|unlock)(?:_shared)?\s*\(([^;]*)/i.exec(sql) ?? [];
   if (verb !== undefined) {
     const kind = verb.toLowerCase() === 'unlock' ? 'unlock' : isTry === undefined ? 'take' : 'try';
-    return { kind, pattern: 'advisory lock *', words: wordsIn(rest!), endsWithTransaction: isXact !== undefined };
+    return { kind, pattern: advisory, words: wordsIn(rest!), endsWithTransaction: isXact !== undefined };
   }
+  if (/\bpg_advisory_unlock_all\b|^\s*discard\s+all\b/i.test(sql)) return { ...noLock, kind: 'unlock-all' };
+  const [, rollback, name] = /^\s*(?:savepoint|(rollback)\b[^;]*?\bto(?:\s+savepoint)?)\s+([^\s;]+)/i.exec(sql) ?? [];
+  if (name !== undefined)
+    return { ...noLock, kind: rollback === undefined ? 'savepoint' : 'rollback-to', words: [name] };
   const isRowLock = /^\s*select\b[^]*\bfor\s+(no\s+key\s+)?update\b/i.test(sql);
   const [, table, where = ''] =
     (isRowLock && /\bfrom\s+(?:"?\w+"?\.)?"?(\w+)(?:[^]*?\bwhere\b([^]*?)(?:\b(?:order|limit|for)\s|$))?/i.exec(sql)) ||
     [];
   const kind = /\bskip\s+locked\b/i.test(sql) ? 'any-row' : 'rows';
   if (table !== undefined) return { kind, pattern: `${table} *`, words: wordsIn(where), endsWithTransaction: true };
-  return { kind: 'other', pattern: '', words: [], endsWithTransaction: false };
+  return noLock;
 }
 
 /** One request can hold several statements, such as `BEGIN; SELECT ...`. */

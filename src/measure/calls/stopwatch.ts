@@ -24,6 +24,8 @@ export class Stopwatch {
   readonly held = new Map<string, Held>();
   /** The keys that the call has asked for without success so far, with the time of the last attempt. */
   readonly wanted = new Map<string, number>();
+  /** The time of each savepoint in a transaction, by its name. Null until there is one. */
+  savepoints: Map<string, number> | null = null;
   /** True if the call has asked for a lock. */
   hasAsked = false;
   /** The time at which the call has ended. Null while it runs. */

@@ -8,20 +8,24 @@ import { because } from '../../judge/checks/shared/verdict.js';
 const reachedShare = 0.99;
 const fewOperations = 2;
 
-/** Calls pile up if less than this share of them ends during the run, and their median time grows by this factor. */
-const endedShare = 0.95;
-const pileUpFactor = 1.5;
+/** Calls pile up if less than this share of them ends during the run, after an allowance for chance. */
+const endedShare = 0.98;
 
 /**
  * Returns true if the calls of an app begin faster than they end. They still begin on time, because hundreds can run at
- * once. Long calls also end after the run, but their time does not grow.
+ * once. Long calls also end after the run, so the calls must have spent most of their time waiting.
  */
-function pileUp({ calls, series, attempts, faults }: RunResult): boolean {
-  if (calls === undefined || faults.length > 0) return false;
+function pileUp({ calls: seen, series, attempts, faults, load }: RunResult): boolean {
+  if (seen === undefined || faults.length > 0 || load.shape === 'bursts') return false;
   const ended = series.reduce((sum, { grants, failed = 0, errors = 0 }) => sum + grants + failed + errors, 0);
-  const [firstUs, ...laterUs] = series.flatMap(({ p50Us }) => p50Us ?? []);
-  const lastUs = Math.min(...laterUs.slice(-2));
-  return ended < endedShare * attempts - fewOperations && laterUs.length > 0 && lastUs > pileUpFactor * firstUs!;
+  const blockedShare = (seen.sessions?.blocked ?? 0) / (seen.sessions?.inUse || 1);
+  let [waitUs, allUs] = [0, 0];
+  for (const { partsUs, timeUs } of seen.calls) {
+    const { lockWait, poolWait, database } = partsUs;
+    waitUs += timeUs.count * ((lockWait ?? 0) + (poolWait ?? 0) + blockedShare * (database ?? 0));
+    allUs += timeUs.count * (timeUs.mean ?? 0);
+  }
+  return ended < endedShare * attempts - 1.5 * Math.sqrt(attempts) && waitUs > allUs / 2;
 }
 
 export function rateReached(run: RunResult): boolean {

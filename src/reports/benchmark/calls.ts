@@ -2,6 +2,7 @@
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import type { CallFigures, CallParts, CallsLoad, KeyFigures, RunResult } from '../../contract/index.js';
 import { isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
@@ -42,11 +43,14 @@ function overrunTexts(load: CallsLoad): readonly string[] {
 }
 
 function unreleasedTexts(load: CallsLoad): readonly string[] {
-  return load.locks.flatMap(({ pattern, unreleased = 0, ttlMs, holdUs }) =>
-    unreleased === 0
-      ? []
-      : `${formatCount(unreleased)} of ${formatCount(holdUs.count)} calls ended without releasing ${pattern}. Nobody else gets such a key${ttlMs === null ? ' again, because it has no TTL' : ` until its TTL of ${formatSettingMs(ttlMs)} has passed`}`,
-  );
+  return load.locks.flatMap(({ pattern, server, unreleased = 0, ttlMs, holdUs }) => {
+    if (unreleased === 0) return [];
+    const calls = `${formatCount(unreleased)} of ${formatCount(holdUs.count)} calls`;
+    const until = ttlMs === null ? 'for ever' : `until its TTL of ${formatSettingMs(ttlMs)} has passed`;
+    return server === 'postgres'
+      ? `${calls} did not release ${pattern}, because pg_advisory_unlock returned false. Only the connection that has taken such a lock can release it`
+      : `${calls} ended without releasing ${pattern}. Such a key stays ${until}, which is right only if it marks work as done`;
+  });
 }
 
 function blockedTexts({ sessions }: CallsLoad): readonly string[] {
@@ -102,14 +106,20 @@ function failureTexts(load: CallsLoad): readonly string[] {
   ];
 }
 
-function speedText({ throughputHz, waitUs, load: { rampToHz } }: RunResult, load: CallsLoad): string {
+function speedText(run: RunResult, load: CallsLoad): string {
+  const { throughputHz, waitUs, grants, grantsInWindow } = run;
+  const { rampToHz } = run.load;
+  const areLong = rampToHz === undefined && rateReached(run) && grantsInWindow < 0.9 * grants;
+  const late = areLong
+    ? `. ${formatCount(grants - grantsInWindow)} more ended after the run, so a longer run gives a higher rate`
+    : '';
   const parts = partNames
     .filter((part) => shareOf(load, part) >= 0.05)
     .sort((a, b) => shareOf(load, b) - shareOf(load, a));
   const high = waitUs.p99 === null ? '' : `, and 99 of 100 at most ${formatUs(waitUs.p99)}`;
-  const time = waitUs.p50 === null ? '' : `. Half of them took at most ${formatUs(waitUs.p50)}${high}`;
+  const time = waitUs.p50 === null ? '' : `. Half of the calls took at most ${formatUs(waitUs.p50)}${high}`;
   const split = inWords(parts.map((part) => `${percent(shareOf(load, part))} ${partTitles[part][2]}`));
-  return `${formatNumber(throughputHz)} calls per second ended without an error${rampToHz === undefined ? '' : ', on average'}${time}. They spent ${split}`;
+  return `${formatNumber(throughputHz)} calls per second ended without an error${rampToHz === undefined ? '' : ', on average'}${late}${time}. They spent ${split}`;
 }
 
 /** @param others Sentences about the run itself, such as missed thresholds. */
