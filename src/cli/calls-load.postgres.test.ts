@@ -90,9 +90,13 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
   it('knows locks that always expire, have several keys, or are left behind', async () => {
     const file = join(makeTempFolder(), 'bank.mjs');
     writeFileSync(file, bank);
-    const { out, err, result } = await run(file, '--env REDIS_URL --operations 200 --contenders 2 --keys 4');
+    const { out, err, result } = await run(
+      file,
+      '--env REDIS_URL --operations 200 --contenders 2 --keys 4 --threshold refused.busy==0',
+    );
     const locks = Object.fromEntries(result.runs[0].calls!.locks.map((one) => [one.pattern, one]));
     expect(Object.keys(locks).sort(), err).toEqual(['account:*', 'bank', 'fenced:*', 'mail:*', 'ship:*']);
+    expect(result.runs[0].thresholds).toMatchObject([{ ok: false, observed: null }]);
     expect(locks['mail:*'].overruns).toBe(locks['mail:*'].holdUs.count);
     expect(flat(out)).toMatch(/ended without releasing ship:\*\..* No lock was recognised in look\./);
     expect(['account:*', 'bank', 'mail:*'].map((pattern) => locks[pattern].unreleased)).toEqual([0, 0, 0]);

@@ -81,7 +81,17 @@ const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
 const nobodyGotIt = 'no client got the lock';
 const unknownCause = 'the lock threw errors, and an error does not say why an attempt failed. Use the metric errors';
 
-export const metrics: readonly Metric[] = [
+/** These metrics describe requests for a lock that lockbench makes itself. */
+const onlyForLocks = /^(handoffs|jain|starved|unknown|refused|acquire|release|extend)\b/;
+
+function unlessCalls(metric: Metric): Metric {
+  const why = 'this metric is only for locks. For calls, use response, throughput, errors or overruns';
+  return onlyForLocks.test(metric.name)
+    ? { ...metric, of: (run) => (run.calls === undefined ? metric.of(run) : why) }
+    : metric;
+}
+
+const allMetrics: readonly Metric[] = [
   {
     name: 'throughput',
     help: 'locks per second',
@@ -158,6 +168,8 @@ export const metrics: readonly Metric[] = [
   },
   ...costNames.map(costMetric),
 ];
+
+export const metrics = allMetrics.map(unlessCalls);
 
 export function metricNamed(name: string): Metric | undefined {
   return metrics.find((metric) => metric.name === name);

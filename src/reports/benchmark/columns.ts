@@ -102,12 +102,20 @@ const columns: Columns = {
   ...faultColumns,
 };
 
+/** These columns are empty for the calls of an app, because its own code takes the locks. */
+const onlyForLocks =
+  /^(client|holder|workload|(ttl|hold|wait)Ms|tries|refused[A-Z].*|backlog.*|resource|fencing|orphans.*)$/;
+
 export function csvTableOf(result: Result): Page['csvTable'] {
   // Appends the metrics that have no fixed position in `columns`.
   const all = { ...columns, ...metricColumns() };
   return {
     columns: Object.keys(all),
-    rows: result.runs.map((run) => Object.values(all).map((of) => of(run, result))),
+    rows: result.runs.map((run) =>
+      Object.entries(all).map(([name, of]) =>
+        run.calls !== undefined && onlyForLocks.test(name) ? null : of(run, result),
+      ),
+    ),
   };
 }
 
