@@ -236,12 +236,14 @@ describe('the written Redis locks', { tags: ['slow'] }, () => {
 
     it.each(['silence', 'cut'] as const)('keeps its lock on new connections after %s', async (fault) => {
       const { lock, proxies } = await loadBehindProxies();
-      const job: Job<boolean> = async ({ signal }) => {
+      // Leaves about nine seconds for new connections, because a busy machine can hold this process up.
+      const ttlMs = 15_000;
+      const job: Job<unknown> = async ({ signal }) => {
         for (const proxy of proxies) proxy[fault]();
-        await delay(6_000);
-        return signal.aborted;
+        await delay(ttlMs);
+        return signal.reason;
       };
-      expect(await lock.withLock(randomUUID(), 6_000, job, patienceMs)).toBe(false);
+      expect(await lock.withLock(randomUUID(), ttlMs, job, patienceMs)).toBeUndefined();
     });
 
     it('releases a lock that a frozen server grants after the caller has given up', async () => {

@@ -46,10 +46,11 @@ function reportIn(format: string, page: Page): string {
   return printed(reporter, page, 200);
 }
 
-/** Removes line breaks, and the marks that escape special characters in HTML, XML, Markdown and GitHub messages. */
+/** Removes line breaks, and the markup of options, and the escapes of HTML, XML, Markdown and GitHub messages. */
 function plain(text: string): string {
   const characters: Readonly<Record<string, string>> = { lt: '<', gt: '>', quot: '"', amp: '&' };
   return text
+    .replace(/<span class="option">(.*?)<\/span>/g, '$1')
     .replace(/&(lt|gt|quot|amp);/g, (_, name: string) => characters[name])
     .replace(/%(25|3A|2C|0A)/g, (_, code: string) => String.fromCharCode(parseInt(code, 16)))
     .replace(/\\(?=[^\w\s])/g, '')
