@@ -40,6 +40,9 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
   const twins = [
     ['two-spellings', 'race', /cause "pay back" once, and also cause "send the parcel" once/],
     ['pool-of-pg', 'pool-exhausted', /all 10 connections of the pool of pg.* a second one at pool-of-pg\.mjs:13$/],
+    ['refused-call-releases', 'race', /"mail" twice.* still sends del lock:1 at refused-call-releases\.mjs:15,/],
+    ['ignored-row-count', 'race', /add 2 rows to bookings\. One after the other, they add 1 row$/],
+    ['stored-function', 'race', /with runs 1\. One after the other, they leave runs 2$/],
     ['token-used-twice', 'race', /both answer status: 200/],
     ['locks-in-opposite-order', 'deadlock', /wait for each other, until . gives up/],
     ['wrong-parent', 'race', /to lines whose invoice_id points to a new row of invoices/],
@@ -104,7 +107,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
 
 describe('calls on Redis', () => {
   eachCase(
-    [0, 5],
+    [0, 6],
     [
       ['changes nothing', appWith("await redis.get('a')"), 6, /not decided, because no call changes a row or a key/],
       ['hangs', appWith('await new Promise(() => {})'), 6, /not decided, because work never ends/],
@@ -125,6 +128,12 @@ describe('calls on Redis', () => {
         5,
         /two calls in a row fail the check: two mails \[check-fails]/,
       ],
+      [
+        'writes a key that no call reads',
+        appWith("if (!(await redis.get('a'))) await redis.incr('misses'); await redis.set('a', 1);"),
+        0,
+        /Not compared.*the key misses/,
+      ],
       ['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/],
     ] as const,
     'judges a call that %s',
@@ -133,6 +142,12 @@ describe('calls on Redis', () => {
       expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
   );
+
+  it('are not called again by a stored story if they were not refused', { tags: ['slow'] }, async () => {
+    const app = appWith("await redis.setnx('count', 0); await redis.incr('count'); await effect('mail');");
+    const { code, out, err } = await run(app, '--env', 'REDIS_URL', '--story', 'work:1,work:1,switch@A.1,retry');
+    expect(code, out + err).toBe(0);
+  });
 
   it('reach no other server', { tags: ['slow'] }, async () => {
     let connections = 0;

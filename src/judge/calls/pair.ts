@@ -8,6 +8,7 @@ import type { CallPlan } from '../../contract/index.js';
 import { Undecided } from './gates/gate.js';
 import type { Player, PlayOptions } from './player.js';
 import type { Run } from './record.js';
+import { deservesRetry } from './retry.js';
 import type { Noise } from './rule/noise.js';
 import { bothOrders, judgePair } from './rule/rule.js';
 import type { Suspicion } from './rule/suspicion.js';
@@ -84,6 +85,10 @@ export class Pair {
       if (run.failedCheck !== null) return { story, run, suspicion, isInTurn: true };
     }
     return null;
+  }
+
+  deservesRetry(run: Run): Promise<boolean> {
+    return deservesRetry(run, this.noise, () => this.inOrder([0]));
   }
 
   judge(story: CallStory, run: Run): Promise<Suspicion | null> {

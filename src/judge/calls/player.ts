@@ -176,7 +176,7 @@ export class Player {
         answers[group[at]!.caller] = stage.answers.get(owner ?? -1) ?? null;
     }
     if (servers.bypasses > 0) throw bypassError();
-    const { forks, standstills, fault, switchedAt } = scheduler;
+    const { forks, standstills, fault, switchedAt, retriedAt } = scheduler;
     const seen = {
       calls: story.calls,
       answers,
@@ -184,6 +184,7 @@ export class Player {
       standstills: [...standstills],
       fault,
       switchedAt,
+      retriedAt,
       steps: [...stage.steps],
       effects: [...stage.effects],
       crash: stage.crash?.error ?? null,

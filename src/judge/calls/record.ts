@@ -92,6 +92,8 @@ export interface Run {
   readonly fault: { readonly kind: CallFault; readonly at: number; readonly forMs: number } | null;
   /** Number of steps before each switch that was made. */
   readonly switchedAt: readonly number[];
+  /** Number of steps before B was called a second time. Null if it was called once. */
+  readonly retriedAt: number | null;
   /** True if background work, which belongs to no call, has written something or caused an effect. */
   readonly hasBackground: boolean;
   /** True if a connection still has a transaction or a lock after the calls. */

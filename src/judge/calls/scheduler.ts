@@ -50,6 +50,7 @@ export class Scheduler {
   readonly switchedAt: number[] = [];
   readonly standstills: Standstill[] = [];
   fault: Run['fault'] = null;
+  retriedAt: number | null = null;
   readonly #calls: readonly Running[];
   #last: Running;
   /** The call that was waiting for a timer when the story switched to it. It keeps its turn during further sleeps. */
@@ -70,7 +71,7 @@ export class Scheduler {
     private readonly stage: Stage,
     actors: readonly Actor[],
     private readonly given: unknown,
-    private readonly story: Pick<CallStory, 'switches' | 'fault' | 'isTogether'>,
+    private readonly story: Pick<CallStory, 'switches' | 'fault' | 'isTogether' | 'hasRetry'>,
     private readonly slowMs = 0,
   ) {
     this.#calls = actors.map((actor) => ({ ...actor, owner: null, steps: 0, isEnded: false, repeats: new Map() }));
@@ -94,6 +95,7 @@ export class Scheduler {
     for (let lingerMs = afterMs; ;) {
       if (stage.steps.length > mostSteps) throw new Undecided(`the calls send more than ${mostSteps} requests`);
       this.#noteEnds();
+      this.#retry();
       if (await this.#injectFault()) continue;
       const next = isMany ? this.#oldest() : this.#choose();
       if (next !== null) await this.#move(next);
@@ -197,6 +199,16 @@ export class Scheduler {
         this.#endWait(call.caller);
         call.isEnded = true;
       }
+  }
+
+  /** Makes B start again, once it has ended and its last requests are sent. Its old timers become background work. */
+  #retry(): void {
+    const second = this.#calls[1];
+    if (!this.story.hasRetry || this.retriedAt !== null || !second?.isEnded || this.#heldOf(second)) return;
+    this.retriedAt = this.stage.steps.length;
+    this.stage.callers.delete(second.owner!);
+    second.owner = null;
+    second.isEnded = false;
   }
 
   #endWait(ended: number | null): void {

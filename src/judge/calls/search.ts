@@ -137,7 +137,10 @@ export class CallSearch {
     const pair = this.#pairOf(story);
     this.#pairs.add(pair);
     this.#report(await pair.failedOrder());
-    const run = this.#hasMistake ? null : await this.#play(pair, story, story.fault?.kind ?? 'orders');
+    // After a repair, the first call of B may do its work. A second call would then be one too many.
+    const { hasRetry, ...plain } = story;
+    const wanted = hasRetry && (await pair.deservesRetry(await this.player.play(plain))) ? story : plain;
+    const run = this.#hasMistake ? null : await this.#play(pair, wanted, story.fault?.kind ?? 'orders');
     if (run !== null && (run.switchedAt.length < story.switches.length || (story.fault !== null && run.fault === null)))
       throw new Undecided('the calls never reach a step of this story. They may have changed since it was written');
   }
@@ -212,12 +215,15 @@ export class CallSearch {
     return (isOneProcess ? 2.2 : 0) + (calls[0]!.id === calls[1]!.id ? 0 : 0.1);
   }
 
-  async #playTask({ pair, story }: Task, kind: string): Promise<void> {
+  async #playTask(task: Task, kind: string): Promise<void> {
+    const { pair, story } = task;
     if (!this.#pairs.has(pair)) this.#report(await pair.failedOrder());
     this.#pairs.add(pair);
     const run = this.#hasMistake ? null : await this.#play(pair, story, kind);
     const { switches, isOneProcess } = story;
     if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
+    if (story.hasRetry) return;
+    if (await pair.deservesRetry(run)) this.#open.push({ ...task, story: { ...story, hasRetry: true } });
     const usual = [];
     for (const order of bothOrders) usual.push(...(await pair.inOrder(order)).steps);
     const counts = new Map<number, number>();

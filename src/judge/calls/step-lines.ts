@@ -5,6 +5,7 @@ import { areInConflict } from './gates/gate.js';
 import { advisoryLocks, changesRows } from './gates/sql-access.js';
 import type { Confirmed } from './pair.js';
 import type { Run, Step } from './record.js';
+import { writeAfterRefusal } from './retry.js';
 import { effectItem, itemsOf } from './rule/items.js';
 
 export interface Line {
@@ -22,7 +23,7 @@ const longestReply = 44;
 
 const isTime = (value: string): boolean => /^"?\d{4}-\d\d-\d\d/.test(value);
 const tableOf = ({ access }: Step): string => access.target.split(' ')[0]!;
-const stepText = ({ access: { verb, target }, server }: Step): string =>
+export const stepText = ({ access: { verb, target }, server }: Step): string =>
   server === null ? target : `${verb} ${target}`.trim();
 
 /** Returns the columns to show for each table: those that the finding names, or else those that the calls change. */
@@ -48,7 +49,7 @@ function replyText({ access, result }: Step, columns: readonly string[] = []): s
  * Returns the main steps of a race. For each switch, these are two steps of the suspended call: its last step before
  * the switch (usually a read), and its first write or effect afterwards. Only steps that pass `isInFocus` count.
  */
-function coreOf({ steps, switchedAt }: Run, isInFocus: (step: Step) => boolean): ReadonlySet<Step | undefined> {
+function coreOf({ steps, switchedAt }: Run, isInFocus: (step: Step) => boolean): Set<Step | undefined> {
   return new Set(
     switchedAt.flatMap((at) => {
       const isOwn = (step: Step): boolean => step.caller === steps[at - 1]?.caller && isInFocus(step);
@@ -83,6 +84,7 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
   const nameOf = (step: Step): string => (step.server === null ? step.text : tableOf(step));
   const isFirstFocus = (step: Step): boolean => isAmong(focus.slice(0, 1), nameOf(step));
   const core = coreOf(run, isFirstFocus);
+  if (run.retriedAt !== null) core.add(writeAfterRefusal(run.steps));
   const lastSwitch = run.switchedAt.at(-1) ?? run.fault?.at ?? 0;
   const textOf = (step: Step): string => {
     const isWaiting = step.answeredAt !== undefined || step.result === null;

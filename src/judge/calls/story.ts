@@ -20,6 +20,8 @@ export interface CallStory {
   /** True if both calls start in the same moment, and their requests take turns. Such a story has no switches. */
   readonly isTogether?: true;
   readonly switches: readonly Switch[];
+  /** True if B is called a second time as soon as it has ended. Such a story has one switch. See `retry.ts`. */
+  readonly hasRetry?: true;
   /** The fault to inject into the first call after it has done `step` steps. */
   readonly fault: { readonly kind: CallFault; readonly step: number } | null;
 }
@@ -53,6 +55,7 @@ export function callStoryText(story: CallStory): string {
     ...names,
     ...(isOneProcess ? [story.isTogether ? 'together' : 'one-process'] : []),
     ...switches.map(({ caller, step }) => `switch@${letterOf(caller)}.${step}`),
+    ...(story.hasRetry ? ['retry'] : []),
     ...(fault === null ? [] : [`${fault.kind}@A.${fault.step}`]),
   ].join(',');
 }
@@ -81,6 +84,7 @@ export function parseCallStory(text: string): CallStory {
       story = { ...story, calls: [...story.calls, ...Array.from({ length: Number(count) }, () => call)] };
     } else if (part === 'one-process') story = { ...story, isOneProcess: true };
     else if (part === 'together') story = { ...story, isOneProcess: true, isTogether: true };
+    else if (part === 'retry') story = { ...story, hasRetry: true };
     else if (kind === 'switch')
       story = { ...story, switches: [...story.switches, { caller: Number(letter === 'B'), step: Number(step) }] };
     else if (fault !== undefined) story = { ...story, fault: { kind: fault, step: Number(step) } };
@@ -89,6 +93,8 @@ export function parseCallStory(text: string): CallStory {
   if (story.calls.length < 2) throw wrong('a story needs two calls');
   if (story.isTogether && (story.switches.length > 0 || story.fault !== null))
     throw wrong('a story with "together" has no switch and no fault');
+  if (story.hasRetry && (story.switches.length !== 1 || story.fault !== null))
+    throw wrong('a story with "retry" has one switch and no fault');
   if (!isCrowd(story)) return story;
   if (new Set(story.calls).size > 1 || story.switches.length > 0 || story.fault !== null)
     throw wrong('a story has two calls, or one crowd such as pay:1x25');

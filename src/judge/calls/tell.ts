@@ -8,7 +8,8 @@ import { shortTokens } from '../findings/words.js';
 import { shortText } from './gates/gate.js';
 import type { Confirmed } from './pair.js';
 import type { Run, Step } from './record.js';
-import { placeFinder, stepLines, type Line } from './step-lines.js';
+import { writeAfterRefusal } from './retry.js';
+import { placeFinder, stepLines, stepText, type Line } from './step-lines.js';
 import { isCrowd, letterOf, narrowName, type CallFault } from './story.js';
 
 /** Limits the table of steps to 15 lines, including its header. */
@@ -39,8 +40,8 @@ function faultText(kind: CallFault, { fault }: Run): string {
 
 /**
  * Returns the source line that the finding names. For an exhausted pool, this is the request that needs a second
- * connection. For a fault, it is the next step of the first call. Otherwise, it is the last step before the wait, or
- * before the first switch.
+ * connection. For a fault, it is the next step of the first call. For a retry, it is the write of the refused call.
+ * Otherwise, it is the last step before the wait, or before the first switch.
  */
 function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place | undefined {
   const { steps, switchedAt, fault } = run;
@@ -49,6 +50,7 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
     const done = steps.slice(0, until).filter(({ caller }) => caller === holder).length;
     return alone && placeFinder(alone)(alone.steps[done]);
   }
+  if (run.retriedAt !== null) return find(writeAfterRefusal(steps));
   if (until !== undefined && fault === null) return find(steps[until - 1]);
   const at = fault?.at ?? switchedAt[0];
   if (at === undefined) return undefined;
@@ -71,12 +73,16 @@ function sentenceOf(found: Confirmed, place: Place | undefined): string {
     ...how,
   ].join(' ');
   const condition = fault === null ? '' : `if ${faultText(fault.kind, run)}${at}, `;
+  const write = run.retriedAt === null ? undefined : writeAfterRefusal(run.steps);
   return [
     `${condition}${who} ${suspicion.atOnce}`,
     ...(suspicion.inTurn === undefined
       ? []
       : [`${fault === null ? 'One after the other' : 'Without the fault'}, they ${suspicion.inTurn}`]),
     ...(suspicion.holder === undefined ? [] : [`A call that has a connection asks for a second one${at}`]),
+    ...(write === undefined
+      ? []
+      : [`B is refused at first, but still sends ${stepText(write)}${at}, and is called again`]),
   ].join('. ');
 }
 
@@ -91,6 +97,9 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     ...stepLines(found, callers),
     ...answerLines(found),
     ...(story.fault === null ? [] : [{ ...fixed, at: run.fault!.at - 0.1, text: faultText(story.fault.kind, run) }]),
+    ...(run.retriedAt === null
+      ? []
+      : [{ ...fixed, caller: 1, place: undefined, at: run.retriedAt - 0.1, text: 'ends, and is called again' }]),
     ...(holder === undefined ? [] : [{ ...fixed, caller: holder, at: until, text: 'waits for a second connection' }]),
   ];
   const kept = all

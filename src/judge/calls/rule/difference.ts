@@ -162,6 +162,7 @@ export function contrastOf(
   if (first === undefined || second === undefined || extra.some(isUnique)) return { ...tell(all[0]!, orders), focus };
   // The outcome mixes results of both sequential runs, and matches neither. So one difference from each is described.
   const [one, other] = [tell(first, orders.slice(0, 1)), tell(second, orders.slice(1))];
+  if (one.atOnce === other.atOnce) return { ...tell(first, orders), focus: [first.source, ...focus] };
   return {
     ...one,
     atOnce: `${one.atOnce}, and also ${other.atOnce}`,

@@ -118,6 +118,12 @@ export async function laterSuspicion(
     evidence.noise.outcomeOf(again),
     singles.map((one) => evidence.noise.outcomeOf(one)),
   );
+  const isLasting = ({ name }: Item): boolean => run.keys.some((key) => key.name === name && key.expiresInMs === null);
+  if (found === null)
+    for (const key of story.keys.filter(
+      (one) => isLasting(one) && differences.every(({ extra }) => extra.includes(one)),
+    ))
+      evidence.noise.unjudgedKeys.add(key.source);
   const focus = differences[0]!.extra.map(({ source }) => source);
   return found && { ...found, name: 'race', focus };
 }

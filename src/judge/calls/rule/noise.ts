@@ -56,6 +56,8 @@ function everyItem({ items, keys, answers, later }: Outcome): readonly Item[] {
 }
 
 export class Noise {
+  /** Keys without an expiry whose content fits no sequential run, but has changed no later call. */
+  readonly unjudgedKeys = new Set<string>();
   readonly #levels = new Map<string, number>();
   readonly #ignored: readonly RegExp[];
 
@@ -70,7 +72,7 @@ export class Noise {
       if (kind === 'row') return `${source}.${path}`;
       return kind === 'answer' ? `${path || 'the value'} in the answer of ${source}` : `parts of the ${kind} ${source}`;
     });
-    return [...new Set([...this.ignore, ...learned])];
+    return [...new Set([...this.ignore, ...learned, ...[...this.unjudgedKeys].map((name) => `the key ${name}`)])];
   }
 
   #isIgnored(...names: readonly string[]): boolean {

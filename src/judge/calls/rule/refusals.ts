@@ -2,6 +2,7 @@
  * Decides whether a call was refused, for example with the answer "busy" or with an error. The outcome may then match a
  * sequential run without that call.
  */
+import { anything } from '../gates/gate.js';
 import { changesRows } from '../gates/sql-access.js';
 import type { Run, Step } from '../record.js';
 import { effectItem, type Item } from './items.js';
@@ -9,6 +10,10 @@ import { generalPath, itemText } from './noise.js';
 
 /** Matches fields that say how a call ran, such as cache hits and retries. Concurrent calls change them harmlessly. */
 export const bookkeeping = /cache|\bhits?\b|\bmiss(es)?\b|attempt|retr(y|ies)|tries|rate.?limit|waited/i;
+
+const deletes = /^(del|unlink|delete)\b/;
+/** Matches commands of Redis that do their work even if they reply 0, such as HSET of a field that exists. */
+const unconditional = /^(del|unlink|setbit|hset|hdel|[sz]add|[sz]rem|pfadd|publish|[hz]?(in|de)cr\w*)$/;
 
 /** Returns the shape of an answer: its field names, texts and status code. Leaves out other numbers and list values. */
 export function lookOf({ fields }: Item): string {
@@ -21,29 +26,69 @@ export function lookOf({ fields }: Item): string {
   return [...new Set(parts)].sort().join('\n');
 }
 
-/** Returns whether a call has changed a row or used `effect()`. In a run without SQL, a write to Redis also counts. */
-export function hasWritten({ steps }: Run, caller: number): boolean {
+/** Returns the effects of a call, and its attempts to change rows. In a run without SQL, writes to Redis also count. */
+function writesOf({ steps }: Run, caller: number): readonly Step[] {
   const hasSql = steps.some(({ server }) => server === 'PostgreSQL');
-  const isChange = ({ server, access, result }: Step): boolean =>
-    server === null ||
-    (result?.isEmpty === false &&
-      (server === 'Redis' ? !hasSql && access.writes.length > 0 : changesRows(access.verb)));
-  return steps.some((step) => step.caller === caller && isChange(step));
+  const isWrite = ({ server, access }: Step): boolean =>
+    server === null || (server === 'Redis' ? !hasSql && access.writes.length > 0 : changesRows(access.verb));
+  return steps.filter((step) => step.caller === caller && isWrite(step));
+}
+
+const hasSucceeded = ({ server, result }: Step): boolean => server === null || result?.isEmpty === false;
+
+const kindsOf = (steps: readonly Step[]): string =>
+  steps.map(({ access }) => `${access.verb} ${effectItem(access.target).source}`).join();
+
+export const hasWritten = (run: Run, caller: number): boolean => writesOf(run, caller).some(hasSucceeded);
+
+/**
+ * Returns whether a call has ignored a negative reply, such as an UPDATE of no row. It has then sent the same kinds of
+ * writes as when it runs first, and a later one has the same values, too. A log entry about a refusal has other values.
+ */
+function hasGoneOn(run: Run, asFirst: Run, caller: number): boolean {
+  const [here, there] = [writesOf(run, caller), writesOf(asFirst, caller)];
+  // Leaves out long words with a digit, because they are usually times or random ids.
+  const valuesOf = ({ commands, access }: Step): string =>
+    [access.target, ...commands.flat()].join(' ').replace(/[\w:.+-]{10,}/g, (word) => (/\d/.test(word) ? '*' : word));
+  const failedAt = here.findIndex((step) => !hasSucceeded(step));
+  const isSameWork = (step: Step, at: number): boolean =>
+    at > failedAt && hasSucceeded(step) && !deletes.test(step.access.verb) && valuesOf(step) === valuesOf(there[at]!);
+  return failedAt >= 0 && kindsOf(here) === kindsOf(there) && here.some(isSameWork);
+}
+
+/**
+ * Returns whether the same kinds of writes have taken effect as when the call runs first. Unlike `hasDoneAll`, this also
+ * counts locks and all writes to Redis.
+ */
+function hasSameWrites(run: Run, asFirst: Run, caller: number): boolean {
+  const replyOf = (step: Step): string => `${kindsOf([step])} ${step.result?.text.split(',')[0]}`;
+  const usualReplies = new Set(asFirst.steps.filter((step) => step.caller === caller).map(replyOf));
+  // A negative reply means nothing if the first call gets it too, as from a script that returns nothing.
+  const hasTakenEffect = (step: Step): boolean =>
+    hasSucceeded(step) ||
+    usualReplies.has(replyOf(step)) ||
+    (step.result?.text === '0' && unconditional.test(step.access.verb));
+  const isWrite = ({ server, access }: Step): boolean => server === null || access.writes.length > 0;
+  const [here, there] = [run, asFirst].map(({ steps }) =>
+    kindsOf(steps.filter((step) => step.caller === caller && isWrite(step) && hasTakenEffect(step))),
+  );
+  return here !== '' && here === there;
 }
 
 /** Returns whether a write of the call, such as SET NX, got a negative reply, and no retry of it succeeded. */
 function wasTurnedDown({ steps }: Run, caller: number): boolean {
   const writes = steps.filter((step) => step.caller === caller && step.access.writes.length > 0);
   const last = new Map(writes.map(({ access, result }) => [`${access.verb} ${access.target}`, result]));
-  return [...last].some(([name, result]) => result?.isEmpty === true && !/^(del|unlink|delete) /.test(name));
+  return [...last].some(([name, result]) => result?.isEmpty === true && !deletes.test(name));
 }
 
-/** Returns a label without values for each step that changes rows, ends a transaction, or comes from `effect()`. */
+/** Returns a label without values for each step that may change rows, ends a transaction, or is an effect. */
 export function changesOf(steps: readonly Step[]): readonly string[] {
-  return steps.flatMap(({ server, access: { verb, target }, result }) => {
+  return steps.flatMap(({ server, access: { verb, target, writes }, result }) => {
     if (server === 'Redis' || result?.isEmpty !== false) return [];
     if (server === null) return effectItem(target).source;
-    return changesRows(verb) || /^(commit|rollback)$/.test(verb) ? `${verb} ${target}` : [];
+    const mayChangeRows = changesRows(verb) || writes.includes(anything);
+    return mayChangeRows || /^(commit|rollback)$/.test(verb) ? `${verb} ${target}` : [];
   });
 }
 
@@ -77,5 +122,6 @@ export function isRefused(
   // An answer proves success only if it is not empty, and equals the answer that the call gives when it runs first.
   // Otherwise, as for a cron job that returns nothing, the requests of the call decide.
   const claimsSuccess = answer.fields.size > 0 && itemText(answer) === itemText(usual[0]);
-  return !claimsSuccess && (!hasWritten(run, caller) || wasTurnedDown(run, caller));
+  if (claimsSuccess || hasSameWrites(run, asFirst, caller) || hasGoneOn(run, asFirst, caller)) return false;
+  return !hasWritten(run, caller) || wasTurnedDown(run, caller);
 }

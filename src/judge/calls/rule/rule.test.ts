@@ -17,7 +17,13 @@ interface Written {
 const tableOf = (name: string): Relation => ({ name, primaryKey: ['id'] }) as unknown as Relation;
 const result = { text: '1 row', error: null, isEmpty: false, row: new Map() };
 const updateBy = (caller: number): Step =>
-  ({ caller, server: 'PostgreSQL', access: { verb: 'update', reads: [], writes: ['wallets'] }, result }) as never;
+  ({
+    caller,
+    server: 'PostgreSQL',
+    commands: [],
+    access: { verb: 'update', target: 'wallets', reads: [], writes: ['wallets'] },
+    result,
+  }) as never;
 
 /** Returns a run of two calls `pay`. A call has written unless its answer is undefined, an error or "busy". */
 function runOf({ balance, log = [], effects = [], answers }: Written): Run {
@@ -41,6 +47,7 @@ function runOf({ balance, log = [], effects = [], answers }: Written): Run {
     forks: [],
     standstills: [],
     switchedAt: [],
+    retriedAt: null,
     failedCheck: null,
     hanging: null,
     crash: null,
@@ -103,6 +110,27 @@ describe('the rule for two calls', () => {
       withLater: () => Promise.resolve(run),
     });
     expect(found === null ? '' : `${found.name}: ${found.atOnce}`).toBe(verdict);
+  });
+
+  const judgeLog = (log: readonly Row[], logOf: (order: readonly number[]) => readonly Row[]): Promise<unknown> =>
+    judgePair(runOf({ log, answers: [1, 1] }), {
+      noise: new Noise([]),
+      postgres: null,
+      inOrder: (order) => Promise.resolve(runOf({ log: logOf(order), answers: [1, 1] })),
+      withLater: () => expect.unreachable(),
+    });
+
+  it('blames a row that both orders lack only if a call adds such a row alone', async () => {
+    const row = [{ id: 7 }];
+    expect(await judgeLog(row, (order) => (order.join() === '0' ? row : []))).toMatchObject({ name: 'race' });
+    expect(await judgeLog(row, () => [])).toMatchObject({ name: 'leftovers' });
+  });
+
+  it('tells once that both calls have added the row of the first', async () => {
+    expect(await judgeLog([{ id: 0 }, { id: 1 }], ([id]) => [{ id }])).toMatchObject({
+      atOnce: 'add 2 rows to log',
+      inTurn: 'add 1 row',
+    });
   });
 });
 

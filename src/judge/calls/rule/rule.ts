@@ -59,7 +59,10 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion
     if (refused.length === 2) candidates.push(await candidateOf([]));
   }
   const fitting = candidates.filter(({ difference }) => sizeOf(difference) === 0);
-  const leftover = fitting.length > 0 ? null : leftoverOf(run, story, candidates, refused);
+  let leftover = fitting.length > 0 ? null : leftoverOf(run, story, candidates, refused);
+  // A row that a call adds when it runs alone is its work, even if the other call removes or prevents it in both orders.
+  if (leftover !== null)
+    leftover = leftoverOf(run, story, candidates, refused, [await candidateOf([0]), await candidateOf([1])]);
   const isBroken = run.fault !== null && run.fault.kind !== 'pause-holder';
   if (fitting.length === 0 && leftover === null) {
     const nearest = whole.toSorted((a, b) => sizeOf(a.difference) - sizeOf(b.difference));
@@ -91,15 +94,22 @@ export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
  * - Other rows that a refused call has written, if the effects and the rows of the other call are right.
  *
  * After a fault, only the first kind is accepted, because the user wants to know what an interrupted call has written.
+ * @param alone Runs of single calls. Their tables and effects are not new either.
  */
-function leftoverOf(run: Run, story: Outcome, all: readonly Candidate[], refused: readonly number[]): Suspicion | null {
+function leftoverOf(
+  run: Run,
+  story: Outcome,
+  all: readonly Candidate[],
+  refused: readonly number[],
+  alone: readonly Candidate[] = [],
+): Suspicion | null {
   const known = all.flatMap(({ outcome }) => outcome.items);
   const isOfRefused = ({ source }: Item): boolean =>
     run.steps.some(
       ({ caller, server, text }) => server === null && refused.includes(caller) && effectItem(text).source === source,
     );
   const isNewKind = (item: Item): boolean =>
-    known.every(({ source }) => source !== item.source) &&
+    [...all, ...alone].every(({ outcome }) => outcome.items.every(({ source }) => source !== item.source)) &&
     (item.kind === 'row' ? item.change === 'added' : isOfRefused(item));
   const isSameRow = (one: Item, other: Item): boolean =>
     one.change === 'changed' && one.source === other.source && one.row === other.row;
@@ -149,9 +159,10 @@ function answerSuspicion(story: Outcome, whole: readonly Candidate[]): Suspicion
   // neither call writes when it runs second, they exclude each other, and only one may answer as the first.
   const excludes = [0, 1].every((caller) => !hasWritten(whole[1 - caller]!.run, caller));
   if (a.path !== b.path && !excludes) return null;
+  const same = a.here === 'error: null' ? 'without an error' : a.here;
   return {
     name: 'race',
-    atOnce: a.here === b.here ? `both answer ${a.here}` : `answer ${a.here} and ${b.here}`,
+    atOnce: a.here === b.here ? `both answer ${same}` : `answer ${a.here} and ${b.here}`,
     inTurn: `give the second one ${either([b.there, a.there])}`,
     focus: [],
     showsAnswers: true,
