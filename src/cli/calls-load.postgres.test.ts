@@ -69,6 +69,14 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
     ]);
   });
 
+  it('names the pool that holders wait for, and not the keys that they keep busy meanwhile', async () => {
+    const file = join(makeTempFolder(), 'bills.mjs');
+    writeFileSync(file, bills);
+    const { out, err } = await run(file, '--operations 150 --contenders 60 --keys 20');
+    expect(flat(out), err).toMatch(/^bills: the pool of pg .* is too small .* under a lock waiting for a connection/);
+    expect(flat(out)).not.toContain('is hot');
+  });
+
   it('names a hot advisory lock behind an HTTP server, and not the pool that its waiters fill', async () => {
     const file = join(makeTempFolder(), 'shop.mjs');
     writeFileSync(file, shop);
@@ -102,6 +110,17 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
     expect(['account:*', 'bank', 'mail:*'].map((pattern) => locks[pattern].unreleased)).toEqual([0, 0, 0]);
   });
 });
+
+const bills = `import { setTimeout } from 'node:timers/promises';
+import Redis from 'ioredis';
+import pg from 'pg';
+const redis = new Redis(process.env.REDIS_URL);
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 1 });
+export default { calls: { async bill({ id }) {
+  while (!(await redis.set('bill:' + id, 1, 'EX', 60, 'NX'))) await setTimeout(50);
+  await pool.query('select pg_sleep(0.02)');
+  await redis.del('bill:' + id);
+} } };`;
 
 const stock = `import pg from 'pg';
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 5 });

@@ -61,25 +61,37 @@ function blockedTexts({ sessions }: CallsLoad): readonly string[] {
   ];
 }
 
+/** Returns the share of the holding time in which holders waited for a connection. The part `holding` leaves it out. */
+function stalledShare(load: CallsLoad): number {
+  const heldUs = Math.max(0, ...load.locks.map(({ holdUs }) => (holdUs.mean ?? 0) * holdUs.count)) / countOf(load);
+  const stalledUs = Math.min(heldUs - meanUs(load, 'holding'), meanUs(load, 'poolWait'));
+  return stalledUs >= notableUs ? stalledUs / heldUs : 0;
+}
+
 /** Returns the texts about a hot key and a small pool, the cause before its consequence. */
 function waitTexts(load: CallsLoad): readonly string[] {
-  const isNotable = (part: keyof CallParts): boolean =>
-    shareOf(load, part) >= notableShare && meanUs(load, part) >= notableUs;
+  // Holders that wait for the pool keep all keys busy. A key is hot only if it would be busy without this waiting.
+  const stalled = stalledShare(load);
+  const waitsForPool =
+    Math.max(stalled, shareOf(load, 'poolWait')) >= notableShare && meanUs(load, 'poolWait') >= notableUs;
   const { pool, hottestKeys, locks } = load;
-  const [hot] = hottestKeys.filter(({ busyRatio, mostHz }) => busyRatio >= hotRatio && mostHz !== null);
+  const [hot] = hottestKeys.filter(({ busyRatio, mostHz }) => busyRatio * (1 - stalled) >= hotRatio && mostHz !== null);
   const refused = total(load, (call) => call.refused) / countOf(load);
   // The calls for a hot key wait for at least half of their holding time, even if all other calls do not wait.
   const isWaitedFor = ({ waitRatio, askedRatio, mostHz }: KeyFigures): boolean =>
     (meanUs(load, 'lockWait') * waitRatio) / askedRatio >= 0.5e6 / mostHz!;
-  const isHot = hot !== undefined && (isWaitedFor(hot) || isNotable('poolWait') || refused >= hot.askedRatio / 4);
+  const isHot = hot !== undefined && (isWaitedFor(hot) || waitsForPool || refused >= hot.askedRatio / 4);
   const hotText = isHot
     ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of the calls asked for it, and it was held for ${percent(hot.busyRatio)} of the time. One key can carry at most ${formatNumber(hot.mostHz, 2)} calls per second`
     : [];
   const blocked = isHot && hot.server === 'postgres' ? [] : blockedTexts(load);
   const causes = [hotText, blocked].flat();
-  if (pool === null || !isNotable('poolWait')) return causes;
+  if (pool === null || !waitsForPool) return causes;
   const size = pool.size === null ? '' : ` (${pool.size} ${plural(pool.size, 'connection')} in each worker)`;
-  const waited = `calls spent ${percent(shareOf(load, 'poolWait'))} of their time waiting for a connection`;
+  const waited =
+    stalled > shareOf(load, 'poolWait')
+      ? `calls spent ${percent(stalled)} of their time under a lock waiting for a connection`
+      : `calls spent ${percent(shareOf(load, 'poolWait'))} of their time waiting for a connection`;
   // A call that waits for a lock of PostgreSQL keeps its connection, so a larger pool would not help.
   const isConsequence = isHot && (hot.server === 'postgres' || meanUs(load, 'lockWait') > meanUs(load, 'poolWait'));
   const isStuck = total(load, (call) => call.unfinished) > 0 && locks.some(({ server }) => server === 'postgres');
@@ -185,6 +197,7 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly 
       ],
       remarks: [
         'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',
+        'This table counts from the real start of a call. The sentences count from its planned start, with the wait for a free client (--contenders).',
       ],
     },
     {
