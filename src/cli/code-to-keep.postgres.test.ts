@@ -44,10 +44,10 @@ const passes = /pass [1-9]\d*\n. fail 0/;
 eachCase(
   [0, 1],
   [
-    ['single', 'redis'],
+    ['single', 'ioredis'],
     ['redlock', 'ioredis'],
     ...(runsPostgres ? ([['postgres-lease', 'pg']] as const) : []),
-    ['single', 'ioredis'],
+    ['single', 'redis'],
     ['redlock', 'redis'],
   ],
   'lockbench finds no mistake in %s with %s',

@@ -169,7 +169,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     },
   );
 
-  it('does not blame a pull request for lacking a later repair of main', { tags: ['slow'] }, async () => {
+  it('does not blame a pull request for lacking a later repair of main', { tags: ['long'] }, async () => {
     const app = appWith('one more round trip');
     app.git('branch', '--force', 'main');
     const base = app.git('rev-parse', 'main').slice(0, 8);
@@ -224,7 +224,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(await whyNone('dist/lock')).toBeNull();
   });
 
-  it('changes no file with --baseline FILE@git=main', { tags: ['slow'] }, async () => {
+  it('changes no file with --baseline FILE@git=main', { tags: ['long'] }, async () => {
     const words = 'compare --baseline ./our-lock.mjs@git=main --candidate ./our-lock.mjs --env REDIS_URL --budget 15s';
     const { folder } = appWith('a comment');
     const { out, err } = await withoutHarm(folder, words.split(' '));

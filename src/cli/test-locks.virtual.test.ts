@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { simulateLock } from '../api/simulate.js';
 import { eachCase } from '../base/slow.testing.js';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
+import type { StrategyPlan } from '../contract/index.js';
 import { faultsFor } from '../judge/stories/enumerate.js';
 import { faultKinds } from '../judge/stories/faults.js';
 import type { LockFacts } from '../judge/stories/history.js';
@@ -23,12 +24,21 @@ const stored = JSON.parse(readFileSync(join(locksFolder, 'stories.json'), 'utf8'
 
 const planOf = (text: string): StoryPlan => parseStory(text, Object.keys(faultKinds));
 
+const strategies = new Map<string, StrategyPlan>();
+
+/** Locks with the same options share one plan, because making it starts a process, and takes as long as the stories. */
+async function strategyOf({ name, path, options }: LockFile): Promise<StrategyPlan> {
+  const key = JSON.stringify(options);
+  if (!strategies.has(key)) strategies.set(key, (await planSimulation(path, options)).strategy);
+  return { ...strategies.get(key)!, name, label: name, file: path };
+}
+
 /** Plays stories without a search. Returns the name of each broken rule, with its story. */
 async function suspectsIn(
-  { path, options }: LockFile,
+  lock: LockFile,
   choose: (facts: LockFacts) => readonly StoryPlan[],
 ): Promise<readonly { readonly name: string; readonly isMistake: boolean; readonly story: string }[]> {
-  const { strategy } = await planSimulation(path, options);
+  const strategy = await strategyOf(lock);
   let found: Awaited<ReturnType<typeof suspectsIn>> = [];
   await withRunner({ strategy, signal: new AbortController().signal }, async (runner) => {
     const stories = choose(runner.facts);
