@@ -91,6 +91,8 @@ orders, which ends earlier if no order with up to six switches is left.
 In Vendure, two calls for the same order have races of their own, which the public reports are not about and 3.8.2 still has: one order gets two payments, or a paid
 order is opened again. lockbench names these first, so the rows accept them. Vendure 3.6.3 has the repair of the coupon, but still the race of the stock.
 
+An earlier version of the rules also found better-auth#9993 with Prisma in 1.6.16, and payload#13204 in Payload 3.49.0. It passed the repaired 1.6.17 and 3.49.1.
+
 | app | mistake | lines of its story | stories | seconds | MB | longer search |
 | --- | --- | --: | --: | --: | --: | --- |
 ${rows.join('\n')}
