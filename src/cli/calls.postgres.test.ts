@@ -36,6 +36,17 @@ export default { calls: { async logIn() {
   throw new Error('wrong password');
 } } };`;
 
+const lockOnPool = `import pg from 'pg';
+const db = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 5 });
+export default {
+  async setup() { await db.query('create table counts (id int primary key, n int); insert into counts values (1, 0)'); },
+  calls: { async add() {
+    await db.query('select pg_advisory_lock(1)');
+    const { rows } = await db.query('select n from counts');
+    await db.query('update counts set n = $1', [rows[0].n + 1]);
+    await db.query('select pg_advisory_unlock(1)');
+} } };`;
+
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
   const twins = [
     ['two-spellings', 'race', /cause "pay back" once, and also cause "send the parcel" once/],
@@ -90,6 +101,13 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     ]);
   });
 
+  it('keep their own lines while they wait in a full pool', { tags: ['slow'] }, async () => {
+    const { code, out, err } = await run(lockOnPool, '--story', 'add:1x25');
+    expect(code, out + err).toBe(5);
+    const lines = [...out.matchAll(/(select|update) counts →.*\(:(\d+)\)/g)].map(([, verb, line]) => `${verb} ${line}`);
+    expect(new Set(lines), out).toEqual(new Set(['select 7', 'update 8']));
+  });
+
   it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['slow'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
     const story = 'pay:1,pay:1,pause-holder@A.3';
@@ -142,6 +160,21 @@ describe('calls on Redis', () => {
       expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
   );
+
+  it.for([
+    ['a session', "redis.sadd('user', 'session')", 5, /leave what logIn writes to the key user\. One after the other/],
+    ['a counter', "redis.incr('user')", 0, /Not compared.*the key user/],
+    ['a cache', "redis.get('user') ?? await redis.set('user', 'name')", 0, /no mistake/],
+  ] as const)('judge %s that outlives a ban', { tags: ['slow'] }, async ([, write, exitCode, sentence]) => {
+    const app = `import Redis from 'ioredis';
+const redis = new Redis(process.env.REDIS_URL);
+export default { calls: {
+  async logIn() { if (!(await redis.get('banned'))) await ${write}; },
+  async ban() { await redis.set('banned', 1); await redis.del('user'); },
+} };`;
+    const { code, out, err } = await run(app, '--env', 'REDIS_URL', '--story', 'logIn:1,ban:1,switch@A.1');
+    expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+  });
 
   it('are not called again by a stored story if they were not refused', { tags: ['slow'] }, async () => {
     const app = appWith("await redis.setnx('count', 0); await redis.incr('count'); await effect('mail');");

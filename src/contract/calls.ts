@@ -50,7 +50,7 @@ export interface CallsCoverage {
   readonly crowd: number;
   /** Number of requests that the app has sent in all stories. */
   readonly requests: number;
-  /** Columns, keys and fields whose values differ from run to run, or that the file ignores. */
+  /** Columns, keys and fields that differ from run to run or are ignored, and keys that change no later call. */
   readonly notCompared: readonly string[];
   /** Work that the search has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];

@@ -19,7 +19,7 @@ export interface Confirmed {
   readonly story: CallStory;
   readonly run: Run;
   readonly suspicion: Suspicion;
-  /** A run of only the call `suspicion.holder`, with source lines. Only set for an exhausted pool. */
+  /** A run of one call, with source lines. Only set for a crowd, and for the holder in an exhausted pool. */
   readonly alone?: Run;
   /** True if the calls ran one after the other. */
   readonly isInTurn?: true;

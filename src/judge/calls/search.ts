@@ -26,6 +26,7 @@ import {
   type CallFault,
   type CallStory,
 } from './story.js';
+import { withOwnPlaces } from './step-lines.js';
 import { findingOf } from './tell.js';
 import { untestedWork, warmUp } from './warm-up.js';
 
@@ -340,9 +341,9 @@ export class CallSearch {
   }
 
   async #reportWithPool(found: Confirmed | null): Promise<void> {
-    const { holder } = found?.suspicion ?? {};
-    if (found === null || holder === undefined) return this.#report(found);
-    this.#report({ ...found, alone: await this.player.play(found.story, { order: [holder], isTraced: true }) });
+    if (found === null || (found.suspicion.holder === undefined && !isCrowd(found.story))) return this.#report(found);
+    const alone = await this.player.play(found.story, { order: [found.suspicion.holder ?? 0], isTraced: true });
+    this.#report({ ...found, run: isCrowd(found.story) ? withOwnPlaces(found.run, alone) : found.run, alone });
   }
 
   #report(found: Confirmed | null): void {

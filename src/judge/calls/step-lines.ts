@@ -74,6 +74,23 @@ export function placeFinder({ steps }: Run): (step: Step | undefined) => Place |
   return (step) => step?.places.toSorted((a, b) => uses.get(keyOf(a))!.size - uses.get(keyOf(b))!.size)[0];
 }
 
+/**
+ * Corrects the source lines of SQL statements. A full pool sends a queued statement from the callback of an earlier one,
+ * so the statement gets the lines of that one. A run of one call has no queue, and shows the true lines.
+ */
+export function withOwnPlaces(run: Run, alone: Run): Run {
+  const sqlOf = ({ commands }: Step): string => commands.map(([sql]) => sql!.replace(/'[^']*'|\b\d+/g, '?')).join();
+  const linesOf = ({ places }: Step): string => JSON.stringify(places);
+  const steps = run.steps.map((step) => {
+    const fromThere = alone.steps.filter((one) => linesOf(one) === linesOf(step));
+    if (step.server !== 'PostgreSQL' || fromThere.length === 0) return step;
+    const same = alone.steps.filter((one) => sqlOf(one) === sqlOf(step));
+    if (fromThere.some((one) => same.includes(one))) return step;
+    return { ...step, places: new Set(same.map(linesOf)).size === 1 ? same[0]!.places : [] };
+  });
+  return { ...run, steps };
+}
+
 export function stepLines(found: Confirmed, callers: readonly number[]): Line[] {
   const { run, suspicion } = found;
   const { focus, until } = suspicion;

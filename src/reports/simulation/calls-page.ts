@@ -63,7 +63,9 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       : [`Not tested: ${listed(notTested)}. To test a worker, make one round of it a call.`]),
     ...(notCompared.length === 0
       ? []
-      : [`Not compared, because it differs from run to run or is ignored: ${listed(notCompared)}.`]),
+      : [
+          `Not compared, because it differs from run to run, is ignored, or changes no later call: ${listed(notCompared)}.`,
+        ]),
   ];
 }
 

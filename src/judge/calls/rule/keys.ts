@@ -1,7 +1,7 @@
 /**
  * Judges what calls leave in Redis. Many keys are caches, counters and locks, whose content may differ without harm. So
  * the content of a key is compared only if it holds primary data (see `holdsData`). A difference in any other key
- * counts only if it changes the answers or effects of calls that run afterwards.
+ * counts only if it changes the answers or effects of calls that run afterwards, or if the key should be gone.
  */
 import type { Run } from '../record.js';
 import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf } from './difference.js';
@@ -16,6 +16,8 @@ interface Order {
 }
 
 const isWord = ([path]: readonly [string, string]): boolean => path.startsWith('#');
+const isLasting = ({ keys }: Run, { name }: Item): boolean =>
+  keys.some((key) => key.name === name && key.expiresInMs === null);
 const nameOf = (item: Item): string => itemText({ ...item, fields: new Map([...item.fields].filter(isWord)) });
 
 /**
@@ -49,6 +51,39 @@ export function keySuspicion(run: Run, story: Outcome, orders: readonly Order[])
       inTurn: `leave ${either(usual.map(textOf))}`,
       focus: [key.source],
     };
+  }
+  return null;
+}
+
+/**
+ * Returns a race if a call has written a key that the other call removes or prevents in every sequential run. An example
+ * is the session of a user who is banned at the same time. Keys that expire, counters and caches do not count.
+ */
+export async function orphanSuspicion(
+  run: Run,
+  story: Outcome,
+  orders: readonly Order[],
+  evidence: Evidence,
+): Promise<Suspicion | null> {
+  for (const key of story.keys.filter((one) => isLasting(run, one) && !bookkeeping.test(one.name))) {
+    const isIn = ({ keys }: Outcome): boolean =>
+      keys.some((one) => one.change !== 'removed' && nameOf(one) === nameOf(key));
+    if (!isIn(story) || orders.some(({ outcome }) => isIn(outcome))) continue;
+    const uses = run.steps.filter(({ server, access }) => server === 'Redis' && access.reads.includes(key.name));
+    const writer = uses.findLast(({ access }) => access.writes.includes(key.name))?.caller;
+    // A call that also reads the key may fill a cache.
+    const isCounterOrCache = uses.some(
+      ({ caller, access }) =>
+        caller === writer && (/incr|decr|pfadd|script/.test(access.verb) || !access.writes.includes(key.name)),
+    );
+    if (writer === undefined || isCounterOrCache) continue;
+    if (isIn(evidence.noise.outcomeOf(await evidence.inOrder([writer], false))))
+      return {
+        name: 'race',
+        atOnce: `leave what ${run.calls[writer]!.name} writes to the key ${key.name}`,
+        inTurn: 'leave none of it',
+        focus: [key.source],
+      };
   }
   return null;
 }
@@ -118,10 +153,9 @@ export async function laterSuspicion(
     evidence.noise.outcomeOf(again),
     singles.map((one) => evidence.noise.outcomeOf(one)),
   );
-  const isLasting = ({ name }: Item): boolean => run.keys.some((key) => key.name === name && key.expiresInMs === null);
   if (found === null)
     for (const key of story.keys.filter(
-      (one) => isLasting(one) && differences.every(({ extra }) => extra.includes(one)),
+      (one) => isLasting(run, one) && differences.every(({ extra }) => extra.includes(one)),
     ))
       evidence.noise.unjudgedKeys.add(key.source);
   const focus = differences[0]!.extra.map(({ source }) => source);

@@ -8,7 +8,7 @@ import type { Run } from '../record.js';
 import { letterOf } from '../story.js';
 import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf, type Difference } from './difference.js';
 import { effectItem, type Item } from './items.js';
-import { keySuspicion, laterSuspicion } from './keys.js';
+import { keySuspicion, laterSuspicion, orphanSuspicion } from './keys.js';
 import type { Outcome } from './noise.js';
 import { bookkeeping, hasWritten, isRefused } from './refusals.js';
 import type { Evidence, Suspicion } from './suspicion.js';
@@ -75,7 +75,8 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion
     (leftover !== null || run.fault !== null
       ? null
       : (keySuspicion(run, story, candidates) ??
-        (await laterSuspicion(run, story, refused.length > 0 ? candidates : fitting, evidence)))) ??
+        (await laterSuspicion(run, story, refused.length > 0 ? candidates : fitting, evidence)) ??
+        (await orphanSuspicion(run, story, candidates, evidence)))) ??
     crashSuspicion(run, whole) ??
     (run.fault === null ? leftover : null) ??
     waited ??
