@@ -6,6 +6,7 @@ import type { Place } from '../../base/user-code/user-code.js';
 import type { LockCure } from '../../contract/index.js';
 import { knowsWriters, roleOf, type History, type Request } from '../stories/history.js';
 import type { Violation } from '../stories/violation.js';
+import { commonToken } from './identity.js';
 
 export interface CurePlan {
   readonly kind: LockCure['kind'];
@@ -14,12 +15,15 @@ export interface CurePlan {
   readonly place: Place;
 }
 
-export function cureFor(history: History, { rule, cause, request, ms }: Violation): CurePlan | null {
+export function cureFor(history: History, violation: Violation): CurePlan | null {
+  const { rule, cause, request, ms } = violation;
   const place = request?.sender.place;
   // A pipeline gets no cure, because its commands share one request, and the change would affect all of them.
   if (place == null || request!.commands.length > 1 || !knowsWriters(history, 0)) return null;
   const { signature } = request!;
   if (rule === 'never-expires' && ms === Infinity) return { kind: 'expiry', signature, place };
+  // An owner check cannot tell two clients with the same token apart.
+  if (commonToken(history, violation) !== undefined) return null;
   const isForeign = cause?.kind === 'changed' && request!.sender.client !== cause.job.call.client;
   // A client that asks for the lock is not its owner yet, so an owner check makes no sense there.
   const isOfHolder = /works|releases/.test(roleOf(history, request!));

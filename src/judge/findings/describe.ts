@@ -6,6 +6,7 @@ import { hasFailed, requestsOf, type History, type Job, type Request } from '../
 import { leaseOf } from '../stories/lease.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import type { Cause, Violation } from '../stories/violation.js';
+import { commonToken, createdKey } from './identity.js';
 import { effects, faultText, placeText, senderOf, sentText, shortTokens, whoIn } from './words.js';
 
 type Sentence = string | false | undefined;
@@ -113,7 +114,21 @@ function exclusionFacts(history: History, violation: Violation): readonly Senten
   const isDoubtful = job?.doubtful != null && holders.some((one) => one?.doubtful !== job.doubtful);
   const answer =
     isDoubtful && `The function acquire returned ${job.doubtful}, and every truthy result counts as the lock`;
-  if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), answer];
+  const [later, earlier] = holders.map((one) => one && createdKey(history, one));
+  if (
+    cause?.kind === 'not-taken' &&
+    request !== undefined &&
+    later !== undefined &&
+    earlier !== undefined &&
+    later !== earlier
+  )
+    return [
+      `they took different keys for one lock: ${shortTokens(earlier)} and ${shortTokens(later)}`,
+      sent(history, request),
+    ];
+  const token = commonToken(history, violation);
+  const same = token !== undefined && `Both had the same token: ${shortTokens(token)}`;
+  if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), same, answer];
   return [
     ms !== undefined && `The call of ${clients[1]} returned after ${formatMs(ms)}, while its job still ran`,
     answer,

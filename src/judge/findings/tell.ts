@@ -9,6 +9,7 @@ import { hasFailed, takenSpans, type History, type Job, type KeyState, type Requ
 import type { Verdict } from '../stories/judge.js';
 import { leaseOf } from '../stories/lease.js';
 import type { Violation } from '../stories/violation.js';
+import { createdKey } from './identity.js';
 import { effects, faultText, namesIn, requestText, senderOf, whoIn } from './words.js';
 
 const mostEvents = 16;
@@ -190,7 +191,7 @@ function jobEvents(history: History, job: Job, violation: Violation | null): rea
       isKey,
       text: hasKey
         ? `${client} gets ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
-        : `${client} begins its job without having taken the lock`,
+        : `${client} begins its job${createdKey(history, job) === undefined ? ' without having taken the lock' : ''}`,
     },
     ...job.extensions.map(({ returnedMs }): Told => ({
       kind: 'client',

@@ -42,6 +42,9 @@ function answerText(answer: string): string {
   const [first = '', second = ''] = Buffer.from(answer, 'latin1').toString().split('\r\n');
   if (first === '') return 'no answer';
   if (first === '$-1' || first === '*-1' || first === '_') return 'nil';
+  // Shows a short list of one-line answers, such as those of EXEC, because they say whether the lock was taken.
+  if (/^\*[1-3]\r\n(([:+].*|_|\$-1)\r\n)+$/.test(answer))
+    return `[${answer.split('\r\n').slice(1, -1).map(answerText).join(', ')}]`;
   if (/^[*>]/.test(first)) return `a list of ${first.slice(1)}`;
   return (first.startsWith('$') ? shortTokens(second) : first.slice(1)).slice(0, maxCommandLength);
 }

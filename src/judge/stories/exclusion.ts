@@ -75,7 +75,9 @@ function falseExtension(history: History, jobs: readonly Job[], isMeant: (ms: nu
   for (const job of jobs) {
     const extension = job.extensions.findLast(({ returnedMs }) => isMeant(returnedMs));
     if (extension === undefined) continue;
-    const request = requestsOf(history, job.call.process, extension.calledMs, extension.returnedMs).at(-1);
+    const request = requestsOf(history, job.call.process, extension.calledMs, extension.returnedMs).findLast(
+      ({ sender }) => (sender.client ?? job.call.client) === job.call.client,
+    );
     const state = history.keys.find((one) => one.request === request && one.takenBy?.owner !== job.call.process);
     const victim = jobs.find((one) => one.call.process === state?.takenBy?.owner);
     if (victim !== undefined) return { ...changeOf(history, victim, state!), name: 'false-extension' };
