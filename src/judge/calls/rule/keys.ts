@@ -1,7 +1,7 @@
 /**
  * Judges what calls leave in Redis. Many keys are caches, counters and locks, whose content may differ without harm. So
  * the content of a key is compared only if it holds primary data (see `holdsData`). A difference in any other key
- * counts only if it changes the answers or effects of calls that run afterwards, or if the key should be gone.
+ * counts only if it changes the answers or effects of calls that run afterwards, or if no sequential run leaves it.
  */
 import type { Run } from '../record.js';
 import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf } from './difference.js';
@@ -71,7 +71,7 @@ export async function orphanSuspicion(
     if (!isIn(story) || orders.some(({ outcome }) => isIn(outcome))) continue;
     const uses = run.steps.filter(({ server, access }) => server === 'Redis' && access.reads.includes(key.name));
     const writer = uses.findLast(({ access }) => access.writes.includes(key.name))?.caller;
-    // A call that also reads the key may fill a cache.
+    // A call that also reads the key may fill a cache, and a script may do that or increase a counter.
     const isCounterOrCache = uses.some(
       ({ caller, access }) =>
         caller === writer && (/incr|decr|pfadd|script/.test(access.verb) || !access.writes.includes(key.name)),
