@@ -1,6 +1,6 @@
 /** A connection to one etcd node, for administration and not for locks. */
 import { randomBytes } from 'node:crypto';
-import { after } from '../../base/clock.js';
+import { after, delay, nowMs } from '../../base/clock.js';
 import { Deadlines } from '../../base/deadlines.js';
 import { LockbenchError, type Failure } from '../../contract/index.js';
 import type { Admin } from '../../servers/admin-commands.js';
@@ -18,7 +18,7 @@ import {
   type EtcdMember,
   type Status,
 } from './etcd-messages.js';
-import { GrpcChannel } from './grpc.js';
+import { GrpcChannel, type GrpcAnswer } from './grpc.js';
 import { encode, Message } from './protobuf.js';
 
 export interface EtcdAdmin extends Admin {
@@ -27,7 +27,7 @@ export interface EtcdAdmin extends Admin {
   addMember(peerUrl: string): Promise<readonly EtcdMember[]>;
   removeMember(id: bigint): Promise<void>;
   keysWith(prefix: string): Promise<readonly string[]>;
-  /** Returns the keys with this prefix from the node's local data. Unlike `keysWith`, this works without a leader. */
+  /** Returns the keys with this prefix from the node's local data. Unlike `keysWith`, this asks no other node. */
   localKeysWith(prefix: string): Promise<readonly string[]>;
   removeKeysWith(prefix: string): Promise<void>;
   /** Creates a lease. etcd may grant a longer TTL than requested. */
@@ -46,6 +46,8 @@ const refusalHints = {
   OOM: 'Free space with "etcdctl compact" and "etcdctl defrag", and then run "etcdctl alarm disarm".',
 } as const;
 
+const leaderPollMs = 20;
+
 /** Returns a random lease ID, which is a number of 63 bits. */
 function newLease(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n;
@@ -53,7 +55,7 @@ function newLease(): bigint {
 
 /**
  * Opens an administrative connection to one etcd node.
- * @param timeoutMs Timeout for connecting, and for each later request.
+ * @param timeoutMs Timeout for connecting, for each later request, and for the wait until the node knows a leader.
  */
 export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): Promise<EtcdAdmin> {
   const deadlines = new Deadlines();
@@ -96,13 +98,17 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
       how === 'refused' ? `${place} refuses the connection` : `${place} does not answer within ${timeoutMs} ms`,
     );
   }
-  const ask = (path: string, message: Buffer): Promise<Message> =>
-    new Promise((resolve, reject) =>
-      channel.call(path, message, timeoutMs, (answer) => {
-        if (answer.failure !== null) reject(requestError(answer.failure));
-        else resolve(new Message(answer.message));
-      }),
-    );
+  const ask = async (path: string, message: Buffer): Promise<Message> => {
+    const untilMs = nowMs() + timeoutMs;
+    for (;;) {
+      const answer = await new Promise<GrpcAnswer>((resolve) => channel.call(path, message, timeoutMs, resolve));
+      if (answer.failure === null) return new Message(answer.message);
+      // A healthy node refuses all requests during an election, and for a moment after it has lost its leadership.
+      const lacksLeader = answer.failure.fate === 'not-executed' && answer.failure.message.includes('no leader');
+      if (!lacksLeader || nowMs() >= untilMs) throw requestError(answer.failure);
+      await delay(leaderPollMs);
+    }
+  };
   const status = async (): Promise<Status> => statusIn(await ask(paths.status, encode()));
   const keys = async (prefix: string, local: boolean): Promise<readonly string[]> =>
     keysIn(await ask(paths.range, rangeRequest({ prefix, local }))).map(({ key }) => key);

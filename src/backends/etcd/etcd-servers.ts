@@ -115,10 +115,10 @@ async function awaitLeader(fleet: Fleet): Promise<void> {
   for (;;) {
     const leaders = await Promise.all(
       fleet.members.map((member) =>
-        fleet.admin(member).then(
-          async (admin) => (await asEtcd(admin).status()).leader,
-          () => 0n,
-        ),
+        fleet
+          .admin(member)
+          .then(async (admin) => (await asEtcd(admin).status()).leader)
+          .catch(() => 0n),
       ),
     );
     if (leaders[0] !== 0n && new Set(leaders).size === 1) return;

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { delay } from '../../base/clock.js';
 import { openEtcdAdmin } from './etcd-admin.js';
 import { EtcdClient } from './etcd-client.js';
@@ -16,6 +16,15 @@ async function leaderOf(servers: RunningServers): Promise<number> {
   throw new Error('no leader');
 }
 
+/** Waits until each node can read through the leader. A node that was frozen may at first believe that it still leads. */
+async function awaitQuorumReads({ endpoints }: RunningServers): Promise<void> {
+  const read = async (endpoint: (typeof endpoints)[number]): Promise<void> => {
+    const admin = await openEtcdAdmin(endpoint, limitMs);
+    await admin.keysWith(keyPrefix).finally(() => admin.close());
+  };
+  await vi.waitFor(() => Promise.all(endpoints.map(read)), { timeout: 30_000 });
+}
+
 async function leaveKey(servers: RunningServers): Promise<void> {
   const cluster = new EtcdClient(servers.endpoints, limitMs, () => {});
   for (let i = 0; i < 100 && !cluster.up; i += 1) await delay(20);
@@ -28,6 +37,7 @@ async function leaveKey(servers: RunningServers): Promise<void> {
 describe.skipIf(!runsEtcd)(`servers of etcd${skipped}`, { timeout: 90_000 }, () => {
   let own: Awaited<ReturnType<typeof etcd>>;
   beforeAll(async () => void (own = await etcd(3)));
+  beforeEach(() => awaitQuorumReads(own.servers));
   afterAll(() => own.close());
 
   it('are ready when they agree on a leader, and report role and version', async () => {
@@ -64,6 +74,20 @@ describe.skipIf(!runsEtcd)(`servers of etcd${skipped}`, { timeout: 90_000 }, () 
     await servers.controls[before].thaw();
     await leaderOf(servers);
     expect(await servers.unreachable()).toEqual([]);
+  });
+
+  it('answer after an election, and count as unreachable if none succeeds', { tags: ['slow'] }, async () => {
+    const { servers } = own;
+    const admin = await openEtcdAdmin(servers.endpoints[0], 60_000);
+    const others = servers.controls.slice(1);
+    await Promise.all(others.map((one) => one.freeze()));
+    await expect.poll(() => servers.unreachable(), { timeout: 30_000 }).toContain('node 1');
+    const [keys] = await Promise.all([
+      admin.localKeysWith(keyPrefix).catch(String),
+      delay(200).then(() => Promise.all(others.map((one) => one.thaw()))),
+    ]);
+    admin.close();
+    expect(keys).toEqual([]);
   });
 
   it('accept a node without its data as a new member, and keep their keys', async () => {
