@@ -33,7 +33,22 @@ eachCase(
       'two keys for one lock',
       ['[name,', '[name + Math.floor(Date.now() / ttlMs),'],
       'p1@700+600,p2@1100+100',
-      /because they took different keys for one lock: the-lock\d+ and the-lock\d+/,
+      /because they used different keys for one lock: the-lock\d+ and the-lock\d+/,
+    ],
+    [
+      'two keys that a script has taken, with its refusals apart from its grant',
+      [
+        /\[name,([^]*?)redis\.set\(.*?\)/,
+        `[name + Math.floor(Date.now() / ttlMs),$1redis.eval("return redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX') and 1 or 0", 1, key, token, ttlMs)`,
+      ],
+      'p1@1500+900,p2@1600+100',
+      /because they used different keys .* → 0 \(\d+ times\).* → 1 \(line 7\) \S+ s B begins its job \d/,
+    ],
+    [
+      'a key for each call',
+      ['[name,', '[name + crypto.randomUUID(),'],
+      'p1@0+400,p2@100+200',
+      /They used different keys/,
     ],
     [
       'the answers in a transaction',
@@ -51,5 +66,31 @@ eachCase(
     const text = out.replace(/\s+/g, ' ');
     expect([code, text], err).toEqual([5, expect.stringMatching(sentence)]);
     expect(text).not.toMatch(/these stories pass|Another mistake/);
+  },
+);
+
+eachCase(
+  0,
+  [
+    [
+      'a read before and after the write',
+      "!(await redis.get(key)) && (await redis.set(key, token, 'PX', ttlMs)) && (await redis.get(key)) === token",
+      /This needs no fault \[overwrites-lock]/,
+    ],
+    [
+      'callers that share an attempt',
+      "(await (redis[key] ??= redis.set(key, token, 'PX', ttlMs, 'NX').finally(() => delete redis[key])))",
+      /This needs no fault, only two callers in one process/,
+    ],
+  ] as const,
+  'a finding about %s names no fault that only makes two clients meet',
+  async (_, attempt, sentence) => {
+    const room = makeTempFolder();
+    const lock = correct.replace(/\(await redis\.set\(.*?\)\)/, attempt).replace(/ {2}extend.*\n/, '');
+    writeFileSync(join(room, 'lock.mjs'), lock);
+    const env = { ...process.env, BENCH_STORIES: undefined };
+    const { code, out, err } = await bench(['simulate', './lock.mjs', '--env', 'REDIS_URL'], { room, env }).ended;
+    expect([code, out.replace(/\s+/g, ' ')], err).toEqual([5, expect.stringMatching(sentence)]);
+    expect(out).not.toContain('Another mistake');
   },
 );

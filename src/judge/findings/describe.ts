@@ -6,7 +6,7 @@ import { hasFailed, requestsOf, type History, type Job, type Request } from '../
 import { leaseOf } from '../stories/lease.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
 import type { Cause, Violation } from '../stories/violation.js';
-import { commonToken, createdKey } from './identity.js';
+import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
 import { effects, faultText, placeText, senderOf, sentText, shortTokens, whoIn } from './words.js';
 
 type Sentence = string | false | undefined;
@@ -114,23 +114,17 @@ function exclusionFacts(history: History, violation: Violation): readonly Senten
   const isDoubtful = job?.doubtful != null && holders.some((one) => one?.doubtful !== job.doubtful);
   const answer =
     isDoubtful && `The function acquire returned ${job.doubtful}, and every truthy result counts as the lock`;
-  const [later, earlier] = holders.map((one) => one && createdKey(history, one));
-  if (
-    cause?.kind === 'not-taken' &&
-    request !== undefined &&
-    later !== undefined &&
-    earlier !== undefined &&
-    later !== earlier
-  )
-    return [
-      `they took different keys for one lock: ${shortTokens(earlier)} and ${shortTokens(later)}`,
-      sent(history, request),
-    ];
+  const [later, earlier] = holders;
+  const keys = later && earlier && differentKeys(history, earlier, later);
+  const different = keys && `they used different keys for one lock: ${keys.map(shortTokens).join(' and ')}`;
+  if (cause?.kind === 'not-taken' && request !== undefined && different !== undefined)
+    return [different, sent(history, request)];
   const token = commonToken(history, violation);
   const same = token !== undefined && `Both had the same token: ${shortTokens(token)}`;
   if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), same, answer];
   return [
     ms !== undefined && `The call of ${clients[1]} returned after ${formatMs(ms)}, while its job still ran`,
+    different,
     answer,
   ];
 }
@@ -147,6 +141,8 @@ function causeText(history: History, cause: Cause, request: Request | undefined,
       if (cause.servers > 0) return `${began} with the lock on only ${cause.servers} of ${facts.servers} servers`;
       if (request === undefined)
         return `${began}, although no command of it had reached ${facts.serverName ?? 'Redis'}`;
+      const key = facts.keys[cause.job.call.lock];
+      if (key != null && usesUnwatchedKey(history, cause.job)) return `${began} without the key ${key}${from}`;
       const token =
         cause.sharedToken === null ? '' : `. The key had the same token already: ${shortTokens(cause.sharedToken)}`;
       return `${began}, although its last command had not taken the lock${from}${token}`;

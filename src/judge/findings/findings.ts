@@ -5,7 +5,7 @@
  */
 import { isMistakeName, ruleTexts } from '../../contract/finding-names.js';
 import type { Coverage, LockFinding } from '../../contract/index.js';
-import { shorterStories } from '../stories/enumerate.js';
+import { meetingStories, shorterStories } from '../stories/enumerate.js';
 import type { LockFacts } from '../stories/history.js';
 import { needsLongWait, type Outcome, type Suspect } from '../stories/outcome.js';
 import type { StoryPlan } from '../stories/story.js';
@@ -199,7 +199,8 @@ export class Findings {
     const isKept = plot !== null && (options.isUnread === true || (!isProof && rule !== 'kept-after-job'));
     const shortest = isKept ? story : await this.#shorten(story, suspect);
     if (options.isOnlyFaults === true && plot === null && shortest.faults.length === 0) return null;
-    for (const plan of new Set([shortest, story])) {
+    const meeting = isKept || seen === undefined ? undefined : await this.#meetingFor(shortest, seen);
+    for (const plan of new Set([meeting ?? shortest, shortest, story])) {
       const told = await tell(plan, { isProof, hasContrast: options.isUnread !== true });
       if (told === undefined) continue;
       const same = this.#entryOf(told);
@@ -236,6 +237,24 @@ export class Findings {
     if (this.#isMistake(told)) this.options.onMistake?.(told.finding);
     this.#entries.push({ told, stories: [] });
     return this.#entries.at(-1)!;
+  }
+
+  /**
+   * Returns a story without a fault that shows the same finding. There is one if the faults of `story` have only made
+   * two clients ask at the same moment.
+   */
+  async #meetingFor(story: StoryPlan, told: ToldFinding): Promise<StoryPlan | undefined> {
+    const { teller, options } = this;
+    const needsSamePlot = options.isCompared === true || options.isOnlyFaults === true;
+    if (story.faults.length === 0 || told.rule !== 'overlap' || teller.time !== 'virtual' || needsSamePlot)
+      return undefined;
+    const isSame = (one: Suspect): boolean => one.name === told.name && isSameKind(one, told);
+    const stories = meetingStories(story);
+    const outcomes = await teller.play(stories, {});
+    const meeting = stories.find((_, at) => outcomes[at]!.suspects.some(isSame));
+    if (meeting === undefined) return undefined;
+    const { findings } = await teller.tell(meeting, {});
+    return findings.some((one) => isSame(one) && one.finding.place === told.finding.place) ? meeting : undefined;
   }
 
   /** Removes clients and faults from a failing story for as long as the same kind of command breaks the same rule. */

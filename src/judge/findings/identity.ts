@@ -1,5 +1,5 @@
 /** Finds out whether two clients have used the same token, or different keys, for one lock. */
-import { requestsOf, type History, type Job } from '../stories/history.js';
+import { requestsOf, type History, type Job, type Request } from '../stories/history.js';
 import { leaseOf } from '../stories/lease.js';
 import { lockNames } from '../stories/story.js';
 import type { Violation } from '../stories/violation.js';
@@ -18,13 +18,45 @@ export function commonToken(history: History, { cause, request }: Violation): st
   return mine.tokens.find((token) => token !== key && request.commands.flat().includes(token));
 }
 
-/** Returns the key that a client has created with SET NX just before its job, if the key contains the name of the lock. */
-export function createdKey(history: History, { call, enteredMs }: Job): string | undefined {
-  const request = requestsOf(history, call.process, call.calledMs, enteredMs).findLast(
+function requestsBefore(history: History, { call, enteredMs }: Job): readonly Request[] {
+  return requestsOf(history, call.process, call.calledMs, enteredMs).filter(
     ({ sender }) => sender.client === call.client,
   );
-  const [verb, key, ...rest] = request?.commands[0] ?? [];
-  const isCreated =
-    /^set(nx| .* nx)\b/i.test([verb, ...rest].join(' ')) && /^(\+OK|:1)\r/.test(request?.answers[0] ?? '');
-  return isCreated && key!.includes(lockNames[call.lock]!) ? key : undefined;
+}
+
+/**
+ * Returns the key with the name of the lock in the last command before a job. That command must be a SET NX or a script,
+ * and its answer must not be an error, nil or 0.
+ */
+function claimedKey(history: History, job: Job): string | undefined {
+  const request = requestsBefore(history, job).at(-1);
+  const [verb = '', key = '', ...rest] = request?.commands[0] ?? [];
+  if (/^(-|_|:0|[$*]-1)/.test(request?.answers[0] ?? '_')) return undefined;
+  const isSetNx = /^set(nx| .* nx)\b/i.test([verb, ...rest].join(' '));
+  const keys = /^(eval|evalsha|fcall)$/i.test(verb) ? rest.slice(1, 1 + Number(rest[0])) : isSetNx ? [key] : [];
+  return keys.find((one) => one.includes(lockNames[job.call.lock]!));
+}
+
+function wordsBefore(history: History, job: Job): readonly string[] {
+  return requestsBefore(history, job).flatMap(({ commands }) => commands.flat());
+}
+
+/** Returns true if a client asked for the lock under another key than the one whose changes lockbench records. */
+export function usesUnwatchedKey(history: History, job: Job): boolean {
+  const key = claimedKey(history, job);
+  const watched = history.facts.keys[job.call.lock];
+  const last = requestsBefore(history, job).at(-1);
+  return key !== undefined && !last!.commands.flat().some((word) => word === watched);
+}
+
+/** Returns the keys under which two holders asked for one lock, if they differ. */
+export function differentKeys(history: History, first: Job, second: Job): readonly string[] | undefined {
+  const [one, other] = [first, second].map((job) => claimedKey(history, job));
+  if (one === undefined || other === undefined || one === other) return undefined;
+  // A lock can have a key for each waiter beside the one that all clients share. Such keys differ on purpose.
+  const watched = history.facts.keys[first.call.lock];
+  const words = new Set(wordsBefore(history, first));
+  const isShared = (word: string): boolean =>
+    words.has(word) && (watched == null ? word.includes(lockNames[first.call.lock]!) : word === watched);
+  return watched !== one && watched !== other && wordsBefore(history, second).some(isShared) ? undefined : [one, other];
 }

@@ -9,7 +9,7 @@ import { hasFailed, takenSpans, type History, type Job, type KeyState, type Requ
 import type { Verdict } from '../stories/judge.js';
 import { leaseOf } from '../stories/lease.js';
 import type { Violation } from '../stories/violation.js';
-import { createdKey } from './identity.js';
+import { usesUnwatchedKey } from './identity.js';
 import { effects, faultText, namesIn, requestText, senderOf, whoIn } from './words.js';
 
 const mostEvents = 16;
@@ -149,13 +149,15 @@ function requestEvents(
     change?.change === 'extended' ||
     request.answers.length === 0 ||
     request.answers[0]!.startsWith('-');
+  // Keeps nil and 0 apart from other answers of their type, because they usually mean a refusal.
+  const answerKind = /^([$*]-1|:0|.)/.exec(request.answers.at(-1) ?? '')?.[0];
   const sent: Told = {
     kind: 'command',
     atMs: executedMs === Infinity ? atMs + 2e-6 : executedMs,
     text,
     place: sender.place,
     isKey: isCause,
-    ...(isUsual ? { sameAs: `${who} ${request.signature} ${request.answers[0]?.[0]} ${change?.change}` } : {}),
+    ...(isUsual ? { sameAs: `${who} ${request.signature} ${answerKind} ${change?.change}` } : {}),
   };
   const cause = violation?.cause;
   if (cause?.kind !== 'changed' || cause.state.request !== request) return [sent];
@@ -191,7 +193,7 @@ function jobEvents(history: History, job: Job, violation: Violation | null): rea
       isKey,
       text: hasKey
         ? `${client} gets ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
-        : `${client} begins its job${createdKey(history, job) === undefined ? ' without having taken the lock' : ''}`,
+        : `${client} begins its job${usesUnwatchedKey(history, job) ? '' : ' without having taken the lock'}`,
     },
     ...job.extensions.map(({ returnedMs }): Told => ({
       kind: 'client',

@@ -111,3 +111,15 @@ export function shorterStories(story: StoryPlan): readonly StoryPlan[] {
     ),
   ];
 }
+
+/** The seed decides the network delays, and with them the order in which the commands of two clients arrive. */
+const meetingSeeds = 24;
+
+/** Returns stories without a fault in which two clients ask at the same moment: first from two processes, then from one. */
+export function meetingStories({ ttlMs }: StoryPlan): readonly StoryPlan[] {
+  const meeting = (other: number, seed: number): StoryPlan => {
+    const clients = [1, other].map((process) => ({ process, atMs: 0, jobMs: 50 }));
+    return { ttlMs, seed, clients, rivals: [], faults: [] };
+  };
+  return [...Array.from({ length: meetingSeeds }, (_, seed) => meeting(2, seed)), meeting(1, 0)];
+}
