@@ -53,15 +53,18 @@ const inTime = (text: string) => ({ text, query_timeout: answerMs });
 async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, signal?: AbortSignal): Promise<T> {
   if (!(limitMs >= 1 && limitMs <= 86_400_000)) throw new RangeError(`limitMs must be 1 ms to 1 day, not ${limitMs}`);
   const pool = poolFor('transactions', 24, 10_000);
-  const client = await pool.connect().catch((cause: Error) => {
+  // Once `failure` is set, no further statement of the job is sent.
+  let failure: unknown, lastSqlError: unknown, limit: NodeJS.Timeout | undefined;
+  const fail = (error: unknown) => void (failure ??= error);
+  // The listener is added in the callback, because an error before the end of the `await` would end the process.
+  const client = await new Promise<driver.PoolClient>((resolve, reject) =>
+    pool.connect((error, taken) => (error ? reject(error) : resolve(taken!.on('error', fail)))),
+  ).catch((cause: Error) => {
     if (!cause.message.startsWith('timeout exceeded')) throw cause;
     throw new Error(`all ${pool.totalCount} connections to PostgreSQL stayed busy, so the job has not run`, { cause });
   });
   const { connection } = client as unknown as { connection: NodeJS.EventEmitter };
-  // Once `failure` is set, no further statement of the job is sent.
-  let failure: unknown, lastSqlError: unknown, limit: NodeJS.Timeout | undefined;
   let [unanswered, hasBegun, isCommitting, isReleased] = [0, false, false, false];
-  const fail = (error: unknown) => void (failure ??= error);
   const giveBack = (isBroken: boolean) => {
     if (isReleased) return;
     isReleased = true;
@@ -95,9 +98,9 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
   });
   const heartbeat = setInterval(() => unanswered === 0 && void jobClient.query('').catch(() => {}), idleMs / 3);
   const silence = setTimeout(() => giveBack(true), limitMs + answerMs);
-  client.on('error', fail);
   connection.prependListener('readyForQuery', onAnswer);
   try {
+    if (failure) throw failure;
     // COMMIT evaluates an open cursor WITH HOLD. This one then fails, so that a COMMIT of the job rolls back.
     const begin = `BEGIN; SET LOCAL statement_timeout = ${Math.ceil(limitMs)};
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(idleMs)};

@@ -33,6 +33,8 @@ const endOfLease = "clock_timestamp() + $3::int * interval '1 millisecond'";
 const isHeld = 'name = $1 AND owner = $2 AND ends_at > clock_timestamp()';
 /** The running attempts of this process. Waiters share them, so that a backlog does not overload the server. */
 const attempts = new Map<string, Promise<unknown>>();
+/** The renewals that wait for their row. New commits wait for them, because overlapping ones would never free it. */
+const blockedRenewals = new Map<string, Promise<unknown>>();
 /** Slows waiters down, because an attempt costs almost as much as a transaction. */
 const refused = () => new Promise<null>((resolve) => setTimeout(resolve, 50, null));
 
@@ -54,7 +56,15 @@ export const store = {
     const extend = `WITH renewed AS (UPDATE leases SET ends_at = ${endOfLease}
         WHERE name = (SELECT name FROM leases WHERE ${isHeld} FOR UPDATE SKIP LOCKED) RETURNING fence)
       SELECT (SELECT fence FROM renewed) FROM leases WHERE ${isHeld}`;
-    const row = await ask('keep', extend, [name, owner, ttlMs]);
+    const attempt = () => ask('keep', extend, [name, owner, ttlMs]);
+    const deadline = performance.now() + Math.min(ttlMs / 3, 5_000);
+    let row = await attempt();
+    const retry = async () => {
+      while (row?.fence === null && performance.now() < deadline) row = await refused().then(attempt);
+    };
+    const blocked = retry().finally(() => blockedRenewals.delete(name));
+    blockedRenewals.set(name, blocked);
+    await blocked;
     if (row?.fence === null) throw new Error('another transaction, such as a slow COMMIT, has locked its row');
     return row !== undefined;
   },
@@ -83,6 +93,7 @@ export async function fenced<T>(
     };
     await check(isLatest);
     const result = await write(client);
+    await blockedRenewals.get(lease.name)?.catch(() => {});
     // Nobody gets the lock from here until the COMMIT. Locking the row earlier would block the renewal.
     await check(`${isLatest} FOR SHARE`);
     return result;

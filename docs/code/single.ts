@@ -3,6 +3,7 @@
 // not safe here: a blocking command would delay the renewal, and its queue would send old attempts after an outage.
 // Failover: it connects to the same address again. If Redis restarts or a replica takes over, a lock can be lost, and
 // two jobs run until the next renewal aborts the first. Eviction does the same: use `maxmemory-policy noeviction`.
+// With a TTL below about 4 s, one silent connection can cost a job its lock.
 import { PermanentError, serverAt } from './redis-server.js';
 
 let server: ReturnType<typeof serverAt> | undefined;

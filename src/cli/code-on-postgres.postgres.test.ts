@@ -4,6 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createConnection, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -153,6 +154,40 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     };
     await expect(remote.withLock('account', 2_000, (lease) => remote.fenced(lease, write))).rejects.toThrow();
     expect((await sql.query('SELECT id FROM charges')).rows).toEqual([{ id: 10 }]);
+  });
+
+  it('a job whose commits overlap without a gap keeps its lock', async () => {
+    const { app, sql, charges } = await newDatabase('postgres-lease');
+    await sql.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END';
+      CREATE CONSTRAINT TRIGGER audit AFTER INSERT ON charges INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()`);
+    const write = async (lease: Lease, worker: number) => {
+      await delay(100 * worker);
+      for (let left = 20; left > 0; left--) await app.fenced(lease, charge);
+    };
+    await app.withLock('batch', 5_000, (lease) => Promise.all(times(3, (worker) => write(lease, worker))));
+    expect(await charges()).toBe(60);
+  });
+
+  it('a connection that the server ends right after the login fails the call, and not the process', async () => {
+    const { app, sql, urlAt } = await newDatabase('unique-key');
+    // Holds the end of the login back, so that it arrives in one packet with the last error of the session.
+    const proxy = createServer((client) => {
+      const backend = createConnection(server.port, server.host);
+      const held: Buffer[] = [];
+      client.on('error', () => {}).pipe(backend);
+      backend.on('data', (data: Buffer) => {
+        const backendKeyAt = data.indexOf('K\0\0\0\x0c');
+        if (backendKeyAt >= 0) void sql.query('SELECT pg_terminate_backend($1)', [data.readInt32BE(backendKeyAt + 5)]);
+        if (backendKeyAt >= 0 || held.length > 0) held.push(data);
+        else client.write(data);
+      });
+      backend.on('error', () => {}).on('close', () => client.end(Buffer.concat(held)));
+    });
+    await new Promise<void>((resolve) => proxy.listen(0, server.host, resolve));
+    const pool = new pg.Pool({ connectionString: urlAt({ ...server, port: (proxy.address() as AddressInfo).port }) });
+    cleanups.push(() => pool.end().then(() => proxy.close()));
+    app.usePool(pool.on('error', () => {}));
+    await expect(app.once('payment', charge)).rejects.toMatchObject({ code: '57P01' });
   });
 
   it('an attempt on a locked row or table takes no lock later', async () => {
