@@ -101,9 +101,11 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
   connection.prependListener('readyForQuery', onAnswer);
   try {
     if (failure) throw failure;
+    // Only `tcp_user_timeout` (Linux) ends a session that is sending a large result to a silent process.
     // COMMIT evaluates an open cursor WITH HOLD. This one then fails, so that a COMMIT of the job rolls back.
     const begin = `BEGIN; SET LOCAL statement_timeout = ${Math.ceil(limitMs)};
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(idleMs)};
+      SET LOCAL tcp_user_timeout = ${Math.ceil(idleMs)};
       DECLARE commit_guard CURSOR WITH HOLD FOR SELECT current_setting('the job must not send COMMIT')`;
     await client.query(inTime(begin));
     hasBegun = true;

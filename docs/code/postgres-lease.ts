@@ -6,6 +6,8 @@
 // savepoints. It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `fenced`. The client
 // refuses statements after the job.
 // It needs READ COMMITTED, the default. On a higher level, `fenced` fails with error 40001 after a renewal.
+// A job loses its lock if a COMMIT outlasts the lease. A silent connection delays the renewal by 5 s, so only a TTL of
+// 40 s or more survives it if all four go silent at once.
 // Failover: running transactions fail, and new calls connect again. After `CommitUnknown`, read the data before you
 // repeat a write. An asynchronous replica can lose the last commits: two jobs then run, and a token is given twice.
 import type { Work } from './pg.js';

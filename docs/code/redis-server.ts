@@ -39,11 +39,15 @@ export function serverAt(url: string, variable: string) {
       if (!current || (current.broken.aborted && performance.now() - current.openedAt > reconnectMs)) current = open();
       const { client, fail, broken } = current;
       broken.throwIfAborted();
-      // A silent connection can stay open for many minutes, so a timeout ends it.
-      const timer = setTimeout(() => {
+      // A silent connection can stay open for many minutes, so a timeout ends it. The timeout counts ten ticks, because
+      // one timer would also fire if only this process was busy, before it has read the answer.
+      let ticks = 0;
+      const timer = setInterval(() => {
+        if (++ticks < 10) return;
+        clearInterval(timer);
         fail(new Error(`no answer within ${timeoutMs} ms`));
         reject(broken.reason);
-      }, timeoutMs);
+      }, timeoutMs / 10);
       void client.ready
         .then(() => command(client))
         .then(resolve, (error: Error) => {
@@ -51,7 +55,7 @@ export function serverAt(url: string, variable: string) {
           if (error.message.includes('READONLY')) fail(error);
           reject(broken.reason ?? errorOf(error));
         })
-        .finally(() => clearTimeout(timer));
+        .finally(() => clearInterval(timer));
     });
   return {
     address,

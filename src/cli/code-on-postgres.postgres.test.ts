@@ -156,6 +156,22 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect((await sql.query('SELECT id FROM charges')).rows).toEqual([{ id: 10 }]);
   });
 
+  it.runIf(process.platform === 'linux')('a process that stops reading a large result frees its rows', async () => {
+    const { app, sql } = await newDatabase('postgres-lease');
+    await sql.query("INSERT INTO charges VALUES (0); SET lock_timeout = '20s'");
+    const write: Work = async (client) => {
+      await client.query('UPDATE charges SET id = id + 1');
+      const { stream } = (client as unknown as pg.Client).connection;
+      stream.pause();
+      await Promise.allSettled([
+        client.query("SELECT repeat('x', 100000) FROM generate_series(1, 1000)"),
+        sql.query('UPDATE charges SET id = id + 10').finally(() => stream.destroy()),
+      ]);
+    };
+    await expect(app.withLock('account', 4_000, (lease) => app.fenced(lease, write))).rejects.toThrow();
+    expect((await sql.query('SELECT id FROM charges')).rows).toEqual([{ id: 10 }]);
+  });
+
   it('a job whose commits overlap without a gap keeps its lock', async () => {
     const { app, sql, charges } = await newDatabase('postgres-lease');
     await sql.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END';

@@ -164,6 +164,20 @@ describe('the written Redis locks', { tags: ['slow'] }, () => {
       expect((await node(['-e', start + closeEarly], env)).stdout).toContain('close()');
     });
 
+    if (design === 'single')
+      it('keeps the lock of a job whose steps each block the process for longer than a command may take', async () => {
+        const program = `const lock = require('./dist/${id}-commonjs.cjs');
+        const job = async ({ signal }) => {
+          for (let step = 0; step < 9; step++) {
+            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
+            await fs.promises.stat('.');
+          }
+          console.log(signal.reason?.message ?? 'kept');
+        };
+        lock.withLock('${randomUUID()}', 8000, job, ${patienceMs}).finally(lock.close);`;
+        expect((await node(['-e', program], envOf(direct()))).stdout).toBe('kept\n');
+      });
+
     it('names a wrong or missing password in each call, and does not show it', async () => {
       for (const password of ['wrong-secret', '']) {
         const lock = await load(direct(password));
