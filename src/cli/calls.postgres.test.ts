@@ -101,6 +101,27 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     ]);
   });
 
+  it.for([
+    ["throw new Error('forbidden')", 0, /Not tested: a call of other that succeeds\. .*"forbidden"/],
+    [
+      "await db.query('select m from counts')",
+      6,
+      /not decided, because other always throws "column "m" does not exist"/,
+    ],
+  ] as const)('name a call that always fails in %s', { tags: ['slow'] }, async ([call, exitCode, sentence]) => {
+    const app = lockOnPool.replace('calls: {', `calls: { async other() { ${call} },`);
+    const { code, out, err } = await run(app, '--story', 'add:1,other:1');
+    expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+  });
+
+  it('name the last line of a call that dies, and the effect that stays', { tags: ['slow'] }, async () => {
+    const app = lockOnPool
+      .replace('add()', 'add({ effect })')
+      .replace("counts');\n", "counts');\nawait effect('mail'); await new Promise((go) => setTimeout(go, 50));\n");
+    const { out, err } = await run(app, '--story', 'add:1,add:1,crash-holder@A.3');
+    expect(flat(out), err).toMatch(/dies at app\.mjs:8, .* with n 1, although they cause "mail" twice/);
+  });
+
   it('keep their own lines while they wait in a full pool', { tags: ['slow'] }, async () => {
     const { code, out, err } = await run(lockOnPool, '--story', 'add:1x25');
     expect(code, out + err).toBe(5);
@@ -174,6 +195,42 @@ export default { calls: {
 } };`;
     const { code, out, err } = await run(app, '--env', 'REDIS_URL', '--story', 'logIn:1,ban:1,switch@A.1');
     expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+  });
+
+  const locked = (work: string): string =>
+    `if (!(await redis.set('lock', 1, 'PX', 5000, 'NX'))) return 'busy'; ${work}; await redis.del('lock'); return 'done';`;
+  const window = "await redis.incr('window'); await redis.expire('window', 1); await redis.get('window')";
+  eachCase(
+    0,
+    [
+      [
+        'a lost update',
+        locked("await redis.set('n', Number(await redis.get('n')) + 1)"),
+        'pause-holder@A.2',
+        5,
+        /the key n with "1"\. Without the fault, they leave "2" \[race]/,
+      ],
+      [
+        'a command that is sent twice',
+        "await redis.get('n'); await redis.incr('n')",
+        'cut-replies@A.1',
+        5,
+        /the key n with "3".*\[half-done]/,
+      ],
+      ['a window that has ended', locked(window), 'pause-holder@A.3', 0, /no mistake/],
+      ['a lock that stays until its TTL ends', locked("await redis.incr('n')"), 'cut-replies@A.0', 0, /no mistake/],
+    ] as const,
+    'judge %s after a fault',
+    async (_, call, fault, exitCode, sentence) => {
+      const words = ['--env', 'REDIS_URL', '--fault', fault.split('@')[0]!, '--story', `work:1,work:1,${fault}`];
+      const { code, out, err } = await run(appWith(call), ...words);
+      expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+    },
+  );
+
+  it('are refused with a check whose name is misspelt', { tags: ['slow'] }, async () => {
+    const { code, err } = await run(appWith('', '', 'checks() {}'), '--env', 'REDIS_URL');
+    expect([code, flat(err)]).toEqual([2, expect.stringContaining('does not use checks. Name it check')]);
   });
 
   it('are not called again by a stored story if they were not refused', { tags: ['slow'] }, async () => {

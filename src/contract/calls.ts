@@ -54,6 +54,8 @@ export interface CallsCoverage {
   readonly notCompared: readonly string[];
   /** Work that the search has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];
+  /** The calls that have thrown in every story, with the error that they throw alone. Default: none */
+  readonly alwaysThrowing?: readonly { readonly name: string; readonly error: string }[];
   /** The reason why the search has no verdict. Missing if it has one. */
   readonly whyUndecided?: string;
 }

@@ -38,14 +38,18 @@ export async function loadCalls(file: string): Promise<Calls> {
   throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);
 }
 
-function problemOf({ calls, setup, check, ignore = [] }: Record<string, unknown>): string | null {
+function problemOf({ calls, setup, check, ignore, ...others }: Record<string, unknown>): string | null {
+  for (const [name, value] of Object.entries({ setup, check, ignore })) {
+    const misspelt = Object.keys(others).find((one) => one.toLowerCase().replace(/[_-]|[sd]$/g, '') === name);
+    if (value === undefined && misspelt !== undefined) return `lockbench does not use ${misspelt}. Name it ${name}`;
+  }
   if (typeof calls !== 'object' || calls === null || Array.isArray(calls) || Object.keys(calls).length === 0)
     return 'calls must be an object with a function for each call: export default { calls: { pay: ({ id }) => pay(id) } }';
   const [wrong] = Object.entries(calls).find(([, call]) => typeof call !== 'function') ?? [];
   if (wrong !== undefined) return `calls.${wrong} must be a function, such as ({ id }) => ${wrong}(id)`;
   const [other] = Object.entries({ setup, check }).find(([, one]) => one != null && typeof one !== 'function') ?? [];
   if (other !== undefined) return `${other} must be a function`;
-  return [ignore].flat().every((one) => typeof one === 'string')
+  return [ignore ?? []].flat().every((one) => typeof one === 'string')
     ? null
     : "ignore must be a list of names, such as ['audit_log', 'orders.attempts']";
 }

@@ -34,6 +34,8 @@ export class Player {
   loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
   /** True if a call has never ended, so that the processes must be replaced. */
   isSpoiled = false;
+  /** Names of the calls that have ended without an error in some story. */
+  readonly succeeded = new Set<string>();
   readonly stage: Stage;
   #given: unknown;
 
@@ -175,6 +177,7 @@ export class Player {
       for (const [at, owner] of scheduler.owners.entries())
         answers[group[at]!.caller] = stage.answers.get(owner ?? -1) ?? null;
     }
+    for (const { name, caller } of actors) if (answers[caller]?.error === null) this.succeeded.add(name);
     if (servers.bypasses > 0) throw bypassError();
     const { forks, standstills, fault, switchedAt, retriedAt } = scheduler;
     const seen = {
@@ -229,7 +232,7 @@ export class Player {
     const before = stage.effects.length;
     const answers: Answer[] = [];
     for (const turn of [0, 1]) {
-      const actor: Actor = { ...call, caller: firstCaller + turn, app: stage.apps[0]! };
+      const actor: Actor = { ...call, caller: firstCaller + turn, app: stage.apps.find(({ isFrozen }) => !isFrozen)! };
       const scheduler = new Scheduler(stage, [actor], this.#given, calm);
       if ((await scheduler.run()) !== null) return call.name;
       answers.push(stage.answers.get(scheduler.owners[0]!)!);

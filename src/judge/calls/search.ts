@@ -28,7 +28,7 @@ import {
 } from './story.js';
 import { withOwnPlaces } from './step-lines.js';
 import { findingOf } from './tell.js';
-import { untestedWork, warmUp } from './warm-up.js';
+import { untestedWork, warmUp, whySqlFails } from './warm-up.js';
 
 export interface SearchOptions {
   /** Faults after which a wrong outcome counts as a mistake. If the list is not empty, no other faults are injected. */
@@ -74,6 +74,8 @@ export class CallSearch {
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
   #notTested: readonly string[] = [];
+  /** A run of each call that has thrown in all stories. */
+  #throwing: readonly Run[] = [];
   #crowd = 0;
   #endMs = Infinity;
   #firstRequest = 0;
@@ -107,6 +109,7 @@ export class CallSearch {
       requests: this.#work,
       notCompared: this.#noise.notCompared,
       notTested: this.#notTested,
+      alwaysThrowing: this.#throwing.map(({ calls, answers }) => ({ name: calls[0]!.name, error: answers[0]!.error! })),
     };
   }
 
@@ -131,9 +134,10 @@ export class CallSearch {
   /** Plays one given story. */
   async replay(story: CallStory): Promise<void> {
     await this.#warmUp(this.player.loaded.names);
+    const names = story.calls.map(({ name }) => name);
     if (isCrowd(story)) {
       await this.#playCrowd(story);
-      return;
+      return this.#noteThrowing(names);
     }
     const pair = this.#pairOf(story);
     this.#pairs.add(pair);
@@ -142,6 +146,7 @@ export class CallSearch {
     const { hasRetry, ...plain } = story;
     const wanted = hasRetry && (await pair.deservesRetry(await this.player.play(plain))) ? story : plain;
     const run = this.#hasMistake ? null : await this.#play(pair, wanted, story.fault?.kind ?? 'orders');
+    this.#noteThrowing(names);
     if (run !== null && (run.switchedAt.length < story.switches.length || (story.fault !== null && run.fault === null)))
       throw new Undecided('the calls never reach a step of this story. They may have changed since it was written');
   }
@@ -154,7 +159,7 @@ export class CallSearch {
     const runs = [...this.#alone.values()];
     const [failed] = runs.map(({ answers }) => answers[0]!.error).filter((error) => error !== null);
     const whyFailing = runs.every(({ answers }) => answers[0]!.error !== null)
-      ? `no call succeeds. ${names[0]} throws "${failed}". If this is the right answer, catch the error in the call`
+      ? `no call succeeds. ${whySqlFails(runs[0]!) ?? `${names[0]} throws "${failed}". If this is the right answer, catch the error in the call`}`
       : null;
     if (runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length === 0))
       throw new Undecided(
@@ -210,6 +215,15 @@ export class CallSearch {
     for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
       await this.#playTask(this.#deeper.splice(Math.floor(random() * this.#deeper.length), 1)[0]!, 'random');
     if (!this.#hasMistake) this.#notTested = await untestedWork(player, this.#alone);
+    this.#noteThrowing(names);
+  }
+
+  #noteThrowing(names: readonly string[]): void {
+    if (this.#hasMistake) return;
+    this.#throwing = [...new Set(names)].flatMap((name) =>
+      this.player.succeeded.has(name) ? [] : this.#alone.get(name)!,
+    );
+    this.undecided.push(...this.#throwing.flatMap((run) => whySqlFails(run) ?? []));
   }
 
   #rankOfPair({ story: { calls, isOneProcess } }: Pair): number {

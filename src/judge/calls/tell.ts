@@ -55,7 +55,7 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
   const at = fault?.at ?? switchedAt[0];
   if (at === undefined) return undefined;
   const own = (step: Step): boolean => step.caller === (fault === null ? steps[at - 1]?.caller : 0);
-  return find(fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps[at - 1]));
+  return find(fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps.findLast(own)));
 }
 
 function sentenceOf(found: Confirmed, place: Place | undefined): string {

@@ -30,6 +30,13 @@ export async function warmUp(player: Player, noise: Noise, name: string): Promis
   return others.at(-1)!;
 }
 
+/** Returns the reason if a call throws after PostgreSQL has rejected its SQL, as for a missing table (error class 42). */
+export function whySqlFails({ calls, answers, steps }: Run): string | null {
+  const { error } = answers[0]!;
+  if (error === null || !steps.some(({ result }) => result?.error?.startsWith('42') === true)) return null;
+  return `${calls[0]!.name} always throws "${error}". Check its SQL, and the tables that setup or --sql creates`;
+}
+
 /**
  * Describes the work that is not tested: queues that calls fill, tables and keys that calls write and background
  * workers use, and background connections to other servers.

@@ -50,7 +50,7 @@ export async function prepareCalls(
   const urls = Object.fromEntries(
     Object.entries(endpoints).map(([server, one]) => [server, serverUrl(one, server as 'redis')]),
   );
-  observer.phase(`${label}: running setup for ${keys.toLocaleString('en')} ids`);
+  observer.phase(`${label}: running setup for ${keys.toLocaleString('en')} ${keys === 1 ? 'id' : 'ids'}`);
   const failure = new AbortController();
   const stop = (): void => failure.abort();
   signal.addEventListener('abort', stop);

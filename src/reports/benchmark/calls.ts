@@ -198,6 +198,9 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly 
       remarks: [
         'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',
         'This table counts from the real start of a call. The sentences count from its planned start, with the wait for a free client (--contenders).',
+        ...(calls.some(({ unfinished }) => unfinished > 0)
+          ? ['The table includes all calls that had not ended, also those that began outside the measurement.']
+          : []),
       ],
     },
     {

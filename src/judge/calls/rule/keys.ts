@@ -12,6 +12,7 @@ import type { Evidence, Suspicion } from './suspicion.js';
 
 interface Order {
   readonly order: readonly number[];
+  readonly run: Run;
   readonly outcome: Outcome;
 }
 
@@ -19,6 +20,43 @@ const isWord = ([path]: readonly [string, string]): boolean => path.startsWith('
 const isLasting = ({ keys }: Run, { name }: Item): boolean =>
   keys.some((key) => key.name === name && key.expiresInMs === null);
 const nameOf = (item: Item): string => itemText({ ...item, fields: new Map([...item.fields].filter(isWord)) });
+
+/**
+ * Returns a suspicion about the keys that a story has left. Null if there is none.
+ * @param possible The runs in `orders` that later calls are compared with.
+ */
+export async function judgeKeys(
+  run: Run,
+  story: Outcome,
+  orders: readonly Order[],
+  possible: readonly Order[],
+  evidence: Evidence,
+): Promise<Suspicion | null> {
+  const timed = run.fault === null ? [] : timedKeys(run, story, orders);
+  const steady = { ...story, keys: story.keys.filter((key) => !timed.includes(nameOf(key))) };
+  return (
+    keySuspicion(run, steady, orders) ??
+    (timed.length > 0 ? null : await laterSuspicion(run, story, possible, evidence)) ??
+    (await orphanSuspicion(run, steady, orders, evidence))
+  );
+}
+
+/**
+ * Returns the keys that may differ after a fault only because of their expiry. A fault lets time pass, so the window of
+ * a rate limit can end. A fault can also leave a lock that expires later.
+ */
+function timedKeys(run: Run, story: Outcome, orders: readonly Order[]): readonly string[] {
+  const expiring = orders.flatMap((order) =>
+    order.outcome.keys.filter(({ name }) =>
+      order.run.keys.some((key) => key.name === name && (key.expiresInMs ?? Infinity) <= run.ms),
+    ),
+  );
+  const usual = new Set(orders.flatMap(({ outcome }) => outcome.keys.map(nameOf)));
+  const unusual = story.keys.filter(
+    (key) => !usual.has(nameOf(key)) && (key.change === 'removed' || !isLasting(run, key)),
+  );
+  return [...expiring, ...unusual].map(nameOf);
+}
 
 /**
  * Returns whether the key holds primary data: calls read it, or push to it as a queue, and it is not a cache. A key
@@ -32,7 +70,7 @@ function holdsData({ steps, keys }: Run, { name }: Item): boolean {
 }
 
 /** Returns a race if a key with primary data has content that it has in none of the sequential runs. */
-export function keySuspicion(run: Run, story: Outcome, orders: readonly Order[]): Suspicion | null {
+function keySuspicion(run: Run, story: Outcome, orders: readonly Order[]): Suspicion | null {
   for (const key of story.keys.filter((one) => one.change !== 'removed' && holdsData(run, one))) {
     const sameIn = ({ keys }: Outcome): readonly Item[] => keys.filter((one) => nameOf(one) === nameOf(key));
     const others = orders.filter(({ outcome }) => sameIn(outcome).length > 0);
@@ -59,7 +97,7 @@ export function keySuspicion(run: Run, story: Outcome, orders: readonly Order[])
  * Returns a race if a call has written a key that the other call removes or prevents in every sequential run. An example
  * is the session of a user who is banned at the same time. Keys that expire, counters and caches do not count.
  */
-export async function orphanSuspicion(
+async function orphanSuspicion(
   run: Run,
   story: Outcome,
   orders: readonly Order[],
@@ -135,7 +173,7 @@ function laterDifference(story: Outcome, orders: readonly Outcome[]): Omit<Suspi
  * Runs extra calls after the story if its keys match no sequential run, or if a session still holds a lock. Returns a
  * suspicion if these calls hang, or behave differently than after the sequential runs.
  */
-export async function laterSuspicion(
+async function laterSuspicion(
   run: Run,
   story: Outcome,
   orders: readonly Order[],

@@ -8,7 +8,7 @@ import type { Run } from '../record.js';
 import { letterOf } from '../story.js';
 import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf, type Difference } from './difference.js';
 import { effectItem, type Item } from './items.js';
-import { keySuspicion, laterSuspicion, orphanSuspicion } from './keys.js';
+import { judgeKeys } from './keys.js';
 import type { Outcome } from './noise.js';
 import { bookkeeping, hasWritten, isRefused } from './refusals.js';
 import type { Evidence, Suspicion } from './suspicion.js';
@@ -67,21 +67,35 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion
   if (fitting.length === 0 && leftover === null) {
     const nearest = whole.toSorted((a, b) => sizeOf(a.difference) - sizeOf(b.difference));
     const orders = nearest.map(({ outcome }) => outcome.items);
-    return { name: isBroken ? 'half-done' : 'race', ...contrastOf(nearest[0]!.difference, story.items, orders) };
+    const contrast = contrastOf(nearest[0]!.difference, story.items, orders);
+    if (!isBroken) return { name: 'race', ...contrast };
+    return { name: 'half-done', ...contrast, atOnce: contrast.atOnce + keptEffects(story, candidates, contrast.focus) };
   }
+  const inKeys = async (): Promise<Suspicion | null> => {
+    const found = await judgeKeys(run, story, candidates, refused.length > 0 ? candidates : fitting, evidence);
+    return isBroken && found?.name === 'race' ? { ...found, name: 'half-done' } : found;
+  };
   return (
     checkSuspicion(run) ??
     (refused.length > 0 ? null : answerSuspicion(story, whole)) ??
-    (leftover !== null || run.fault !== null
-      ? null
-      : (keySuspicion(run, story, candidates) ??
-        (await laterSuspicion(run, story, refused.length > 0 ? candidates : fitting, evidence)) ??
-        (await orphanSuspicion(run, story, candidates, evidence)))) ??
+    (leftover === null ? await inKeys() : null) ??
     crashSuspicion(run, whole) ??
     (run.fault === null ? leftover : null) ??
     waited ??
     errorSuspicion(run, whole)
   );
+}
+
+/** If a call was rolled back except for its effects, returns a clause about them, unless `focus` has them already. */
+function keptEffects(story: Outcome, all: readonly Candidate[], focus: readonly string[]): string {
+  const without = all.find(
+    ({ order, difference: { extra, missing } }) =>
+      order.length < 2 &&
+      missing.length === 0 &&
+      extra.every(({ kind, source }) => kind === 'effect' && !focus.includes(source)),
+  );
+  if (without === undefined) return '';
+  return `, although they ${contrastOf(without.difference, story.items, [without.outcome.items]).atOnce}`;
 }
 
 export function checkSuspicion({ failedCheck }: Run): Suspicion | null {

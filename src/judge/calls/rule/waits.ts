@@ -20,7 +20,8 @@ function endText({ answers }: Run, { ms, ended, expired }: Standstill): string {
   const error = answers[ended]?.error ?? null;
   const end =
     expired === null ? `${isCrowd({ calls: answers }) ? 'one' : letterOf(ended)} gives up` : `${expired} expires`;
-  return `, until ${end} after ${formatMs(ms)}${error === null || expired !== null ? '' : ` with "${error.slice(0, 100)}"`}`;
+  // The time is an upper limit, because the scheduler fires timers late in a long wait.
+  return `, until ${end} after at most ${formatMs(ms)}${error === null || expired !== null ? '' : ` with "${error.slice(0, 100)}"`}`;
 }
 
 function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext): Suspicion | null {
