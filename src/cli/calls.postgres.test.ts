@@ -228,6 +228,13 @@ export default { calls: {
     },
   );
 
+  it('are not blamed if a call dies before it has changed any data', { tags: ['slow'] }, async () => {
+    const app = appWith(locked("await redis.incr('n')")).replace('calls: {', "calls: { read: () => redis.get('n'),");
+    const words = ['--env', 'REDIS_URL', '--fault', 'crash-holder', '--story', 'work:1,read:1,crash-holder@A.1'];
+    const { code, out, err } = await run(app, ...words);
+    expect(code, out + err).toBe(0);
+  });
+
   it('are refused with a check whose name is misspelt', { tags: ['slow'] }, async () => {
     const { code, err } = await run(appWith('', '', 'checks() {}'), '--env', 'REDIS_URL');
     expect([code, flat(err)]).toEqual([2, expect.stringContaining('does not use checks. Name it check')]);

@@ -54,7 +54,8 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion
   const waited = waitSuspicion(run, { aloneMs, postgres, isRefused: hasFailed });
   if (waited !== null && isCallMistake(waited.name)) return waited;
   const candidates: Candidate[] = [...whole];
-  if (whole.every(({ difference }) => sizeOf(difference) > 0) || run.keys.length > 0) {
+  const hasKeys = run.keys.length > 0 || (run.fault !== null && whole.some((one) => one.run.keys.length > 0));
+  if (whole.every(({ difference }) => sizeOf(difference) > 0) || hasKeys) {
     for (const caller of refused) candidates.push(await candidateOf([1 - caller]));
     if (refused.length === 2) candidates.push(await candidateOf([]));
   }
