@@ -101,11 +101,12 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
   connection.prependListener('readyForQuery', onAnswer);
   try {
     if (failure) throw failure;
-    // Only `tcp_user_timeout` (Linux) ends a session that is sending a large result to a silent process.
+    // The TCP settings (Linux) cover silence in the middle of a result or a statement. A pooler needs its own.
     // COMMIT evaluates an open cursor WITH HOLD. This one then fails, so that a COMMIT of the job rolls back.
     const begin = `BEGIN; SET LOCAL statement_timeout = ${Math.ceil(limitMs)};
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(idleMs)};
       SET LOCAL tcp_user_timeout = ${Math.ceil(idleMs)};
+      SET LOCAL tcp_keepalives_idle = 1; SET LOCAL tcp_keepalives_interval = 1;
       DECLARE commit_guard CURSOR WITH HOLD FOR SELECT current_setting('the job must not send COMMIT')`;
     await client.query(inTime(begin));
     hasBegun = true;

@@ -6,8 +6,9 @@
 // savepoints. It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `fenced`. The client
 // refuses statements after the job.
 // It needs READ COMMITTED, the default. On a higher level, `fenced` fails with error 40001 after a renewal.
-// A job loses its lock if a COMMIT outlasts the lease. A silent connection delays the renewal by 5 s, so only a TTL of
-// 40 s or more survives it if all four go silent at once.
+// A job can lose its lock if a COMMIT takes more than half of the TTL, or if the server has no connection left. A silent
+// connection delays the renewal by 5 s, so only a TTL of 40 s or more survives it if all four go silent at once.
+// A process that freezes while it sends a statement keeps its rows locked until it goes on or ends.
 // Failover: running transactions fail, and new calls connect again. After `CommitUnknown`, read the data before you
 // repeat a write. An asynchronous replica can lose the last commits: two jobs then run, and a token is given twice.
 import type { Work } from './pg.js';
@@ -59,7 +60,8 @@ export const store = {
         WHERE name = (SELECT name FROM leases WHERE ${isHeld} FOR UPDATE SKIP LOCKED) RETURNING fence)
       SELECT (SELECT fence FROM renewed) FROM leases WHERE ${isHeld}`;
     const attempt = () => ask('keep', extend, [name, owner, ttlMs]);
-    const deadline = performance.now() + Math.min(ttlMs / 3, 5_000);
+    // A renewal begins after a third of the TTL, so this is almost the rest of the lease.
+    const deadline = performance.now() + 0.6 * ttlMs;
     let row = await attempt();
     const retry = async () => {
       while (row?.fence === null && performance.now() < deadline) row = await refused().then(attempt);

@@ -4,6 +4,7 @@
 // Failover: clients get the lock, without a message, while a minority is down. A job whose lock is on a bare majority
 // is aborted if one of these servers fails. Two jobs can run at once if a server loses a key (restart, eviction, a
 // replica takes over) or its clock jumps. Keep such a server down for the longest TTL.
+// A renewal does not put a lost key back, so a rolling restart without persistence aborts a long job.
 // Clients that ask at once can split the votes. With `waitMs` 0, none of them then runs its job.
 import { PermanentError, serverAt } from './redis-server.js';
 

@@ -4,7 +4,7 @@
 // Each running job has one. Further jobs wait up to 10 s for a connection, and then fail without having run.
 // A job must write through its `client`, and await each statement (no callbacks or cursors). It may use savepoints.
 // It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `once`. The client refuses statements
-// after the job.
+// after the job. A process that freezes while it sends a statement keeps its key and rows until it goes on or ends.
 // Failover: running jobs fail, and new ones connect again. After any error, also `CommitUnknown`, call `once` again
 // with the same key. An asynchronous replica can lose a key together with its writes, and the job then runs again.
 import { closePools, createTable, transaction, type Work } from './pg.js';

@@ -55,7 +55,7 @@ async function acquire(name: string, ttlMs: number, waitMs: number) {
 /**
  * Runs `job` under the lock, and renews the lease meanwhile. The lock is not reentrant, and waiters have no order.
  * Settles as the job does, also if the lock was lost: call `signal.throwIfAborted()` before each step that needs it.
- * No signal can stop a process that stands still for longer than the TTL. It then works beside the next holder.
+ * No signal can stop a process that stands still for two thirds of the TTL. It can then work beside the next holder.
  * @param ttlMs After a crash, nobody gets the lock for up to this time
  * @param waitMs The last attempt starts at this time. With 0, there is one attempt
  * @param maxHoldMs After this time, `signal` is aborted and the renewal stops, so that a hung job loses the lock
