@@ -1,8 +1,10 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
 import { eachCase } from '../base/slow.testing.js';
 import { delay } from '../base/clock.js';
-import { bench, processesIn, removeTempFolders, type Running } from './testing.js';
+import { bench, processesIn, removeTempFolders, runFolders, type Running } from './testing.js';
 import { runningProcesses } from '../base/processes.testing.js';
 
 afterAll(removeTempFolders);
@@ -29,6 +31,14 @@ async function startAndWaitForFault(fault: string, ...more: string[]): Promise<R
   return running;
 }
 
+function hasMeasuredGrant({ room }: Running): boolean {
+  const file = join(runFolders(room)[0], 'seconds.csv');
+  if (!existsSync(file)) return false;
+  const [head, ...rows] = readFileSync(file, 'utf8').split('\n');
+  const column = head.split(',').indexOf('grants');
+  return rows.some((row) => Number(row.split(',')[column]) > 0);
+}
+
 describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
   const processes = ['--duration', '60s', '--isolate', 'process', '--workload', 'counter'];
 
@@ -42,8 +52,10 @@ describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
         startAndWaitForFault(fault, ...processes),
       ]);
       expect(processesOf(killed).length).toBeGreaterThanOrEqual(7);
-      stopped.kill('SIGINT');
       killed.kill('SIGKILL');
+      // A measurement that is interrupted in its first second, before any grant, has nothing to keep.
+      await expect.poll(() => hasMeasuredGrant(stopped), { timeout: 50_000 }).toBe(true);
+      stopped.kill('SIGINT');
       await expectNothingLeft(killed);
       const { code, out } = await stopped.ended;
       expect(code).toBe(130);
