@@ -13,7 +13,10 @@ type Work<T> = (client: driver.PoolClient) => Promise<T>;
 
 class ConfigError extends Error {}
 
-/** The COMMIT got no answer, so the work may be committed. After any other error, it is not committed. */
+/**
+ * The COMMIT got no answer, so the work may be committed. After any other error, it is not committed, except for
+ * statements that a job has sent in one string behind a forbidden ROLLBACK.
+ */
 export class CommitUnknown extends Error {
   override name = 'CommitUnknown';
 }

@@ -58,6 +58,22 @@ test('a write is refused if another holder has had the lock before it, or during
   assert.equal(await countCharges(name), 0);
 });
 
+test('nobody gets the lock between the last check of a write and the end of its COMMIT', onPostgres, async () => {
+  const name = randomUUID();
+  const old = await withLock(name, 10_000, async (lease) => lease);
+  const gate = `pg_advisory_xact_lock(hashtext('${name}'))`;
+  const waiters = 'SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))';
+  let write: Promise<unknown> | undefined;
+  await run(async (keeper) => {
+    await keeper.query(`SELECT ${gate}`);
+    write = fenced(old, (client) => atCommit(client, `PERFORM ${gate}`));
+    while ((await keeper.query(waiters)).rowCount === 0) await sleep(10);
+    await assert.rejects(tryOnce(name), LockTimeout);
+  });
+  await write;
+  assert.equal(await tryOnce(name), 'free');
+});
+
 test('a hung job loses the lock, and can neither write nor free the lock of the next holder', onPostgres, async () => {
   const name = randomUUID();
   let wakeUp = () => {};

@@ -82,7 +82,8 @@ export const store = {
 
 /**
  * Runs `write` in a transaction, which commits only if no newer holder has had the lock.
- * @param limitMs The longest time for `write`, which is then rolled back
+ * @param limitMs The longest time for `write`, which is then rolled back.
+ *   A statement that is running is not cancelled: it has the same limit, and keeps its rows locked until it ends
  */
 export async function fenced<T>(
   lease: { name: string; fence: bigint; owner?: string; ttlMs?: number; signal?: AbortSignal },

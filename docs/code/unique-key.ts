@@ -21,7 +21,8 @@ export async function setup(): Promise<void> {
  * there. While another call with this key runs, it waits. If that one fails, or its machine is silent for 10 s, it runs.
  * All keys share one table, so say what the work is, such as `refund:42`.
  * A call to another service is not rolled back. Send the key along as its idempotency key.
- * @param limitMs The longest wait for another call, and the longest time for `work`, which is then rolled back
+ * @param limitMs The longest wait for another call, and the longest time for `work`, which is then rolled back.
+ *   A statement that is running is not cancelled: it has the same limit, and keeps its rows locked until it ends
  */
 export async function once(key: string, work: Work<unknown>, limitMs = 30_000): Promise<boolean> {
   if (typeof key !== 'string' || key === '') throw new TypeError('the key must be a non-empty string');
