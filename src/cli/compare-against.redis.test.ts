@@ -85,6 +85,15 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(document.exact.thresholds).toMatchObject([{ observed: 1, ok: true }]);
   });
 
+  it('names the whole budget if it is too short, and claims nothing about real time', { tags: ['slow'] }, async () => {
+    const { code, out, err } = await compare(appWith('one more random number'), '--budget', '4s');
+    expect(code, out + err).toBe(0);
+    expect(firstSentence(out)).toContain('no slower than on main in virtual time');
+    expect(out.replace(/\s+/g, ' ')).toContain(
+      '--budget 4s is too short: with these settings, a comparison takes at least 12s',
+    );
+  });
+
   it('says at once that the versions are identical, and still judges thresholds', { tags: ['slow'] }, async () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
@@ -112,8 +121,8 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const document = JSON.parse(out) as AgainstDocument;
     expectSchema(document);
     const { verdict, why, metrics } = document.realTime[0]!;
-    expect(metrics[0]!.change!.estimate).toBeLessThan(-0.5);
     skip(verdict === 'invalid' && /machine|CPU/.test(why), why);
+    expect(metrics[0]?.change?.estimate, why).toBeLessThan(-0.5);
     expect([code, document.realTime], err).toMatchObject([4, [{ keys: 'free', verdict: 'regression' }]]);
   });
 

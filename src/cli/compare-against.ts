@@ -163,6 +163,7 @@ async function realTimePlans(args: Args, revision: string, catalogue: Catalogue)
       plan: { ...plan, baseline },
       benchmark: { ...benchmark, strategies: [baseline, plan.candidate] },
       external,
+      budgetShares: loads.length,
     });
   }
   return plans;

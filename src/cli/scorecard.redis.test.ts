@@ -125,7 +125,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [0, 1],
+    [0, 0],
     [
       ['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends'],
       ['simple-redis-mutex:pause-acquire', 5, '[granted-late]'],

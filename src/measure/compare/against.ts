@@ -33,7 +33,7 @@ import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 
-export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external'> {
+export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
   readonly plan: ComparePlan;
 }

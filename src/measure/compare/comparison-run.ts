@@ -35,13 +35,22 @@ import { earlyEndOf, type EarlyEnd } from './stopping.js';
  */
 const firstTest: MeasurementSchedule = { generations: 1, slices: 1, sliceMs: 200, warmupMs: 200 };
 
-/** Decides how many measurements to make, and how long each one is. Throws if the time budget is too short. */
-export function designOf(plan: ComparePlan, measuredCycleMs = 0, canEndEarly = false): MeasurementSchedule {
+/**
+ * Decides how many measurements to make, and how long each one is. Throws if the time budget is too short.
+ * @param budgetShares The number of comparisons between which `--budget` was divided
+ */
+export function designOf(
+  plan: ComparePlan,
+  measuredCycleMs = 0,
+  canEndEarly = false,
+  budgetShares = 1,
+): MeasurementSchedule {
   const design = designFor(plan.budgetMs, Math.max(measuredCycleMs, longestEventMs(plan)), canEndEarly);
-  if (!('refused' in design)) return design;
+  if (!('neededMs' in design)) return design;
+  const [given, needed] = [plan.budgetMs, design.neededMs].map((ms) => formatSettingMs(ms * budgetShares));
   throw new LockbenchError(
     'BAD_PLAN',
-    `--budget ${formatSettingMs(plan.budgetMs)} is too short: ${design.refused}`,
+    `--budget ${given} is too short: with these settings, a comparison takes at least ${needed}`,
     'Use a larger --budget, or a shorter --hold or --think. If clients share locks, a shorter --retry ' +
       'helps, too, such as full-jitter:1ms-5ms.',
   );
@@ -52,6 +61,7 @@ export interface ComparisonRunOptions {
   readonly benchmark: Plan;
   readonly floors: SmallestRelevantChanges;
   readonly calibrating: boolean;
+  readonly budgetShares: number;
   readonly inconclusiveFails: boolean;
   readonly store: RunStore;
   readonly observer: Observer;
@@ -87,7 +97,7 @@ export class ComparisonRun {
     const cycleMs = acquireMs + plan.holdMs + plan.thinkMs;
     // The first test counts as a measurement if its intervals were at least half as long as the lock needs.
     const counts = canEndEarly && cyclesInWindow * cycleMs <= 2 * planned.sliceMs;
-    this.design = counts ? planned : designOf(plan, cycleMs, canEndEarly);
+    this.design = counts ? planned : designOf(plan, cycleMs, canEndEarly, options.budgetShares);
     if (counts) this.generations.push(...firstResults);
     if (this.design.slices === 1)
       observer.note(

@@ -27,6 +27,8 @@ export interface ExperimentOptions extends RunOptions {
    * from the calibration file
    */
   readonly leastChange?: number;
+  /** The number of comparisons between which `--budget` was divided. Default: 1 */
+  readonly budgetShares?: number;
   readonly inconclusiveFails: boolean;
 }
 
@@ -35,7 +37,8 @@ export interface ExperimentOptions extends RunOptions {
  * be measured.
  */
 export async function runExperiment(plan: ComparePlan, options: ExperimentOptions): Promise<CompareDocument> {
-  designOf(plan, 0, options.leastChange !== undefined);
+  const { budgetShares = 1 } = options;
+  designOf(plan, 0, options.leastChange !== undefined, budgetShares);
   const observer = options.observer ?? silent;
   const signal = options.signal ?? new AbortController().signal;
   const calibrating = options.kind === 'calibrate';
@@ -62,6 +65,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },
     floors: floor,
     calibrating,
+    budgetShares,
     inconclusiveFails: options.inconclusiveFails,
     store,
     observer: { ...observer, note: warn },

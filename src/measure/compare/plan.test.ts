@@ -15,7 +15,7 @@ describe('the design', () => {
   it('takes about a minute by default', () => {
     const design = designFor(75_000, 0);
     expect(design).toMatchObject({ generations: 10, slices: 18, sliceMs: 150 });
-    expect('refused' in design ? 0 : designMs(design)).toBeLessThanOrEqual(75_000);
+    expect('neededMs' in design ? 0 : designMs(design)).toBeLessThanOrEqual(75_000);
   });
 
   it.each([
@@ -30,7 +30,7 @@ describe('the design', () => {
   it('makes a window twenty times as long as a lock cycle, and refuses a budget that is too short for that', () => {
     expect(designFor(600_000, 100)).toMatchObject({ sliceMs: 2000 });
     expect(designFor(150_000, 500)).toMatchObject({ generations: 6, slices: 1, sliceMs: 10_000 });
-    expect(designFor(75_000, 500)).toMatchObject({ refused: expect.stringContaining('takes at least 127s') as string });
+    expect(designFor(75_000, 500)).toEqual({ neededMs: 127_000 });
   });
 
   it('considers retry delays only if contenders share keys', () => {
@@ -41,9 +41,9 @@ describe('the design', () => {
 
   it('confirms with half as many generations, never fewer than six', () => {
     const design = designFor(300_000, 0);
-    expect('refused' in design ? 0 : confirmingDesign(design).generations).toBe(19);
+    expect('neededMs' in design ? 0 : confirmingDesign(design).generations).toBe(19);
     const small = designFor(20_000, 0);
-    expect('refused' in small ? 0 : confirmingDesign(small).generations).toBe(6);
+    expect('neededMs' in small ? 0 : confirmingDesign(small).generations).toBe(6);
   });
 });
 

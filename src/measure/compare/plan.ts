@@ -3,7 +3,6 @@
  * same code can run faster in one worker than in another.
  */
 import type { Plan, RetryPlan, StrategyPlan } from '../../contract/index.js';
-import { formatSettingMs } from '../../base/units.js';
 import { minClusters } from '../../base/statistics.js';
 
 export const sides = ['baseline', 'candidate'] as const;
@@ -74,13 +73,13 @@ export function designMs(design: MeasurementSchedule): number {
 
 /**
  * Returns the number and the length of the measurements that fit into the time budget. If the budget is too short,
- * returns an error message in `refused`.
+ * returns the shortest budget that is enough, rounded up to whole seconds.
  */
 export function designFor(
   budgetMs: number,
   longestMs: number,
   canEndEarly = false,
-): MeasurementSchedule | { readonly refused: string } {
+): MeasurementSchedule | { readonly neededMs: number } {
   const { windowMs, warmupMs } = canEndEarly ? shortTimes : usualTimes;
   const sliceMs = Math.max(windowMs, Math.ceil(cyclesInWindow * longestMs));
   const generationsOf = (slices: number): number => Math.floor(budgetMs / generationMs({ slices, sliceMs, warmupMs }));
@@ -97,9 +96,7 @@ export function designFor(
   if (generationsOf(fewWindows) >= minClusters) return design(generationsOf(fewWindows), fewWindows);
   if (windowsOf(minClusters) >= 1) return design(minClusters, windowsOf(minClusters));
   const neededMs = minClusters * generationMs({ slices: 1, sliceMs, warmupMs });
-  return {
-    refused: `with these settings, a comparison takes at least ${formatSettingMs(Math.ceil(neededMs / 1000) * 1000)}`,
-  };
+  return { neededMs: Math.ceil(neededMs / 1000) * 1000 };
 }
 
 /**

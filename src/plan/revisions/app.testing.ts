@@ -146,7 +146,10 @@ interface Change {
 }
 
 const token = 'const token = randomUUID();';
-const harmless = { exitCode: 0, says: /^our-lock is no slower than on main, and has no new mistake\.$/ };
+const harmless = {
+  exitCode: 0,
+  says: /^our-lock is no slower than on main( in virtual time)?, and has no new mistake\.$/,
+};
 
 export const changes = {
   'a comment': { ...harmless, make: (app) => app.replace('or 0"', 'or 0 -- Only the holder may free the lock."') },

@@ -199,8 +199,9 @@ function passedText(document: AgainstDocument): string {
   const isMeasured = isCounted || (realTime.length > 0 && undecidedInRealTime(document).length === 0);
   if (accepted.length > 0 || realTime.some(({ verdict }) => verdict === 'regression'))
     return `${strategy} has no new mistake. You have accepted that ${accepted.length === 0 ? 'it is slower in real time' : worseText(accepted[0]!, document)}`;
+  const where = realTime.some(({ verdict }) => verdict === 'invalid') ? ' in virtual time' : '';
   const verdict = isMeasured
-    ? `is no slower than on ${revision.name}, and has no new mistake`
+    ? `is no slower than on ${revision.name}${where}, and has no new mistake`
     : `has no new mistake since ${revision.name}, but its speed was not decided`;
   return `${strategy} ${verdict}${gains.length === 0 ? '' : `. It is better: ${inWords(gains)}`}`;
 }
