@@ -18,6 +18,7 @@ import { effect } from '../src/base/user-code/effect.js';
 import type { Result } from '../src/contract/index.js';
 import { CallsSession } from '../src/measure/calls/session.js';
 import { learnLocks } from '../src/measure/calls/quiet-run.js';
+import { GuardFolder } from '../src/base/user-code/guard/guard-folder.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const calls = { redis: ['REDIS_URL'], postgres: ['DATABASE_URL'] };
@@ -30,12 +31,12 @@ async function measureCpu(
   run: Parameters<typeof CallsSession.open>[0]['run'],
 ): Promise<void> {
   Object.assign(process.env, { REDIS_URL: run.urls.redis, DATABASE_URL: run.urls.postgres });
-  const app = { file, calls, urls: run.urls };
+  const app = { file, calls, urls: run.urls, folder: run.folder };
   const callers = Array.from({ length: clients }, (_, at) => at);
   const session =
     isWatched &&
     (await CallsSession.open({ app, run, keyPrefix: '', callers, random: () => 0, isMeasured: () => true }));
-  const plain = await loadCalls(file);
+  const plain = await loadCalls(file, run.folder);
   // The table exists from the second measurement on.
   await Promise.resolve(plain.setup!({ ids: callers.map((at) => at + 1) })).catch(() => {});
   const round = (): Promise<unknown> =>
@@ -57,8 +58,9 @@ async function measureCpu(
 
 async function cpuUs(): Promise<readonly [plain: number, watched: number, ratio: number]> {
   const file = join(root, 'docs', 'payments.calls.mjs');
+  const guard = new GuardFolder(console.error);
   const locks = await learnLocks(
-    { file, label: 'payments', variables: calls, sql: null },
+    { file, label: 'payments', variables: calls, sql: null, folder: guard.path },
     [1, 2],
     new AbortController().signal,
   );
@@ -69,11 +71,12 @@ async function cpuUs(): Promise<readonly [plain: number, watched: number, ratio:
     redis: serverUrl(started[0]!.servers.endpoints[0]!, 'redis'),
     postgres: serverUrl(started[1]!.servers.endpoints[0]!, 'postgres'),
   };
-  const run = JSON.stringify({ given: null, locks, urls, whyUnlearned: null });
+  const run = JSON.stringify({ given: null, locks, urls, whyUnlearned: null, folder: guard.path });
   const pairs = Array.from({ length: turns }, () =>
     ['plain', 'watched'].map((how) => Number(execFileSync(process.execPath, [import.meta.filename, file, how, run]))),
   );
   await Promise.all(started.map((one) => one.close()));
+  guard.close();
   return [
     median(pairs.map(([plain]) => plain!)),
     median(pairs.map(([, watched]) => watched!)),

@@ -94,6 +94,23 @@ for (const { strategy, grants } of result.runs) console.log(strategy, grants);
   expect(run(process.execPath, ['program.js'], folder)).toMatch(/^redlock-v5 [1-9]/);
 }
 
+function loadsInJest(folder: string): void {
+  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', 'jest@30.3.0'], folder);
+  writeFileSync(
+    join(folder, 'mail.calls.cjs'),
+    "module.exports = { calls: { [process.env.CALL]: () => require('lockbench').effect('mail') } };",
+  );
+  writeFileSync(
+    join(folder, 'mail.test.cjs'),
+    `test('calls', async () => {
+  process.env.CALL = 'send';
+  const { calls } = await require('lockbench').simulate('./mail.calls.cjs', { env: 'REDIS_URL' });
+  expect(calls.names).toStrictEqual(['send']);
+}, ${timeout});`,
+  );
+  expect(JSON.parse(run('npx', ['jest', '--json'], folder))).toMatchObject({ numPassedTests: 1 });
+}
+
 it('works after installation from a packed file', { tags: ['slow'], timeout }, ({ skip }) => {
   run('npm', ['pack', '--ignore-scripts', '--pack-destination', home], root);
   const [file = ''] = readdirSync(home).filter((name) => name.endsWith('.tgz'));
@@ -112,6 +129,7 @@ it('works after installation from a packed file', { tags: ['slow'], timeout }, (
   measuresRedlock(folder);
   expect(readFileSync(join(folder, '.git', 'index'))).toEqual(index);
   runsTypedProgram(folder);
+  loadsInJest(folder);
   lockbench(folder, 'init', 'our-lock.mjs');
   expect(lockbench(folder, '--strategy', './our-lock.mjs', '--keys', '1', '--duration', '500ms')).toContain(
     'report.html',

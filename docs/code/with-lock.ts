@@ -55,7 +55,7 @@ async function acquire(name: string, ttlMs: number, waitMs: number) {
 /**
  * Runs `job` under the lock, and renews the lease meanwhile. The lock is not reentrant, and waiters have no order.
  * Settles as the job does, also if the lock was lost: call `signal.throwIfAborted()` before each step that needs it.
- * No signal can stop a process that stands still for two thirds of the TTL. It can then work beside the next holder.
+ * A process that stands still for two thirds of the TTL after that check can still work beside the next holder.
  * @param ttlMs After a crash, nobody gets the lock for up to this time
  * @param waitMs The last attempt starts at this time. With 0, there is one attempt
  * @param maxHoldMs After this time, `signal` is aborted and the renewal stops, so that a hung job loses the lock
@@ -79,12 +79,22 @@ export async function withLock<T>(
   let expiry: NodeJS.Timeout | undefined, renewal: NodeJS.Timeout | undefined, cause: unknown;
   let isWorking = true;
   const lose = (why: string) => lost.abort(new Error(`the lock ${name} is lost: ${why}`, { cause }));
+  let endsAt = Infinity;
+  const expire = () =>
+    lose(endsAt < holdUntil ? 'it was not renewed in time' : `the job took more than ${maxHoldMs} ms`);
+  // After a pause, the job goes on before any timer fires. So each look at the signal reads the clock.
+  for (const key of ['aborted', 'reason', 'throwIfAborted'])
+    Object.defineProperty(lost.signal, key, {
+      get(): unknown {
+        if (isWorking && performance.now() >= endsAt) expire();
+        return Reflect.get(AbortSignal.prototype, key, lost.signal);
+      },
+    });
   const startLease = (from: number) => {
-    const endsAt = Math.min(from + trusted * ttlMs, holdUntil);
-    const why = endsAt < holdUntil ? 'it was not renewed in time' : `the job took more than ${maxHoldMs} ms`;
+    endsAt = Math.min(from + trusted * ttlMs, holdUntil);
     cause = undefined;
     clearTimeout(expiry);
-    expiry = setTimeout(lose, Math.max(0, endsAt - performance.now()), why);
+    expiry = setTimeout(expire, Math.max(0, endsAt - performance.now()));
     renewal = setTimeout(() => void renew(), Math.max(0, from + ttlMs / 3 - performance.now()));
   };
   const renew = async () => {

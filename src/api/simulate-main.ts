@@ -13,6 +13,7 @@ import { removeCheckouts } from '../plan/revisions/checkout.js';
 import { parsedOption } from '../cli/args.js';
 import { planSimulation, runSimulation, simulateCommand } from '../cli/simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate.js';
+import { printable } from '../base/terminal-text.js';
 
 const known: Readonly<Record<keyof SimulateOptions, true>> = {
   env: true,
@@ -43,6 +44,8 @@ function refuseUnknown(options: object): void {
   );
 }
 
+const onNote = (text: string): void => void process.stderr.write(`lockbench: ${printable(text)}\n`);
+
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
@@ -50,7 +53,7 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
   const hasCalls = isCallsFile(lock);
   const signal = new AbortController().signal;
   const simulation = hasCalls
-    ? await simulateCalls({ ...planCalls(lock, given), signal })
+    ? await simulateCalls({ ...planCalls(lock, given), signal, onNote })
     : await planSimulation(lock, given)
         .then((plan) =>
           runSimulation({ ...plan, signal }).catch(async (error: unknown) => {

@@ -68,11 +68,20 @@ export type SimulateAnswer =
  * Rejects if an option is invalid, or if the test is inconclusive.
  * @param lock Path or URL of the file that exports the lock, or the name of a lock that comes with lockbench.
  */
-export async function simulateLock(lock: string | URL, options: SimulateOptions = {}): Promise<SimulatedLock> {
+export function simulateLock(lock: string | URL, options?: SimulateOptions): Promise<SimulatedLock> {
+  return simulateWith(process.env, lock, options);
+}
+
+/** Like `simulateLock`, but the child processes get the given environment. */
+export async function simulateWith(
+  env: NodeJS.ProcessEnv,
+  lock: string | URL,
+  options: SimulateOptions = {},
+): Promise<SimulatedLock> {
   const request = { lock: pathOf(lock), options: plainOptions(options) };
   let onAnswer: (answer: SimulateAnswer) => void = () => {};
   const main = new URL('./simulate-main.js', import.meta.url);
-  const child = new Child<SimulateRequest, SimulateAnswer>(main, (answer) => onAnswer(answer), { env: process.env });
+  const child = new Child<SimulateRequest, SimulateAnswer>(main, (answer) => onAnswer(answer), { env });
   try {
     const answer = await new Promise<SimulateAnswer>((resolve, reject) => {
       onAnswer = resolve;

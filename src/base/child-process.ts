@@ -43,7 +43,7 @@ export const semiSpaceMb = 64;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const directPipeFd = 4;
 const lengthBytes = 4;
-const keptOutputBytes = 2_000;
+const keptOutputBytes = 6_000;
 const keptOutputLines = 3;
 
 interface Message {
@@ -76,6 +76,11 @@ export interface ChildOptions {
   readonly isBusy?: boolean;
   /** Further flags for Node.js. Default: none */
   readonly flags?: readonly string[];
+  /**
+   * True if the process runs the user's app. It then gets a process group, so that the programs of the app end with it.
+   * If it is `quiet`, `output` also has its standard output. Default: false
+   */
+  readonly isApp?: boolean;
 }
 
 /** Returns the Node.js flags that preload modules, such as `--import tsx`. The user's code may need them. */
@@ -92,14 +97,17 @@ export class Child<Sent, Received extends Message> {
    * "the process was killed by SIGKILL".
    */
   readonly ended: Promise<string>;
+  /** The end of the output of a `quiet` process. */
+  output = '';
   readonly #process: ChildProcess;
 
   constructor(
     module: URL,
     onMessage: (message: Received) => void,
-    { env, extraEnv, quiet = false, isBusy = false, flags = [] }: ChildOptions = {},
+    { env, extraEnv, quiet = false, isBusy = false, flags = [], isApp = false }: ChildOptions = {},
   ) {
     const child = fork(fileURLToPath(module), [], {
+      detached: isApp,
       serialization: 'advanced',
       execArgv: [
         ...loaderFlags(process.execArgv),
@@ -107,26 +115,27 @@ export class Child<Sent, Received extends Message> {
         ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : []),
       ],
       env: { ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))), ...extraEnv },
-      stdio: ['ignore', ...(quiet ? (['ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
+      stdio: ['ignore', ...(quiet ? ([isApp ? 'pipe' : 'ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
     });
     checkPipes(child);
     this.#process = child;
     let uncaught: string | null = null;
-    let output = '';
     const receive = (message: Received | Report): void => {
       if (message.kind === 'uncaught') uncaught = (message as Extract<Report, { kind: 'uncaught' }>).reason;
       else onMessage(message as Received);
     };
     child.on('message', receive);
     receiveFromPipe(child.stdio[directPipeFd] as Readable, receive);
-    child.stderr?.on('data', (data: Buffer) => (output = `${output}${data.toString()}`.slice(-keptOutputBytes)));
+    for (const stream of [child.stdout, child.stderr])
+      stream?.on('data', (data: Buffer) => (this.output = `${this.output}${data.toString()}`.slice(-keptOutputBytes)));
+    if (isApp) child.once('exit', () => killGroup(child.pid!));
     this.ended = new Promise((resolve) => {
       child.on('error', (error) => resolve(`${error.name}: ${error.message}`));
       // Uses the event "close", because messages may still arrive after the event "exit".
       child.on('close', (code, signal) => {
         const how =
           signal === null ? `the process ended with exit code ${code}` : `the process was killed by ${signal}`;
-        const lines = output.trim().split('\n').slice(-keptOutputLines).join(' | ');
+        const lines = this.output.trim().split('\n').slice(-keptOutputLines).join(' | ');
         resolve(hideSecrets(uncaught ?? (lines === '' ? how : `${how}: ${lines}`)));
       });
     });
@@ -280,13 +289,24 @@ export function exitWithParent(
 /** The real process ID. It is read at startup, because simulations replace `process.pid`. */
 const ownPid = process.pid;
 
+/** Kills the process group that a process leads. */
+function killGroup(pid: number): void {
+  try {
+    process.kill(-pid, 'SIGKILL');
+  } catch {
+    // The process leads no group, or the group is empty.
+  }
+}
+
 function killThisProcess(): void {
+  killGroup(ownPid);
   process.kill(ownPid, 'SIGKILL');
 }
 
 const parentWatch = `const [parent, progress] = require('node:worker_threads').workerData;
 ${loopWatchSource}
-setInterval(() => (process.ppid === parent ? watchLoops(progress) : process.kill(process.pid, 'SIGKILL')), 500);`;
+const end = () => { try { process.kill(-process.pid, 'SIGKILL'); } finally { process.kill(process.pid, 'SIGKILL'); } };
+setInterval(() => (process.ppid === parent ? watchLoops(progress) : end()), 500);`;
 
 /**
  * Watches for an endless loop in the lock's code. If one occurs, reports an error to the parent and kills this process.

@@ -1,11 +1,12 @@
 /** Validates the options of `lockbench simulate` and of `simulate()` for a file of calls. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { unescape } from 'node:querystring';
 import { nearest } from '../base/plugins.js';
 import { callFindingNames } from '../contract/finding-names.js';
 import { LockbenchError } from '../contract/index.js';
 import type { CallsRequest } from '../judge/calls/simulate-calls.js';
-import { callFaults, parseCallStory, type CallFault } from '../judge/calls/story.js';
+import { callFaults, callsOf, parseCallStory, type CallFault } from '../judge/calls/story.js';
 import type { RawOptions } from '../plan/options.js';
 import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
 import { parsedOption } from './args.js';
@@ -41,6 +42,19 @@ function checked<Name extends string>(option: string, name: string, known: reado
   );
 }
 
+/** Parses a value of `--accept`. The name of a call may have spaces and commas, or be encoded as in a URL. */
+function acceptedIn(value: string): readonly string[] {
+  const beforeFinding = new RegExp(`[\\s,]+(?:and\\s+)?(?=\\[?(?:${callFindingNames.join('|')})\\b)`, 'i');
+  const parts = value.replaceAll('`', ' ').split(beforeFinding);
+  return parts
+    .flatMap((part) => (part.includes(':') ? part.replace(/^\s+|[\s,]+$/g, '') : wordsOf(part)))
+    .map((text) => {
+      const [, name, names, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/s.exec(text)!;
+      const calls = names?.split('+').map((one) => ({ name: unescape(one) }));
+      return `${checked('--accept', name!, callFindingNames)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}`;
+    });
+}
+
 export function planCalls(path: string, options: RawOptions): CallsSettings {
   if (['redis', 'postgres'].some((name) => options[name] !== undefined) || options['servers'] === 'external')
     throw ownServersError();
@@ -65,11 +79,7 @@ export function planCalls(path: string, options: RawOptions): CallsSettings {
     variables,
     sql: sql === null ? null : resolve(sql),
     faults,
-    accepted: wordsOf(options['accept']).map((text) => {
-      const [, name, calls, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/.exec(text)!;
-      const pair = [...new Set(calls?.split('+'))].sort().join('+');
-      return `${checked('--accept', name!, callFindingNames)}${calls === undefined ? '' : `:${pair}${ids}`}`;
-    }),
+    accepted: [options['accept'] ?? []].flat().flatMap((text) => acceptedIn(String(text))),
     seed: Number(parsedOption(options, 'seed') ?? 0),
     ...(story !== undefined && { story }),
     ...(stories != null && { stories }),

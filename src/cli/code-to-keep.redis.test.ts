@@ -121,6 +121,15 @@ describe('the written Redis locks', { tags: ['slow'] }, () => {
     removeTempFolders();
   });
 
+  it('have a signal that reads the clock after a pause', async () => {
+    const script = `const { withLock, close } = require('./dist/single-ioredis-commonjs.cjs');
+      withLock('paused', 1000, async ({ signal }) => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
+        signal.throwIfAborted();
+      }).catch((error) => console.log(error.message)).finally(close);`;
+    expect((await node(['-e', script], envOf([urlOf(ports[0]!)]))).stdout).toContain('is lost');
+  });
+
   describe.each(variants)('$id', { concurrent: true }, ({ design, id }) => {
     const count = design === 'single' ? 1 : 3;
     const variable = design === 'single' ? 'REDIS_URL' : 'REDIS_URLS';

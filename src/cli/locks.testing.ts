@@ -76,6 +76,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'waiters-prolong-dead-lock': 'extended-by-others',
   'watch-without-multi': 'late-release',
   'watchdog-30s': 'renewal-stops',
+  'works-after-giving-up': 'not-refused',
   'zero-is-true': 'not-refused',
 };
 

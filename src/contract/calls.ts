@@ -54,8 +54,12 @@ export interface CallsCoverage {
   readonly notCompared: readonly string[];
   /** Work that the search has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];
-  /** The calls that have thrown in every story, with the error that they throw alone. Default: none */
+  /** The calls that have thrown or answered a status of 500 in every story, with their error. Default: none */
   readonly alwaysThrowing?: readonly { readonly name: string; readonly error: string }[];
+  /** The pairs of calls that use the same table or key, but that a limit has left without an order. Default: none */
+  readonly pairsLeftOut?: readonly (readonly string[])[];
+  /** The parts that the search has not finished, for example because its time was up. Default: none */
+  readonly unfinished?: readonly ('crowds' | 'faults')[];
   /** The reason why the search has no verdict. Missing if it has one. */
   readonly whyUndecided?: string;
 }
@@ -82,4 +86,8 @@ export interface CallsRun {
   readonly urls: Readonly<Partial<Record<'redis' | 'postgres', string>>>;
   /** The error of the run that should have learned `locks`. Null if that run has succeeded. */
   readonly whyUnlearned: string | null;
+  /** The reason why the calls do not behave as in production. Null if none is known. */
+  readonly whyUndecided: string | null;
+  /** A temporary folder that all processes of the app share. */
+  readonly folder: string;
 }

@@ -260,7 +260,7 @@ const table = {
       kind: 'choice',
       default: 'thread',
       choices: ['thread', 'process'],
-      help: 'run each worker as a thread or as a separate process',
+      help: 'run each worker as a thread or as a separate process. The calls of an app always run in processes',
       severalValues: 'commas',
     },
     workers: {

@@ -183,9 +183,11 @@ function checkMachines(
 function resolveIsolate(
   { isolate, machines, resource }: GivenOptions,
   faults: readonly ChosenFault[],
-  { files }: Catalogue,
+  { files, callsFiles }: Catalogue,
   problems: Problems,
 ): Isolate {
+  // Node.js aborts the whole process if a thread is terminated inside an HTTP handler.
+  if (callsFiles.size > 0) return 'process';
   const processFault = faults.find(({ fault }) => fault.needs.isolate === 'process');
   if (isolate === 'thread' && processFault !== undefined)
     problems.refuse(

@@ -15,6 +15,7 @@ import { withLibraries } from '../../servers/program-binary.js';
 import type { ServerPlace, ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser, type ServerUser } from '../../servers/server-user.js';
 import { connectionTo } from './postgres-replicas.js';
+import { isolatedProcess } from './foreign-servers.js';
 
 const run = promisify(execFile);
 
@@ -55,10 +56,12 @@ export function postgresArgs(persistence: Persistence): readonly string[] {
   return Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
 }
 
+/** @param isReplicated True if the server may connect to other servers, as a replica must. */
 export function postgresProgram(
   binaries: PostgresBinaries,
   persistence: Persistence,
   runFolder: string,
+  isReplicated = false,
 ): ServerProgram {
   return {
     path: binaries.postgres,
@@ -87,7 +90,7 @@ export function postgresProgram(
       ...postgresArgs(persistence),
     ],
     // Makes PostgreSQL write its log messages in English, because `portTaken` searches the log for English texts.
-    env: () => ({ LC_ALL: 'C', ...withLibraries(binaries.libraryPath) }),
+    env: () => ({ LC_ALL: 'C', ...withLibraries(binaries.libraryPath), ...(!isReplicated && isolatedProcess) }),
     requestPid: readyProcess,
     startLimitMs: 20_000,
     portTaken: /could not bind|address already in use|could not create any TCP\/IP sockets/i,

@@ -6,6 +6,7 @@ import { findPostgres, noPostgres, reachablePostgres } from './postgres-binary.j
 import { postgresAdminCommands as adminCommands } from './postgres-admin-commands.js';
 import { inspectPostgres } from './postgres-external.js';
 import { postgresArgs, postgresProgram } from './postgres-process.js';
+import { isolatedContainer } from './foreign-servers.js';
 
 const usualImage = 'postgres:17-alpine';
 const passwordBytes = 16;
@@ -26,7 +27,8 @@ export const postgresServers: BackendServers = {
       adminCommands,
       async programs(roles, runFolder) {
         const reachable = await reachablePostgres(binaries, giveToServerUser(runFolder), runFolder);
-        return roles.map(() => postgresProgram(reachable, persistence, runFolder));
+        const isReplicated = roles.some(({ kind }) => kind === 'replica');
+        return roles.map(() => postgresProgram(reachable, persistence, runFolder, isReplicated));
       },
     };
   },
@@ -41,7 +43,12 @@ export const postgresServers: BackendServers = {
       login: { username, password, database },
       container: ({ kind }) => ({
         command: kind === 'replica' ? refuseReplica() : ['postgres', ...postgresArgs(persistence)],
-        environment: { POSTGRES_USER: username, POSTGRES_PASSWORD: password, POSTGRES_DB: database },
+        environment: {
+          POSTGRES_USER: username,
+          POSTGRES_PASSWORD: password,
+          POSTGRES_DB: database,
+          ...isolatedContainer,
+        },
         // The official image first starts a temporary server to create the database. Only the second "ready" line comes
         // from the real server.
         readyLine: [/ready to accept connections/, 2],

@@ -35,3 +35,8 @@ it('loses no text that has no end', () => {
   expect(statementsIn("SELECT 1;\nSELECT $$;'").map(({ text }) => text)).toEqual(['SELECT 1', "SELECT $$;'"]);
   expect(() => statementsIn('SELECT 1;\n/* SELECT 2;')).toThrow('the comment in line 2 has no end');
 });
+
+it.each(['\n', '\r\n'])('finds the end of COPY data with mixed line ends, if the last one is %j', (end) => {
+  const statements = statementsIn(`-- a\nCOPY t FROM stdin;\r\n1\r\n2\n\\.${end}SELECT 3;`);
+  expect(statements).toMatchObject([{ data: '1\n2\n' }, { text: 'SELECT 3', line: 6 }]);
+});

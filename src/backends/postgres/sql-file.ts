@@ -39,13 +39,15 @@ export function readSqlFile(path: string): string {
     text = new TextDecoder(encoding.replace('WIN', 'windows-')).decode(bytes, { stream: true });
   }
   // Converts only the kind of line end that the first line has. In a file with LF, a CRLF can be data in a string.
-  return text.replaceAll(/\r\n?|\n/.exec(text)?.[0] ?? '\n', '\n');
+  return /^[^\n]*\r(?!\n)/.test(text)
+    ? text.replace(/\r\n?/g, '\n')
+    : text.replaceAll(/\r?\n/.exec(text)?.[0] ?? '\n', '\n');
 }
 
 const letter = String.raw`A-Za-z_\u0080-\uffff`;
 const tokens = new RegExp(
   [
-    String.raw`--[^\n]*|\\[^\n]*|/\*`,
+    String.raw`--[^\r\n]*|\\[^\n]*|/\*`,
     String.raw`[Ee]'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|'[^']*'|"[^"]*"`,
     String.raw`(\$(?:[${letter}][${letter}\d]*)?\$).*?(?:\1|$)`,
     String.raw`[${letter}][${letter}\d$]*|\S`,
@@ -70,8 +72,12 @@ export function statementsIn(sql: string): readonly Statement[] {
     const text = sql.slice(from, until).trimEnd();
     if (!copyFromFile.test(text)) return void statements.push({ text, line });
     const lineEnd = indexOrEnd(sql, /\n/g, until);
-    const dataEnd = indexOrEnd(sql, /\n\\\.(\n|$)/g, lineEnd);
-    statements.push({ text, line, data: sql.slice(lineEnd + 1, dataEnd + 1) });
+    const dataEnd = indexOrEnd(sql, /\n\\\.[ \t]*(\r|\n|$)/g, lineEnd);
+    const data = sql.slice(lineEnd + 1, dataEnd + 1);
+    if (/\r\\\.(\r|\n|$)/.test(sql.slice(until, dataEnd + 1)))
+      throw new Error(`the data of the COPY in line ${line} have other line ends (CR) than the first line`);
+    // PostgreSQL wants one kind of line end. Only in CSV can a CRLF be part of a value.
+    statements.push({ text, line, data: /\bcsv\b/i.test(text) ? data : data.replaceAll('\r\n', '\n') });
     scanner.lastIndex = dataEnd + '\n\\.'.length;
   };
   for (let match = scanner.exec(sql); match !== null; match = scanner.exec(sql)) {

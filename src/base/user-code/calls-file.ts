@@ -1,4 +1,5 @@
 /** Recognises and loads a file of calls. Such a file exports the operations of an app that lockbench tests. */
+import { join } from 'node:path';
 import { LockbenchError, type Calls } from '../../contract/index.js';
 import { documentPath } from '../documents.js';
 import { readTextFile } from '../small-file.js';
@@ -24,10 +25,13 @@ export function isCallsFile(path: string): boolean {
   }
 }
 
-export async function loadCalls(file: string): Promise<Calls> {
-  const module = await importFile(file, false).catch((cause: unknown) => {
+/** @param folder A temporary folder that all processes of the test share. */
+export async function loadCalls(file: string, folder: string): Promise<Calls> {
+  const { useProjectCompiler } = await import('./compiler-hooks.js');
+  const hasCompiler = useProjectCompiler(file, join(folder, 'compiled'));
+  const module = await importFile(file, false, hasCompiler).catch(async (cause: unknown) => {
     if (cause instanceof LockbenchError) throw cause;
-    const { reason, hint } = explainImportError(file, cause);
+    const { reason, hint } = await explainImportError(file, cause, true);
     throw new LockbenchError('BAD_PLUGIN', `${file} cannot be loaded: ${reason}`, hint, { cause });
   });
   // TypeScript can compile `export default` to the field `default` of a CommonJS module.
@@ -77,11 +81,4 @@ export function copyOfGiven(given: unknown): unknown {
   } catch {
     return plainData(given);
   }
-}
-
-export function messageOf(error: unknown): string {
-  const { message, cause } = Object(error) as Partial<Error>;
-  // Prefers the cause, because ORMs wrap the error of the database in an error that only repeats the statement.
-  const inner = cause instanceof Error && cause !== error ? cause.message : '';
-  return (inner || message || String(error)).trim().split('\n').at(-1)!;
 }

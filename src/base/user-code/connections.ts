@@ -125,9 +125,10 @@ export function watchUnseenCode(onStart: (what: string) => void): void {
 }
 
 /**
- * Returns whether the caller is the compiler esbuild. The TypeScript loader tsx uses it. The threads and processes of
- * esbuild do not belong to the user's lock.
+ * Returns whether the caller compiles the user's TypeScript: esbuild, which the loader tsx uses, or `project-compiler.ts`.
+ * Their threads and processes do not belong to the user's code.
  */
 export function isCompiling(): boolean {
-  return new Error().stack?.includes('/node_modules/esbuild/') === true;
+  const { stack = '' } = new Error();
+  return ['/node_modules/esbuild/', '/base/user-code/project-compiler.'].some((path) => stack.includes(path));
 }

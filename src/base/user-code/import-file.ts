@@ -2,11 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, register } from 'node:module';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../packages.js';
 import { enterRevision, tsconfigInRevision } from './revision-folder.js';
 import { encodingOf } from '../small-file.js';
+import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
@@ -30,8 +31,10 @@ let hasTypeScript = false;
  * Imports a file. For a file from a git revision, also changes the working directory, so call it in a child process.
  * @param isNew If true, bypasses the module cache for the file and for the user's other modules. Their top-level code
  *   runs again, and can open new Redis connections.
+ * @param hasCompiler True if other hooks load TypeScript, so that tsx must not.
  */
-export async function importFile(file: string, isNew: boolean): Promise<UserModule> {
+export async function importFile(file: string, isNew: boolean, hasCompiler = false): Promise<UserModule> {
+  hasTypeScript ||= hasCompiler;
   registerHook();
   enterRevision(file);
   try {
@@ -137,8 +140,19 @@ export interface Explained {
   readonly hint: string;
 }
 
+/** Returns the way out if the project needs decorator metadata, which tsx and Node cannot write. Otherwise returns null. */
+async function metadataHint(file: string, hasCalls: boolean): Promise<string | null> {
+  const { compilerOf, tsconfigWithMetadata } = await import('./project-compiler.js');
+  const tsconfig = tsconfigWithMetadata(file);
+  if (tsconfig === null || (hasCalls && compilerOf(tsconfig) !== null)) return null;
+  const step = hasCalls
+    ? 'Install it: npm install --save-dev typescript'
+    : 'Build your project, and use the compiled JavaScript in place of the TypeScript files.';
+  return `tsconfig.json asks for decorator metadata, which only the compiler of TypeScript writes. ${step}`;
+}
+
 /** Returns the reason why a file could not be imported, and a hint on how to fix it. */
-export function explainImportError(file: string, error: unknown): Explained {
+export async function explainImportError(file: string, error: unknown, hasCalls = false): Promise<Explained> {
   if (!existsSync(file)) return { reason: 'the file does not exist', hint: 'Check the path.' };
   const { code, name, message }: NodeJS.ErrnoException = error instanceof Error ? error : new Error(String(error));
   const [, missing] = /^Cannot find (?:package|module) '([^./][^']*)'/.exec(message) ?? [];
@@ -149,7 +163,9 @@ export function explainImportError(file: string, error: unknown): Explained {
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
     return {
       reason: message,
-      hint: `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`,
+      hint:
+        (await metadataHint(file, hasCalls)) ??
+        `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`,
     };
   // tsx reports syntax errors as TransformError.
   const encoding = ['SyntaxError', 'TransformError'].includes(name) ? encodingOf(readFileSync(file)) : 'utf-8';
@@ -157,12 +173,18 @@ export function explainImportError(file: string, error: unknown): Explained {
     return { reason: `the file is saved as ${encoding.toUpperCase()}`, hint: 'Save the file as UTF-8.' };
   const isSyntaxError = error instanceof SyntaxError && lineIn(file, error) === null;
   const line = isSyntaxError ? lineOfSyntaxError(file) : lineIn(file, error);
+  const { text, place } = thrownOf(error);
+  const isElsewhere = place !== null && !place.startsWith(`${basename(file)}:`);
+  // For a syntax error in a CommonJS file, or a missing export, the first line of the stack names the place.
+  const [, head] = error instanceof SyntaxError ? (/^.*\/([^/\n]+:\d+)\n/.exec(error.stack ?? '') ?? []) : [];
+  const other = head !== undefined && !head.startsWith(basename(file)) ? head : isElsewhere ? place : null;
+  const where = other ?? (line === null ? null : `line ${line}`);
   return {
-    reason: `${error instanceof ExitCall ? '' : `${name}: `}${message}${line === null ? '' : ` (line ${line})`}`,
+    reason: `${error instanceof ExitCall ? '' : `${name}: `}${text}${where === null ? '' : ` (${where})`}`,
     hint:
       isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code))
         ? 'The file must be a JavaScript module that Node can import.'
-        : thrownHint,
+        : ((hasTypeScript ? await metadataHint(file, hasCalls) : null) ?? thrownHint),
   };
 }
 

@@ -46,7 +46,7 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
     module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));
   } catch (cause) {
     const { reason, hint } =
-      cause instanceof SlowLoad ? { reason: cause.message, hint: slowLoadHint } : explainImportError(file, cause);
+      cause instanceof SlowLoad ? { reason: cause.message, hint: slowLoadHint } : await explainImportError(file, cause);
     throw new LockbenchError('BAD_PLUGIN', `the ${kind} ${file} cannot be loaded: ${reason}`, hint, { cause });
   }
   return pluginIn(module, kind, file);

@@ -13,6 +13,8 @@ it.each([
   ],
   ['all servers in one variable', 'quorum', 3, { REDIS_URLS: urls.join(','), REDIS_HOST: '10.0.0.1,::1,c' }],
   ['one variable for each server', 'quorum', 3, { A: urls[0], B: urls[1], C: urls[2], PORT: '7001,7002,7003' }],
+  ['the settings of Redis', 'quorum', 2, { A: urls[0], B: urls[1], REDIS_DB: '0', REDIS_PASSWORD: '', REDIS_USER: '' }],
+  ['the address in its only variable', 'single', 1, { LOCK_DB: urls[0] }],
   ['only the primary', 'replicated', 3, { REDIS_URL: 'redis://10.0.0.1:7001' }],
 ] as const)('an app gets %s', (_, kind, count, expected) => {
   expect(serverVariables(Object.keys(expected), { kind }, urls.slice(0, count))).toEqual(expected);

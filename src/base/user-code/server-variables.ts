@@ -23,10 +23,17 @@ const placeParts: Endings = [
   [/HOST(NAME)?$/i, host],
   [/PORT$/i, port],
 ];
-const postgresParts: Endings = [
-  ...placeParts,
+const loginParts: Endings = [
   [/USER(_?NAME)?$/i, (url) => decodeURIComponent(parsed(url).username)],
   [/(PASSWORD|PASS|PWD)$/i, (url) => decodeURIComponent(parsed(url).password)],
+];
+const redisSettings: Endings = [
+  ...loginParts,
+  [/(DATABASE|DB)(_?(INDEX|NUMBER|NUM))?$/i, (url) => parsed(url).pathname.slice(1) || '0'],
+];
+const postgresParts: Endings = [
+  ...placeParts,
+  ...loginParts,
   [/(DATABASE|DB|NAME)$/i, (url) => decodeURIComponent(parsed(url).pathname.slice(1))],
   [/SSL_?MODE$/i, (url) => parsed(url).searchParams.get('sslmode') ?? 'disable'],
 ];
@@ -47,10 +54,15 @@ export function serverVariables(
     (isPostgres ? postgresParts : placeParts).find(([ending]) => ending.test(name))?.[1] ?? whole;
   const hasAll = isPostgres && given.some((name) => postgresVariables.includes(name));
   const names = [...new Set([...given, ...(hasAll ? [...postgresVariables, 'PGSSLMODE'] : [])])];
+  const settingFor = (name: string): Part | undefined => redisSettings.find(([ending]) => ending.test(name))?.[1];
+  // A name such as LOCK_DB gets the address if no other variable does.
+  const hasSettings = urls[0]?.startsWith('redis') === true && names.some((name) => settingFor(name) === undefined);
+  const isSetting = (name: string): boolean => hasSettings && settingFor(name) !== undefined;
   return Object.fromEntries(
     names.map((name) => {
+      if (isSetting(name)) return [name, settingFor(name)!(used[0]!)];
       const part = partFor(name);
-      const similar = names.filter((other) => partFor(other) === part);
+      const similar = names.filter((other) => !isSetting(other) && partFor(other) === part);
       const values = used.map(part);
       return [name, similar.length === used.length ? values[similar.indexOf(name)]! : values.join(',')];
     }),

@@ -1,13 +1,25 @@
 /** Finds the user's own code in errors and stack traces. */
-import { join, sep } from 'node:path';
+import { basename, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LockbenchError } from '../../contract/index.js';
 import { hideSecrets } from '../passwords.js';
+import { originalPlace } from './source-maps.js';
 
 /** A line of the user's code. */
 export interface Place {
   readonly file: string;
   readonly line: number;
+}
+
+export const placeText = ({ file, line }: Place): string => `${basename(file)}:${line}`;
+
+/** Returns an error whose stack is deep enough to reach the user's code through the frames of packages. */
+export function stackHere(frames = 50): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = frames;
+  const here = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  return here;
 }
 
 export interface LockError {
@@ -20,11 +32,12 @@ const ownCode = `${join(import.meta.dirname, '..', '..', '..')}${sep}`;
 /** Returns the file and line of each frame in the error's stack trace, the innermost frame first. */
 function* placesIn(error: unknown): Iterable<Place> {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
-  for (const [, path, line] of stack.matchAll(
-    /^\s+at (?:.*? \()?(?:async )?((?:file:\/\/)?\/.*?)(?:\?[^:]*)?:(\d+):\d+\)?$/gm,
+  for (const [, path, line, column] of stack.matchAll(
+    /^\s+at (?:.*? \()?(?:async )?((?:file:\/\/)?\/.*?)(?:\?[^:]*)?:(\d+):(\d+)\)?$/gm,
   )) {
     const file = path!.startsWith('file:') ? fileURLToPath(path!) : path!;
-    yield { file, line: Number(line) };
+    const place = { file, line: Number(line) };
+    yield isOfUser(place) ? originalPlace(file, place.line, Number(column)) : place;
   }
 }
 
@@ -59,8 +72,8 @@ export function isOwnCode(error: Error): boolean {
 
 /** The error that is thrown when a user's lock calls `process.exit`. */
 export class ExitCall extends Error {
-  constructor(code: unknown) {
-    super(`the lock calls process.exit(${typeof code === 'number' ? code : ''})`);
+  constructor(code: unknown, subject = 'the lock') {
+    super(`${subject} calls process.exit(${typeof code === 'number' ? code : ''})`);
   }
 
   override toString(): string {
@@ -69,11 +82,11 @@ export class ExitCall extends Error {
 }
 
 /** Replaces `process.exit` with a function that calls `onExit` and throws. Calls from lockbench itself still exit. */
-export function replaceExit(onExit: (call: ExitCall) => void): void {
+export function replaceExit(onExit: (call: ExitCall) => void, subject?: string): void {
   const exit = process.exit.bind(process);
   process.exit = (code) => {
     if (isOwnCode(new Error())) return exit(code);
-    const call = new ExitCall(code);
+    const call = new ExitCall(code, subject);
     onExit(call);
     throw call;
   };

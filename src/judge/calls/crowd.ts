@@ -29,7 +29,10 @@ export async function tryCrowd(
   const rows = new Map<boolean, Run>();
   const inRow = async (isReversed: boolean): Promise<Run> => {
     if (!rows.has(isReversed))
-      rows.set(isReversed, await player.play(story, { order: isReversed ? order.toReversed() : order }));
+      rows.set(
+        isReversed,
+        await player.play(story, { order: isReversed ? order.toReversed() : order, shiftsSequences: isReversed }),
+      );
     return rows.get(isReversed)!;
   };
   const judge = async (run: Run): Promise<Suspicion | null> => {
@@ -50,6 +53,10 @@ export async function tryCrowd(
   };
   const run = await player.play(story);
   const suspicion = await judge(run);
-  const confirmed = suspicion && (await replayed(story, suspicion, (options) => player.play(story, options), judge));
+  const confirmed =
+    suspicion &&
+    (await player.stage.withoutTimeLimit(() =>
+      replayed(story, suspicion, (options) => player.play(story, options), judge),
+    ));
   return { run, confirmed };
 }

@@ -2,7 +2,7 @@
 import { areInConflict, anything } from './gates/gate.js';
 import type { Fork, Run, Step } from './record.js';
 
-const conflicts = (step: Step, others: readonly Step[]): boolean =>
+export const conflicts = (step: Step, others: readonly Step[]): boolean =>
   others.some(({ access }) => areInConflict(step.access, access));
 
 /**

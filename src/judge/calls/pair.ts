@@ -79,7 +79,9 @@ export class Pair {
   async failedOrder(): Promise<Confirmed | null> {
     for (const order of bothOrders) {
       if ((await this.inOrder(order)).failedCheck === null) continue;
-      const run = await this.player.play(this.story, { order, isTraced: true });
+      const run = await this.player.stage.withoutTimeLimit(() =>
+        this.player.play(this.story, { order, isTraced: true }),
+      );
       const suspicion = { name: 'check-fails', atOnce: `fail the check: ${run.failedCheck}`, focus: [] } as const;
       const story = { ...this.story, switches: order[0] === 0 ? [] : [{ caller: 0, step: 0 }] };
       if (run.failedCheck !== null) return { story, run, suspicion, isInTurn: true };
@@ -107,6 +109,9 @@ export class Pair {
       const again = await this.player.play(this.story, { ...order.options, idleMs: apartMs });
       const unstable = this.noise.learn(order.run, again);
       if (unstable !== null) throw twoWays('one order of the calls', unstable);
+      await this.noise.learnSequences(order.run, () =>
+        this.player.play(this.story, { ...order.options, shiftsSequences: true }),
+      );
       order.isChecked = true;
     }
   }
@@ -125,7 +130,10 @@ export class Pair {
     // same steps, because otherwise a difference may be the race itself.
     const again = await play({});
     const stepsOf = ({ steps }: Run): string => steps.map(({ caller, access }) => `${caller}${access.verb}`).join();
-    if (stepsOf(again) === stepsOf(run)) this.noise.learn(run, again);
+    if (stepsOf(again) === stepsOf(run)) {
+      this.noise.learn(run, again);
+      await this.noise.learnSequences(run, () => play({ shiftsSequences: true }));
+    }
     const left = await this.judge(story, run);
     if (left === null) return null;
     const confirmed = await replayed(story, left, play, (one) => this.judge(story, one));

@@ -6,11 +6,14 @@ import { slowLoadHint } from '../../base/user-code/lock-file.js';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
 import { background, type Answer, type Loaded, type Owner, type Task } from './app/protocol.js';
 import { Undecided } from './gates/gate.js';
-import type { LaterCall, Run, Step } from './record.js';
+import { failureOf, type LaterCall, type Run, type Step } from './record.js';
 import { Scheduler, type Actor } from './scheduler.js';
 import type { CallServers, CallsPlan } from './servers.js';
 import { App, Stage } from './stage.js';
 import { ids as usualIds, type CallStory } from './story.js';
+import { StartState } from './start-state.js';
+import { setupError, thrownText, withOutput } from '../../base/user-code/app-errors.js';
+import { placeText } from '../../base/user-code/user-code.js';
 
 export interface PlayOptions {
   /** Runs only these callers, one after the other. Default: all calls at once */
@@ -24,6 +27,8 @@ export interface PlayOptions {
    * which values depend on the clock.
    */
   readonly idleMs?: number;
+  /** True to start the sequences of PostgreSQL at other values. This reveals which values come from them. */
+  readonly shiftsSequences?: boolean;
 }
 
 const slowStepMs = 3;
@@ -34,10 +39,11 @@ export class Player {
   loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
   /** True if a call has never ended, so that the processes must be replaced. */
   isSpoiled = false;
-  /** Names of the calls that have ended without an error in some story. */
+  /** Names of the calls that have ended without an error or a status of 500 in some story. */
   readonly succeeded = new Set<string>();
   readonly stage: Stage;
   #given: unknown;
+  #startState: StartState | null = null;
 
   constructor(
     private readonly plan: CallsPlan,
@@ -50,21 +56,29 @@ export class Player {
   async open(ids: readonly number[] = usualIds): Promise<void> {
     await this.#startApps(async (first) => {
       this.stage.begin();
-      const { value, error } = await this.#finish(
+      const { value, thrown } = await this.#finish(
         first,
         await this.stage.start(first, { kind: 'setup', ids }),
         'setup',
       );
-      if (error !== null)
-        throw new LockbenchError(
-          'BAD_PLUGIN',
-          `${this.plan.label}: setup has thrown: ${error}`,
-          'setup runs once, on empty servers. --sql FILE creates the tables before it.',
+      if (thrown !== undefined) {
+        // The errors of many clients have no frame of the user's code, but the failed request has its line.
+        const failed = this.stage.backgroundSteps.findLast(
+          ({ result }) => result?.error != null && thrown.text.includes(result.text.slice(0, -1)),
         );
+        throw setupError(this.plan.label, {
+          ...thrown,
+          place: thrown.place ?? failed?.places.map(placeText)[0] ?? null,
+        });
+      }
       this.#given = value;
-      await this.servers.postgres?.snapshot.save();
-      this.servers.redis?.save();
+      await this.servers.save();
     });
+    const snapshot = this.servers.postgres?.snapshot;
+    if (snapshot === undefined) return;
+    this.#startState = new StartState(snapshot);
+    // Only new sessions get the role that `setup` has chosen.
+    this.isSpoiled = await snapshot.hasDefaultRole();
   }
 
   /**
@@ -74,7 +88,12 @@ export class Player {
   async #startApps(between: (first: App) => Promise<void>): Promise<void> {
     const { stage, servers } = this;
     const apps = [new App(servers.variables), new App(servers.variables)] as const;
-    const load: Task = { kind: 'load', file: this.plan.file, servers: [...servers.gates.keys()] };
+    const load: Task = {
+      kind: 'load',
+      file: this.plan.file,
+      folder: this.plan.folder,
+      servers: [...servers.gates.keys()],
+    };
     stage.apps.push(...apps);
     stage.begin();
     apps[1].isFrozen = true;
@@ -87,7 +106,11 @@ export class Player {
       apps[1].isFrozen = false;
       await this.#finish(apps[1], owner, 'loading the file');
     };
-    await whileLoading(this.plan.label, starting());
+    await whileLoading(this.plan.label, starting()).catch(async (error: unknown) => {
+      // The output is complete only when the process has ended.
+      await stage.endApps();
+      throw withOutput(error, apps[apps[1].isFrozen ? 0 : 1].child.output);
+    });
     for (const connection of servers.postgres?.connections ?? []) connection.keepLocks();
     servers.bypasses = 0;
   }
@@ -100,12 +123,12 @@ export class Player {
     const { stage } = this;
     const untilMs = nowMs() + loadLimitMs();
     for (let [quietMs, requests] = [nowMs(), stage.requests]; ;) {
-      await stage.flow();
+      await stage.flow(owner);
       if (stage.answers.has(owner)) return stage.answers.get(owner)!;
       if (stage.crash?.app === app)
         throw new LockbenchError(
           'BAD_PLUGIN',
-          `${this.plan.label}: ${what} has ended the process: ${stage.crash.error}`,
+          `${this.plan.label}: ${what} has ended the process${thrownText(stage.crash.thrown)}`,
         );
       if (nowMs() > untilMs)
         throw new LockbenchError(
@@ -125,12 +148,13 @@ export class Player {
     }
   }
 
-  async #reset(isTraced: boolean): Promise<void> {
+  async #reset({ isTraced = false, shiftsSequences = false }: PlayOptions): Promise<void> {
     const { stage, servers } = this;
     if (this.isSpoiled) {
       await stage.endApps();
       await servers.postgres?.snapshot.endSessions();
-      await this.#restore();
+      stage.begin();
+      await servers.restore(false);
       await this.#startApps(() => Promise.resolve());
     }
     // Stays true if the story throws or hangs, so that the next story gets new processes.
@@ -140,21 +164,16 @@ export class Player {
     for (const { connection } of stage.lines) connection.release();
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced })));
     await stage.flow();
-    await this.#restore();
     stage.begin();
-  }
-
-  async #restore(): Promise<void> {
-    this.stage.begin();
-    this.servers.redis?.restore();
-    await this.servers.postgres?.snapshot.restore();
+    await servers.restore(shiftsSequences);
+    stage.begin();
   }
 
   /** @param firstProcess The process of the first call. */
   async play(story: CallStory, options: PlayOptions = {}, firstProcess = 0): Promise<Run> {
     const { stage, servers } = this;
     const { order, idleMs } = options;
-    await this.#reset(options.isTraced === true);
+    await this.#reset(options);
     const fromMs = stage.clockMs;
     const actors = story.calls.map((call, caller) => ({
       ...call,
@@ -177,7 +196,8 @@ export class Player {
       for (const [at, owner] of scheduler.owners.entries())
         answers[group[at]!.caller] = stage.answers.get(owner ?? -1) ?? null;
     }
-    for (const { name, caller } of actors) if (answers[caller]?.error === null) this.succeeded.add(name);
+    for (const { name, caller } of actors)
+      if (answers[caller] != null && failureOf(answers[caller]) === null) this.succeeded.add(name);
     if (servers.bypasses > 0) throw bypassError();
     const { forks, standstills, fault, switchedAt, retriedAt } = scheduler;
     const seen = {
@@ -199,7 +219,10 @@ export class Player {
       ms: stage.storyMs,
     };
     const rows = hanging === null ? await this.#rows() : [];
-    const keys = servers.redis?.changes() ?? [];
+    const usesSequences = servers.postgres?.snapshot.hasUsedSequences === true;
+    if (hanging === null && options.shiftsSequences !== true)
+      this.#startState?.check({ ...seen, rows }, order === undefined ? null : JSON.stringify([story.calls, order]));
+    const keys = servers.redis?.snapshot.changes() ?? [];
     const isWhole = hanging === null && answers.every((one) => one !== null);
     const failedCheck = isWhole && this.loaded.hasCheck ? await this.#check(seen) : null;
     const later: LaterCall[] = [];
@@ -208,7 +231,16 @@ export class Player {
       if (hanging === null) hanging = await this.#playLater(call, actors.length, later);
     const clock = [fromMs, stage.clockMs] as const;
     this.isSpoiled = hanging !== null || (stage.apps[0]!.isFrozen && (await scheduler.revive()) !== null);
-    return { ...seen, rows, keys, later, failedCheck, hanging, clock };
+    return {
+      ...seen,
+      rows,
+      keys,
+      later,
+      failedCheck,
+      hanging,
+      clock,
+      usesSequences: usesSequences || (later.length > 0 && servers.postgres?.snapshot.hasSequences === true),
+    };
   }
 
   async #rows(): Promise<Run['rows']> {

@@ -1,11 +1,12 @@
 /** The record of one run of calls: what they did, and which data they changed. The code in `rule/` judges it. */
-import type { TableChanges } from '../../backends/postgres/postgres-snapshot.js';
+import type { TableChanges } from '../../backends/postgres/snapshot/postgres-snapshot.js';
 import type { Place } from '../../base/user-code/user-code.js';
 import type { CallPlan } from '../../contract/index.js';
 import type { Answer } from './app/protocol.js';
 import type { Access, Gate, GateRequest, Result } from './gates/gate.js';
-import type { KeyChange } from './gates/redis-gate.js';
+import type { KeyChange } from './gates/redis-snapshot.js';
 import type { CallFault } from './story.js';
+import { serverErrorIn } from '../../base/user-code/app-errors.js';
 
 /**
  * A request or an effect of a call. An effect is an outside action, such as a mail, that the app reports with
@@ -98,6 +99,8 @@ export interface Run {
   readonly hasBackground: boolean;
   /** True if a connection still has a transaction or a lock after the calls. */
   readonly isHolding: boolean;
+  /** True if the calls have taken a value from a sequence of PostgreSQL. */
+  readonly usesSequences: boolean;
   /** The most connections to PostgreSQL that one process has had open. */
   readonly connections: number;
   /** Virtual time that the calls took. */
@@ -105,3 +108,6 @@ export interface Run {
   /** The first and the last time that the app's clock has shown, in ms since 1970. */
   readonly clock: readonly [from: number, to: number];
 }
+
+/** Returns the message of a call that has thrown, or a text such as "status 500". Null if the call has succeeded. */
+export const failureOf = ({ error, value }: Answer): string | null => error ?? serverErrorIn(value);

@@ -322,7 +322,7 @@ export class Scheduler {
     const ms = this.#leaseMs(stage.steps);
     app.isFrozen = true;
     this.#isDead = isDead;
-    if (isDead) for (const { connection } of app.lines.values()) connection.release();
+    if (isDead) stage.disconnect(app);
     stage.skip(ms);
     this.#wait.fromMs = stage.storyMs;
     await stage.flow();

@@ -8,11 +8,11 @@ import { seededRandom } from '../../base/random.js';
 import { isCallMistake } from '../../contract/finding-names.js';
 import type { CallPlan, CallsCoverage, LockFinding } from '../../contract/index.js';
 import { crowdSizes, tryCrowd } from './crowd.js';
-import { rankOf } from './forks.js';
-import { Undecided } from './gates/gate.js';
+import { conflicts, rankOf } from './forks.js';
+import { Undecided, Untestable } from './gates/gate.js';
 import { Pair, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
-import type { Run } from './record.js';
+import { failureOf, type Run } from './record.js';
 import { Noise } from './rule/noise.js';
 import { hasWritten } from './rule/refusals.js';
 import { bothOrders } from './rule/rule.js';
@@ -26,9 +26,10 @@ import {
   type CallFault,
   type CallStory,
 } from './story.js';
+import { TimeUp } from './stage.js';
 import { withOwnPlaces } from './step-lines.js';
 import { findingOf } from './tell.js';
-import { untestedWork, warmUp, whySqlFails } from './warm-up.js';
+import { failureText, untestedWork, warmUp, whySqlFails } from './warm-up.js';
 
 export interface SearchOptions {
   /** Faults after which a wrong outcome counts as a mistake. If the list is not empty, no other faults are injected. */
@@ -41,7 +42,9 @@ export interface SearchOptions {
    * more switches, within a budget of requests
    */
   readonly stories?: number;
+  /** Limits the time of the whole search. Only the replays that confirm a mistake can take longer. */
   readonly forMs?: number;
+  onNote?(text: string): void;
   onProgress?(played: number, leftMs: number): void;
 }
 
@@ -54,6 +57,10 @@ interface Task {
 /** The default budgets for interleavings and for faults, as numbers of requests that the app sends. */
 const orderWork = 15_000;
 const faultWork = 3000;
+/** Share of `forMs` after which crowds and faults get their turn. */
+const orderShare = 0.7;
+/** Number of interleavings for each call if no call succeeds. They find the lost count of failed logins, for example. */
+const ordersIfAllFail = 6;
 const leastSample = 10;
 const mostSwitches = 6;
 const mostFaultNotes = 5;
@@ -69,12 +76,17 @@ export class CallSearch {
   readonly #noise: Noise;
   readonly #alone = new Map<string, Run>();
   readonly #pairs = new Set<Pair>();
+  readonly #conflicts = new Map<string, boolean>();
   readonly #reported = new Set<string>();
   readonly #postponed = new Set<string>();
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
   #notTested: readonly string[] = [];
-  /** A run of each call that has thrown in all stories. */
+  /** The pairs of calls, such as `pay+refund`, whose requests have been interleaved in some story. */
+  readonly #interleaved = new Set<string>();
+  /** The parts of the search that have not ended, besides the interleavings. */
+  readonly #unfinished = new Set<'crowds' | 'faults'>();
+  /** A run of each call that has failed in all stories. */
   #throwing: readonly Run[] = [];
   #crowd = 0;
   #endMs = Infinity;
@@ -109,8 +121,34 @@ export class CallSearch {
       requests: this.#work,
       notCompared: this.#noise.notCompared,
       notTested: this.#notTested,
-      alwaysThrowing: this.#throwing.map(({ calls, answers }) => ({ name: calls[0]!.name, error: answers[0]!.error! })),
+      alwaysThrowing: this.#throwing.map(({ calls, answers }) => ({
+        name: calls[0]!.name,
+        error: failureOf(answers[0]!)!,
+      })),
+      pairsLeftOut: this.#pairsLeftOut,
+      unfinished: [...this.#unfinished],
     };
+  }
+
+  /** Returns whether one of the two calls writes a table or key that the other one uses. */
+  #haveConflict({ calls }: CallStory): boolean {
+    const key = callsOf({ calls });
+    if (!this.#conflicts.has(key)) {
+      const [one, other] = calls.map(({ name }) => this.#alone.get(name)!.steps);
+      this.#conflicts.set(
+        key,
+        one!.some((step) => conflicts(step, other!)),
+      );
+    }
+    return this.#conflicts.get(key)!;
+  }
+
+  /** The pairs of calls that have conflicting requests, but whose first interleaving is still to be played. */
+  get #pairsLeftOut(): readonly (readonly string[])[] {
+    const stories = this.#open
+      .filter(({ pair, story }) => this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(story)))
+      .flatMap(({ story }) => (this.#haveConflict(story) ? story : []));
+    return [...new Map(stories.map((story) => [callsOf(story), story.calls.map(({ name }) => name).sort()])).values()];
   }
 
   async #warmUp(names: readonly string[]): Promise<void> {
@@ -141,7 +179,7 @@ export class CallSearch {
     }
     const pair = this.#pairOf(story);
     this.#pairs.add(pair);
-    this.#report(await pair.failedOrder());
+    await this.#report(await pair.failedOrder());
     // After a repair, the first call of B may do its work. A second call would then be one too many.
     const { hasRetry, ...plain } = story;
     const wanted = hasRetry && (await pair.deservesRetry(await this.player.play(plain))) ? story : plain;
@@ -154,21 +192,42 @@ export class CallSearch {
   async search(): Promise<void> {
     const { player, options } = this;
     const { names } = player.loaded;
-    this.#endMs = nowMs() + (options.forMs ?? Infinity);
-    await this.#warmUp(names);
+    player.stage.endMs = this.#endMs = nowMs() + (options.forMs ?? Infinity);
+    this.#unfinished.add('crowds').add('faults');
+    await this.#searchAll().catch((error: unknown) => {
+      if (!(error instanceof TimeUp)) throw error;
+
+      const ended = (before: string): void => void this.undecided.push(`--for ended before ${before}. Allow more time`);
+      if (this.#alone.size < names.length || this.stories === 0) ended('any calls had run at once');
+      else if (this.#pairsLeftOut.length > 0) ended('each pair of calls had run at once');
+      else if (options.faults.some((kind) => this.played[kind] === undefined)) ended('each fault was tried');
+    });
+    this.#noteThrowing([...this.#alone.keys()]);
+  }
+
+  /** Throws if the calls do nothing that can be judged. Returns true if all of them fail, but still change something. */
+  #checkAlone(): boolean {
     const runs = [...this.#alone.values()];
-    const [failed] = runs.map(({ answers }) => answers[0]!.error).filter((error) => error !== null);
-    const whyFailing = runs.every(({ answers }) => answers[0]!.error !== null)
-      ? `no call succeeds. ${whySqlFails(runs[0]!) ?? `${names[0]} throws "${failed}". If this is the right answer, catch the error in the call`}`
-      : null;
-    if (runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length === 0))
-      throw new Undecided(
-        whyFailing ??
-          `no call changes a row or a key, or has an effect. ${names[0]} answers ${JSON.stringify(runs[0]!.answers[0]!.value).slice(0, 200)}`,
-      );
-    // The search continues even if all calls throw, because a call that writes and then throws, such as a failed login,
-    // can show a mistake. If the search finds no mistake, its result is "not decided".
-    if (whyFailing !== null) this.undecided.push(whyFailing);
+    const first = `${runs[0]!.calls[0]!.name} ${failureText(runs[0]!)}`;
+    const isIdle = runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length === 0);
+    if (this.player.succeeded.size > 0) {
+      if (isIdle) throw new Undecided(`no call changes a row or a key, or has an effect. ${first}`);
+      return false;
+    }
+    const rejected = runs.map(whySqlFails).find((one) => one !== null);
+    const why = `no call succeeds. ${rejected ?? `${first}. If this is the right answer, let the call return something else`}`;
+    if (isIdle || rejected !== undefined) throw new Undecided(why);
+    this.options.onNote?.(`no call succeeds: ${first}. Only a few orders are tried`);
+    this.undecided.push(why);
+    return true;
+  }
+
+  async #searchAll(): Promise<void> {
+    const { player, options } = this;
+    const { names } = player.loaded;
+    await this.#warmUp(names);
+    const doAllFail = this.#checkAlone();
+    const mostOrders = options.stories ?? (doAllFail ? ordersIfAllFail * names.length : Infinity);
     for (const isOneProcess of [false, true])
       for (const id of ids)
         for (const first of names)
@@ -190,17 +249,25 @@ export class CallSearch {
     const isLimited = options.stories === undefined && options.forMs === undefined;
     const mayGoOn = (): boolean => {
       const orders = (this.played['orders'] ?? 0) + (this.played['random'] ?? 0);
-      return (
-        !this.#hasMistake &&
-        nowMs() < this.#endMs &&
-        orders < (options.stories ?? Infinity) &&
-        (!isLimited || this.#work < orderWork + 1000 * names.length)
-      );
+      return !this.#hasMistake && orders < mostOrders && (!isLimited || this.#work < orderWork + 1000 * names.length);
     };
-    const rankNow = ({ rank, story }: Task): number =>
-      rank + (this.#postponed.size > 0 && this.#postponed.has(narrowName('', story)) ? 100 : 0);
-    while (this.#open.length > 0 && mayGoOn())
-      await this.#playTask(this.#open.sort((a, b) => rankNow(a) - rankNow(b)).shift()!, 'orders');
+    // Pairs with a conflict come first until each has had an interleaving.
+    const rankNow = ({ rank, pair, story }: Task): number => {
+      if (this.#postponed.size > 0 && this.#postponed.has(narrowName('', story))) return rank + 100;
+      const isUrgent =
+        this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(story)) && this.#haveConflict(story);
+      return isUrgent ? rank - 100 - 10 * story.switches.length : rank;
+    };
+    const playOrders = async (untilMs: number): Promise<void> => {
+      while (this.#open.length > 0 && mayGoOn() && (nowMs() < untilMs || this.#pairsLeftOut.length > 0)) {
+        const ranks = this.#open.map(rankNow);
+        const at = ranks.indexOf(ranks.reduce((a, b) => Math.min(a, b)));
+        await this.#playTask(this.#open[at]!, 'orders');
+        this.#open.splice(at, 1);
+      }
+    };
+    await playOrders(this.#endMs - (1 - orderShare) * (options.forMs ?? 0));
+    if (player.succeeded.size === 0 && options.faults.length === 0) return;
     for (const name of names)
       for (const size of crowdSizes) {
         const calls = Array.from({ length: size }, () => ({ name, id: ids[0] }));
@@ -209,13 +276,16 @@ export class CallSearch {
           : await this.#playCrowd({ calls, isOneProcess: true, switches: [], fault: null });
         if ((run?.connections ?? 0) < size) break;
       }
+    this.#unfinished.delete('crowds');
+    if (!this.#hasMistake && options.forMs !== undefined) this.#notTested = await untestedWork(player, this.#alone);
     await this.#playFaults(starts.filter((pair) => this.#rankOfPair(pair) === 0));
+    this.#unfinished.delete('faults');
+    await playOrders(Infinity);
     const random = seededRandom(options.seed, 'orders');
     const sample = isLimited ? Math.max(leastSample, (this.played['orders'] ?? 0) / 4) : Infinity;
     for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
       await this.#playTask(this.#deeper.splice(Math.floor(random() * this.#deeper.length), 1)[0]!, 'random');
-    if (!this.#hasMistake) this.#notTested = await untestedWork(player, this.#alone);
-    this.#noteThrowing(names);
+    if (!this.#hasMistake && options.forMs === undefined) this.#notTested = await untestedWork(player, this.#alone);
   }
 
   #noteThrowing(names: readonly string[]): void {
@@ -232,11 +302,12 @@ export class CallSearch {
 
   async #playTask(task: Task, kind: string): Promise<void> {
     const { pair, story } = task;
-    if (!this.#pairs.has(pair)) this.#report(await pair.failedOrder());
+    if (!this.#pairs.has(pair)) await this.#report(await pair.failedOrder());
     this.#pairs.add(pair);
     const run = this.#hasMistake ? null : await this.#play(pair, story, kind);
     const { switches, isOneProcess } = story;
     if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
+    if (switches.length > 0 && this.#rankOfPair(pair) === 0) this.#interleaved.add(callsOf(story));
     if (story.hasRetry) return;
     if (await pair.deservesRetry(run)) this.#open.push({ ...task, story: { ...story, hasRetry: true } });
     const usual = [];
@@ -256,12 +327,15 @@ export class CallSearch {
 
   /** Counts a story, and runs it. Returns null if it has no result. */
   async #counted<T>(kind: string, play: () => Promise<T>): Promise<T | null> {
-    this.played[kind] = (this.played[kind] ?? 0) + 1;
-    this.options.onProgress?.(this.stories, this.#endMs - nowMs());
+    const count = (): void => void (this.played[kind] = (this.played[kind] ?? 0) + 1);
+    this.options.onProgress?.(this.stories + 1, this.#endMs - nowMs());
     try {
-      return await play();
+      const result = await play();
+      count();
+      return result;
     } catch (error) {
-      if (!(error instanceof Undecided)) throw error;
+      if (!(error instanceof Undecided) || error instanceof Untestable) throw error;
+      count();
       // A story with a fault can make the search undecided only if the user has asked for faults with `--fault`.
       if (!callFaults.some((fault) => fault === kind) || this.options.faults.length > 0)
         this.undecided.push(error.message);
@@ -275,21 +349,24 @@ export class CallSearch {
       const suspicion = story.fault !== null && run.fault === null ? null : await pair.judge(story, run);
       if (suspicion === null) return run;
       const draft = { story, run, suspicion };
-      if (!this.#isKnown(draft)) await this.#reportWithPool(await pair.confirm(story, run, this.#isMistake(draft)));
+      if (this.#isKnown(draft)) return run;
+      const isMistake = this.#isMistake(draft);
+      const confirm = async (): Promise<void> => this.#reportWithPool(await pair.confirm(story, run, isMistake));
+      await (isMistake ? this.player.stage.withoutTimeLimit(confirm) : confirm());
       return run;
     });
   }
 
   #playCrowd(story: CallStory): Promise<Run | null> {
     return this.#counted('crowds', async () => {
-      this.#crowd = Math.max(this.#crowd, story.calls.length);
       const { run, confirmed } = await tryCrowd(
         this.player,
         this.#noise,
         story,
         this.#alone.get(story.calls[0]!.name)!,
       );
-      await this.#reportWithPool(confirmed);
+      this.#crowd = Math.max(this.#crowd, story.calls.length);
+      await this.player.stage.withoutTimeLimit(() => this.#reportWithPool(confirmed));
       return run;
     });
   }
@@ -357,17 +434,33 @@ export class CallSearch {
   async #reportWithPool(found: Confirmed | null): Promise<void> {
     if (found === null || (found.suspicion.holder === undefined && !isCrowd(found.story))) return this.#report(found);
     const alone = await this.player.play(found.story, { order: [found.suspicion.holder ?? 0], isTraced: true });
-    this.#report({ ...found, run: isCrowd(found.story) ? withOwnPlaces(found.run, alone) : found.run, alone });
+    await this.#report({ ...found, run: isCrowd(found.story) ? withOwnPlaces(found.run, alone) : found.run, alone });
   }
 
-  #report(found: Confirmed | null): void {
+  /** Returns whether the story also fails with two ids in place of one, or the other way round. */
+  async #failsWithOtherIds({ story, suspicion }: Confirmed): Promise<boolean> {
+    if (isCrowd(story)) return false;
+    const [first, second] = story.calls as [CallPlan, CallPlan];
+    const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
+    const other = { ...story, calls: [first, { ...second, id }] };
+    try {
+      return (await this.#pairOf(other).judge(other, await this.player.play(other)))?.name === suspicion.name;
+    } catch (error) {
+      if (error instanceof Undecided || error instanceof TimeUp) return false;
+      throw error;
+    }
+  }
+
+  async #report(found: Confirmed | null): Promise<void> {
     if (found === null || this.#isKnown(found)) return;
     this.#reported.add(this.#keyOf(found));
     const isAccepted = this.#isAccepted(found) && { isAccepted: true as const };
     // Postpones this pair of calls, because its other interleavings would mostly show the same accepted finding.
     if (isAccepted && found.story.fault === null) this.#postponed.add(narrowName('', found.story));
+    const isWide = this.#isMistake(found) && (await this.#failsWithOtherIds(found));
     this.findings.push({
       ...findingOf(found, callStoryText(found.story)),
+      ...(isWide && { accept: `${found.suspicion.name}:${callsOf(found.story)}` }),
       isMistake: this.#isMistake(found),
       ...isAccepted,
     });

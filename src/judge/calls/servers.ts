@@ -2,14 +2,15 @@
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { once } from 'node:events';
 import { ServerHosts } from '../../backends/open-servers.js';
-import { PostgresSnapshot } from '../../backends/postgres/postgres-snapshot.js';
+import { MissingTable, PostgresSnapshot } from '../../backends/postgres/snapshot/postgres-snapshot.js';
 import { runSqlFile, skippedText } from '../../backends/postgres/postgres-tables.js';
 import { serverUrl } from '../../backends/registry.js';
 import { serverVariables } from '../../base/user-code/server-variables.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { ServerLink } from '../virtual-time/server-link.js';
 import { startVirtualServers } from '../virtual-time/virtual-servers.js';
-import type { Gate } from './gates/gate.js';
+import type { Fallbacks } from './fallbacks.js';
+import { Untestable, type Gate } from './gates/gate.js';
 import { PostgresGate } from './gates/postgres-gate.js';
 import { RedisGate } from './gates/redis-gate.js';
 
@@ -20,6 +21,8 @@ export interface CallsPlan {
   /** The names of the environment variables for each server. A server without any is not started. */
   readonly variables: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
   readonly sql: string | null;
+  /** The path of the `GuardFolder` of the test. */
+  readonly folder: string;
 }
 
 export class CallServers {
@@ -33,26 +36,31 @@ export class CallServers {
   bypasses = 0;
   readonly #closers: (() => unknown)[] = [];
 
-  /** @param note Receives the statements of `--sql` that were skipped. */
-  async start({ variables, sql }: CallsPlan, hasPreloadedClock: boolean, note: (text: string) => void): Promise<void> {
+  /** @param note Receives remarks for the user, such as the statements of `--sql` that were skipped. */
+  constructor(
+    readonly fallbacks: Fallbacks,
+    private readonly note: (text: string) => void,
+  ) {}
+
+  async start({ variables, sql }: CallsPlan): Promise<void> {
     const started = await Promise.allSettled([
-      variables.redis.length > 0 && this.#startRedis(variables.redis, hasPreloadedClock),
-      variables.postgres.length > 0 && this.#startPostgres(variables.postgres, sql, note),
+      variables.redis.length > 0 && this.#startRedis(variables.redis),
+      variables.postgres.length > 0 && this.#startPostgres(variables.postgres, sql),
     ]);
     for (const one of started) if (one.status === 'rejected') throw one.reason;
   }
 
-  async #startRedis(names: readonly string[], hasPreloadedClock: boolean): Promise<void> {
-    const running = await startVirtualServers(1, hasPreloadedClock);
+  async #startRedis(names: readonly string[]): Promise<void> {
+    const running = await startVirtualServers(1, this.fallbacks.hasPreloadedClock);
     this.#closers.push(() => running.close());
     const link = await ServerLink.open(running.servers[0]!);
     this.#closers.push(() => link.close());
     this.versions['redis'] = running.redisVersion;
-    this.redis = new RedisGate(link);
+    this.redis = new RedisGate(link, this.fallbacks.loadsAllKeys === true);
     await this.#publish(this.redis, names, { ...running.servers[0]!, tls: false });
   }
 
-  async #startPostgres(names: readonly string[], sql: string | null, note: (text: string) => void): Promise<void> {
+  async #startPostgres(names: readonly string[], sql: string | null): Promise<void> {
     const hosts = new ServerHosts({
       kind: 'process',
       image: '',
@@ -65,8 +73,8 @@ export class CallServers {
     this.#closers.push(() => hosts.close());
     const running = await (await hosts.hostFor('postgres')).provision({ kind: 'single', nodes: 1, replicas: 0 });
     const endpoint = running.endpoints[0]!;
-    if (sql !== null) for (const text of skippedText(sql, await runSqlFile(endpoint, sql))) note(text);
-    const snapshot = await PostgresSnapshot.open(endpoint);
+    if (sql !== null) for (const text of skippedText(sql, await runSqlFile(endpoint, sql))) this.note(text);
+    const snapshot = await PostgresSnapshot.open(endpoint, this.fallbacks);
     this.#closers.push(() => snapshot.close());
     this.versions['postgres'] = running.servers[0]?.version ?? 'unknown';
     this.postgres = new PostgresGate(endpoint, snapshot);
@@ -94,6 +102,24 @@ export class CallServers {
     const url = serverUrl({ ...endpoint, host: '127.0.0.1', port }, gate.server === 'Redis' ? 'redis' : 'postgres');
     this.gates.set(`127.0.0.1:${port}`, gate);
     Object.assign(this.variables, serverVariables(names, { kind: 'single' }, [url]));
+  }
+
+  /** Saves the state from which each story starts. */
+  async save(): Promise<void> {
+    this.redis?.snapshot.save();
+    const moved = (await this.postgres?.snapshot.save()) ?? [];
+    if (moved.length > 0)
+      this.note(
+        `new rows get ids after the highest one in ${moved.join(', ')}, because the next value of the sequence was taken`,
+      );
+  }
+
+  async restore(shiftsSequences: boolean): Promise<void> {
+    await this.postgres?.snapshot.restore(shiftsSequences).catch((error: unknown) => {
+      if (!(error instanceof MissingTable)) throw error;
+      throw new Untestable(`a call drops or renames ${error.message}, which lockbench cannot undo`);
+    });
+    this.redis?.restore();
   }
 
   async close(): Promise<void> {

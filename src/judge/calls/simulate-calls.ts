@@ -1,30 +1,31 @@
 /** Starts the servers and the app, searches for concurrency mistakes in the app's calls, and returns the result. */
+import { unescape } from 'node:querystring';
 import { LockbenchError, type Simulation, type Story } from '../../contract/index.js';
-import { clockShimAvailable } from '../../servers/preload/clock.js';
-import { wantsPreloadedClock } from '../virtual-time/server-time/server-time.js';
+import { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
+import { withFallbacks } from './fallbacks.js';
 import { Undecided } from './gates/gate.js';
 import { Player } from './player.js';
 import { CallSearch, type SearchOptions } from './search.js';
 import { CallServers, type CallsPlan } from './servers.js';
 import { callFaults, type CallStory } from './story.js';
 
-export interface CallsRequest extends CallsPlan, SearchOptions {
+export interface CallsRequest extends Omit<CallsPlan, 'folder'>, SearchOptions {
   /** One story to play instead of a search. */
   readonly story?: CallStory;
   readonly signal: AbortSignal;
-  onNote?(text: string): void;
 }
 
 export function simulateCalls(request: CallsRequest): Promise<Simulation> {
-  return withClock((hasPreloadedClock) => simulateOn(request, hasPreloadedClock));
-}
-
-/** Runs `use`. If Redis needs a preloaded clock library for virtual time, runs `use` again with that library. */
-export function withClock<T>(use: (hasPreloadedClock: boolean) => Promise<T>): Promise<T> {
-  return use(false).catch((error: unknown) => {
-    if (wantsPreloadedClock(error) && clockShimAvailable().available) return use(true);
-    throw error;
-  });
+  // A test that starts again with a fallback would repeat its notes.
+  const shown = new Set<string>();
+  const onNote = (text: string): void => {
+    if (!shown.has(text)) request.onNote?.(text);
+    shown.add(text);
+  };
+  const guard = new GuardFolder(onNote);
+  return withFallbacks((fallbacks) =>
+    simulateOn({ ...request, onNote, folder: guard.path }, new CallServers(fallbacks, onNote)),
+  ).finally(() => guard.close());
 }
 
 function checkNames({ label, story, accepted }: CallsRequest, names: readonly string[]): void {
@@ -35,7 +36,8 @@ function checkNames({ label, story, accepted }: CallsRequest, names: readonly st
         one
           .replace(/@(one-id|two-ids)$/, '')
           .split(/:(.*)/)[1]
-          ?.split('+') ?? [],
+          ?.split('+')
+          .map((name) => unescape(name)) ?? [],
     ),
   ];
   const unknown = wanted.find((name) => !names.includes(name));
@@ -43,12 +45,11 @@ function checkNames({ label, story, accepted }: CallsRequest, names: readonly st
     throw new LockbenchError('BAD_ARGUMENT', `${label} has no call ${unknown}`, `Its calls are ${names.join(', ')}.`);
 }
 
-async function simulateOn(request: CallsRequest, hasPreloadedClock: boolean): Promise<Simulation> {
+async function simulateOn(request: CallsRequest & CallsPlan, servers: CallServers): Promise<Simulation> {
   const { signal, story } = request;
-  const servers = new CallServers();
   const player = new Player(request, servers, signal);
   try {
-    await servers.start(request, hasPreloadedClock, (text) => request.onNote?.(text));
+    await servers.start(request);
     await player.open();
     checkNames(request, player.loaded.names);
     const search = new CallSearch(player, request);

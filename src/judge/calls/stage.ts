@@ -3,7 +3,7 @@
  * forwarded immediately. The other requests and the effects of calls are steps, which wait for the scheduler.
  */
 import { RequestChild } from '../../base/child-process.js';
-import { wallClock } from '../../base/clock.js';
+import { nowMs, wallClock } from '../../base/clock.js';
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import type { Place } from '../../base/user-code/user-code.js';
 import { LockbenchError } from '../../contract/index.js';
@@ -20,6 +20,7 @@ import {
 import { shortText, Undecided, type Access, type Connection, type Gate, type GateRequest } from './gates/gate.js';
 import type { Step } from './record.js';
 import type { CallServers } from './servers.js';
+import type { Thrown } from '../../base/user-code/app-errors.js';
 
 /** One process of the app. */
 export class App {
@@ -35,6 +36,7 @@ export class App {
       // Loads no extra certificates, because they slow down the start, and the app never uses TLS in this test.
       env: { ...process.env, ...variables, NODE_EXTRA_CA_CERTS: '' },
       quiet: true,
+      isApp: true,
       lostError: (reason) => new LockbenchError('WORKER_LOST', `a process of the app has failed: ${reason}`),
     });
   }
@@ -66,6 +68,8 @@ export type Held = {
   readonly places: readonly Place[];
 } & ({ readonly line: Line; readonly request: GateRequest } | { readonly effect: number; readonly name: string });
 
+export class TimeUp extends Error {}
+
 const mostPasses = 20_000;
 const done = { text: '', error: null, isEmpty: false, row: new Map<string, string>() };
 
@@ -84,9 +88,11 @@ export class Stage {
   effects: string[] = [];
   /** The steps of work that no call has caused. */
   backgroundSteps: Step[] = [];
-  crash: { readonly app: App; readonly error: string } | null = null;
+  crash: { readonly app: App; readonly error: string; readonly thrown: Thrown } | null = null;
   /** Addresses outside the test to which background work has tried to connect. */
   readonly keptAway = new Set<string>();
+  /** After this real time in ms, the next message to the app throws `TimeUp`. */
+  endMs = Infinity;
   #heldEffects: Held[] = [];
   #count = 0;
 
@@ -112,6 +118,13 @@ export class Stage {
     [this.steps, this.effects, this.backgroundSteps, this.crash] = [[], [], [], null];
   }
 
+  /** Runs work that must end although the time is up, because a suspected mistake would otherwise count as a pass. */
+  withoutTimeLimit<T>(work: () => Promise<T>): Promise<T> {
+    const { endMs } = this;
+    this.endMs = Infinity;
+    return work().finally(() => (this.endMs = endMs));
+  }
+
   skip(ms: number): void {
     this.nowMs += ms;
     this.storyMs += ms;
@@ -128,6 +141,7 @@ export class Stage {
 
   async stimulate(app: App, stimulus: Stimulus, owner: Owner = background): Promise<void> {
     this.signal.throwIfAborted();
+    if (nowMs() > this.endMs) throw new TimeUp();
     const request = { kind: 'run', stimulus, owner, nowMs: this.nowMs, aheadMs: this.storyMs } as const;
     const answer = await app.child.ask(request, loadLimitMs(), 'ran');
     [app.timers, app.isBusy] = [answer.timers, answer.isBusy];
@@ -162,13 +176,27 @@ export class Stage {
       case 'kept-away':
         return void this.keptAway.add(event.address);
       case 'crash':
-        this.crash ??= { app, error: event.error };
+        this.crash ??= { app, error: event.error, thrown: event.thrown };
     }
   }
 
   #drop(line: Line): void {
     line.app.lines.delete(line.socket);
     line.connection.close();
+  }
+
+  /**
+   * Lets the servers treat a frozen process as dead: it loses its locks, and takes no job from a queue. Its blocked commands
+   * are sent again when it is reused.
+   */
+  disconnect({ lines }: App): void {
+    for (const line of lines.values()) {
+      line.connection.release();
+      if (line.sent?.isBlocked !== true || line.connection.withdraw === undefined) continue;
+      line.connection.withdraw();
+      line.queue.unshift(line.sent.held);
+      line.sent = null;
+    }
   }
 
   /** Returns the requests and effects that can be let through now, oldest first, with at most one per connection. */
@@ -226,10 +254,14 @@ export class Stage {
     return step!;
   }
 
-  /** Delivers replies and forwards requests, until the only ones left are steps that wait for the scheduler. */
-  async flow(): Promise<void> {
+  /**
+   * Delivers replies and forwards requests, until the only ones left are steps that wait for the scheduler.
+   * @param task A task such as `setup`, which may send any number of requests. While it runs, this method can return early.
+   */
+  async flow(task?: Owner): Promise<void> {
     const known = new Set<Held>();
     for (let [passes, hasMoved] = [0, true]; hasMoved; passes += 1) {
+      if (passes > mostPasses / 10 && task !== undefined && !this.answers.has(task)) return;
       if (passes > mostPasses) throw new Undecided('work in the background of the app never rests');
       hasMoved = false;
       for (const gate of this.servers.gates.values()) await gate.settle();

@@ -2,6 +2,7 @@
  * A story describes one test run: its calls, their interleaving and a fault. This file converts stories to and from
  * text, such as `pay:1,refund:1,switch@A.2`.
  */
+import { unescape } from 'node:querystring';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
 
 export const callFaults = ['pause-holder', 'crash-holder', 'cut-replies'] as const;
@@ -37,8 +38,16 @@ export function isCrowd({ calls }: { readonly calls: readonly unknown[] }): bool
   return calls.length > 2;
 }
 
-export const callsOf = ({ calls }: Pick<CallStory, 'calls'>): string =>
-  [...new Set(calls.map(({ name }) => name))].sort().join('+');
+/** Writes each character that `unsafe` matches as in a URL, so that the name needs no quotes in a shell. */
+const encoded = (name: string, unsafe: RegExp): string =>
+  name.replace(unsafe, (one) => Buffer.from(one).toString('hex').toUpperCase().replace(/../g, '%$&'));
+
+/** Returns the names of calls as `--accept` takes them, such as `pay+refund`. */
+export const callsOf = ({ calls }: { readonly calls: readonly Pick<CallPlan, 'name'>[] }): string =>
+  [...new Set(calls.map(({ name }) => name))]
+    .sort()
+    .map((name) => encoded(name, /[^\p{L}\d_./:-]|\.$/gu))
+    .join('+');
 
 /** Returns the most specific value for `--accept` that covers a finding in this story, such as `race:pay@one-id`. */
 export function narrowName(name: string, story: Pick<CallStory, 'calls'>): string {
@@ -47,9 +56,7 @@ export function narrowName(name: string, story: Pick<CallStory, 'calls'>): strin
 
 export function callStoryText(story: CallStory): string {
   const { calls, isOneProcess, switches, fault } = story;
-  const encoded = (name: string): string =>
-    encodeURIComponent(name).replace(/[!'()*~]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
-  const names = calls.map(({ name, id }) => `${encoded(name)}:${id}`);
+  const names = calls.map(({ name, id }) => `${encoded(name, /[^\w.-]|^-/gu)}:${id}`);
   if (isCrowd(story)) return `${names[0]}x${calls.length}`;
   return [
     ...names,
@@ -78,7 +85,7 @@ export function parseCallStory(text: string): CallStory {
     if (Number(count) > largestCrowd) throw wrong(`a crowd has at most ${largestCrowd} calls`);
     if (name !== undefined) {
       const call = {
-        name: unescape(name) === name ? name : Buffer.from(unescape(name), 'latin1').toString(),
+        name: unescape(name),
         id: Number(id),
       };
       story = { ...story, calls: [...story.calls, ...Array.from({ length: Number(count) }, () => call)] };

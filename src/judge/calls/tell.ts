@@ -2,7 +2,7 @@
 import { basename, relative } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
-import type { Place } from '../../base/user-code/user-code.js';
+import { placeText, type Place } from '../../base/user-code/user-code.js';
 import type { LockFinding, StoryEvent, Trouble } from '../../contract/index.js';
 import { shortTokens } from '../findings/words.js';
 import { shortText } from './gates/gate.js';
@@ -19,8 +19,6 @@ const troubles: Readonly<Record<CallFault, Trouble>> = {
   'crash-holder': 'dead-process',
   'cut-replies': 'lost-answer',
 };
-
-const placeText = ({ file, line }: Place): string => `${basename(file)}:${line}`;
 
 function answerLines({ run, suspicion }: Confirmed): Line[] {
   return run.answers.flatMap((answer, caller): Line | [] => {
@@ -95,7 +93,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
   const fixed = { caller: callers[0]!, kind: 'trouble', place, weight: Infinity } as const;
   const all: Line[] = [
     ...stepLines(found, callers),
-    ...answerLines(found),
+    ...answerLines(found).filter(({ caller }) => callers.includes(caller)),
     ...(story.fault === null ? [] : [{ ...fixed, at: run.fault!.at - 0.1, text: faultText(story.fault.kind, run) }]),
     ...(run.retriedAt === null
       ? []

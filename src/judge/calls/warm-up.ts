@@ -6,7 +6,7 @@ import { Undecided } from './gates/gate.js';
 import { changesRows } from './gates/sql-access.js';
 import { twoWays } from './pair.js';
 import type { Player } from './player.js';
-import type { Run } from './record.js';
+import { failureOf, type Run } from './record.js';
 import { keyItem } from './rule/items.js';
 import type { Noise } from './rule/noise.js';
 import { ids } from './story.js';
@@ -27,14 +27,22 @@ export async function warmUp(player: Player, noise: Noise, name: string): Promis
   const unstable =
     noise.followsMemory(runs) ?? others.map((run) => noise.learn(first!, run)).find((one) => one !== null);
   if (unstable != null) throw twoWays(name, unstable);
+  await noise.learnSequences(first!, () => player.play(story, { order: [0], shiftsSequences: true }));
   return others.at(-1)!;
 }
 
-/** Returns the reason if a call throws after PostgreSQL has rejected its SQL, as for a missing table (error class 42). */
-export function whySqlFails({ calls, answers, steps }: Run): string | null {
-  const { error } = answers[0]!;
-  if (error === null || !steps.some(({ result }) => result?.error?.startsWith('42') === true)) return null;
-  return `${calls[0]!.name} always throws "${error}". Check its SQL, and the tables that setup or --sql creates`;
+/** Says how the only call of a run has failed, such as `throws "no such user" (users.js:12)`. */
+export function failureText({ answers: [answer] }: Run): string {
+  if (answer!.thrown === undefined) return `answers ${JSON.stringify(answer!.value).slice(0, 200)}`;
+  const { text, place } = answer!.thrown;
+  return `throws "${text.replace(/\s+/g, ' ')}"${place === null ? '' : ` (${place})`}`;
+}
+
+/** Returns the reason if a call fails after PostgreSQL has rejected its SQL, as for a missing table (error class 42). */
+export function whySqlFails(run: Run): string | null {
+  const isRejected = run.steps.some(({ result }) => result?.error?.startsWith('42') === true);
+  if (failureOf(run.answers[0]!) === null || !isRejected) return null;
+  return `${run.calls[0]!.name} always ${failureText(run)}. Check its SQL, and the tables that setup or --sql creates`;
 }
 
 /**
@@ -66,8 +74,10 @@ export async function untestedWork(player: Player, alone: ReadonlyMap<string, Ru
     );
     for (const used of names.filter((one) => written.has(one))) found.add(`work in the background on ${used}`);
   }
+  const { fallbacks, postgres } = player.stage.servers;
   return [
     ...found,
+    ...(fallbacks.keepsNewTables ? postgres!.snapshot.newTables.map(({ name }) => `the creation of ${name}`) : []),
     ...[...player.stage.keptAway].map((one) => `work in the background that got no connection to ${one}`),
   ];
 }

@@ -50,6 +50,16 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
   const waiter = client(1, 100, jobMs / 2);
   const longTtl = facts.followsTtl ? { ttlMs: Math.max(longTtlMs, facts.ttlMs) } : {};
   const onlyIf = (condition: boolean, ...some: readonly Plot[]): readonly Plot[] => (condition ? some : []);
+  const queue = (length: number, ttlMs: number): Plot => {
+    const ms = 0.9 * (facts.followsTtl ? ttlMs : leaseMs);
+    return plot(
+      'queue',
+      [],
+      Array.from({ length }, (_, at) => client(1 + (at % 4), 50 * at, ms)),
+      [],
+      { ttlMs },
+    );
+  };
   const plots = [
     plot('one-job', [1], [client(1, 0)], [2, 3]),
     // Force the lock's connection pool to use a second connection, by blocking the first one with a slow reply.
@@ -161,8 +171,14 @@ export function plotsFor(facts: LockFacts): readonly Plot[] {
       [3],
       keepsLease ? {} : longTtl,
     ),
+    // Without renewal, only several holders in a row let a client wait for longer than the TTL, until it gives up.
+    ...onlyIf(
+      !keepsLease && facts.endsWithConnection !== true,
+      queue(12, facts.ttlMs),
+      ...onlyIf(facts.followsTtl, queue(3, Math.max(80_000, facts.ttlMs))),
+    ),
   ];
-  return plots.filter(({ name }) => facts.isProgram !== true || !/in-one-process|two-names/.test(name));
+  return plots.filter(({ name }) => facts.isProgram !== true || !/in-one-process|two-names|queue/.test(name));
 }
 
 /**

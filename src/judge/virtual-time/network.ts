@@ -290,7 +290,7 @@ export class Network implements SocketNetwork {
     for (const words of commands) this.onCommand({ process: socket.owner, words });
     if (fate === 'lose-answer') socket.fail('read ECONNRESET', 'ECONNRESET');
     else if (fate !== 'die' && answers[0] !== '') socket.deliver(answers.join(''));
-    this.#deliverMessages();
+    this.deliverMessages();
   }
 
   /**
@@ -324,7 +324,7 @@ export class Network implements SocketNetwork {
     const end = (): void => {
       if (!socket.isOn(connection)) return;
       server.unblock(connection);
-      this.#deliverMessages();
+      this.deliverMessages();
     };
     if (hasReply(answers[0]!)) goOn();
     else {
@@ -395,7 +395,8 @@ export class Network implements SocketNetwork {
     );
   }
 
-  #deliverMessages(): void {
+  /** Passes on what the server has sent to subscribed and blocked connections. */
+  deliverMessages(): void {
     this.#setServerTime();
     for (const [connection, message] of this.server.messages())
       for (const socket of [...this.sockets].filter((one) => one.isOn(connection))) {
@@ -408,7 +409,7 @@ export class Network implements SocketNetwork {
     const ms = this.server.nextExpiryInMs();
     if (this.#nextExpiry !== null) this.#nextExpiry.isCancelled = true;
     if (ms < Infinity)
-      this.#nextExpiry = this.time.schedule(Math.max(1, ms / this.clockRate), null, () => this.#deliverMessages());
+      this.#nextExpiry = this.time.schedule(Math.max(1, ms / this.clockRate), null, () => this.deliverMessages());
   }
 }
 

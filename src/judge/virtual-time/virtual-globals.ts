@@ -27,6 +27,7 @@ export const real = {
   setImmediate,
   setTimeout,
   Date,
+  wallMs: Date.now,
   nowMs: performance.now.bind(performance),
   random: Math.random,
 };
@@ -100,6 +101,7 @@ function installProcess(globals: Replacements, world: VirtualWorld): void {
     get pid() {
       return time.current === null ? pid : firstPid + time.current.number;
     },
+    set pid(_) {},
   });
   globals.replace(builtin('node:os'), { hostname: () => `app-${time.current?.number ?? 0}` });
 }
@@ -132,8 +134,8 @@ export function installClocks(globals: Replacements, nowMs: () => number, wallMs
     construct: (target, args, newTarget) =>
       Reflect.construct(target, args.length === 0 ? [wallMs()] : args, newTarget) as Date,
     apply: () => new RealDate(wallMs()).toString(),
-    get: (target, name, receiver) => (name === 'now' ? wallMs : (Reflect.get(target, name, receiver) as unknown)),
   });
+  globals.replace(RealDate, { now: wallMs });
   globals.replace(globalThis, { Date: VirtualDate });
   globals.replace(RealDate.prototype, { constructor: VirtualDate });
   const nsPerMs = 1e6;

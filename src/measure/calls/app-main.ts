@@ -1,6 +1,7 @@
 /** Entry point of the process that runs `setup` before a load test, or `check` after it. */
 import { answerRequests } from '../../base/child-process.js';
-import { copyOfGiven, messageOf } from '../../base/user-code/calls-file.js';
+import { messageOf, thrownOf, type Thrown } from '../../base/user-code/app-errors.js';
+import { copyOfGiven } from '../../base/user-code/calls-file.js';
 import type { CallsOutcome } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';
 import type { Outcomes } from './session.js';
@@ -15,6 +16,7 @@ export interface AppAnswer {
   readonly given: unknown;
   /** The message of the error that `setup` or `check` has thrown. Null if there was none. */
   readonly error: string | null;
+  readonly thrown?: Thrown;
 }
 
 function outcomeOf(outcomes: readonly Outcomes[], given: unknown): CallsOutcome {
@@ -29,6 +31,7 @@ function outcomeOf(outcomes: readonly Outcomes[], given: unknown): CallsOutcome 
   };
 }
 
+Error.stackTraceLimit = 30;
 answerRequests(
   (request: AppRequest) =>
     new Promise<AppAnswer>((resolve, reject) => {
@@ -45,7 +48,7 @@ answerRequests(
             error: !isSetup && value === false ? 'check returned false' : null,
           });
         } catch (error) {
-          resolve({ kind: 'ran', given: null, error: messageOf(error) });
+          resolve({ kind: 'ran', given: null, error: messageOf(error), thrown: thrownOf(error) });
         }
       };
       run().catch(reject);

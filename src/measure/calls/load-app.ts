@@ -1,17 +1,22 @@
-/** Loads the file of calls in a process or thread of a load test, where it can reach only the servers of the test. */
+/** Loads the file of calls in a process of a load test, where it can reach only the servers of the test. */
 import { loadCalls } from '../../base/user-code/calls-file.js';
-import { OwnNetwork, type NetworkRules } from '../../base/user-code/own-network.js';
+import { OwnNetwork, type NetworkRules } from '../../base/user-code/guard/own-network.js';
 import { serverVariables } from '../../base/user-code/server-variables.js';
 import type { Calls, CallsRun, StrategyPlan } from '../../contract/index.js';
 
-export interface AppSource extends Pick<CallsRun, 'urls'> {
+export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
   readonly file: string;
   readonly calls: NonNullable<StrategyPlan['calls']>;
 }
 
-export function loadApp({ file, calls, urls }: AppSource, refuse: NetworkRules['refuse']): Promise<Calls> {
+export function loadApp({ file, calls, urls, folder }: AppSource, refuse: NetworkRules['refuse']): Promise<Calls> {
   for (const [server, url] of Object.entries(urls))
     Object.assign(process.env, serverVariables(calls[server as keyof typeof calls], { kind: 'single' }, [url]));
-  new OwnNetwork({ servers: Object.values(urls).map((url) => new URL(url).host), onServer: () => true, refuse });
-  return loadCalls(file);
+  new OwnNetwork({
+    folder,
+    servers: Object.values(urls).map((url) => new URL(url).host),
+    onServer: () => true,
+    refuse,
+  });
+  return loadCalls(file, folder);
 }

@@ -1,10 +1,16 @@
 /** Runs `setup` and the quiet run before a load test of calls, and `check` after it. */
+import { foreignServerError } from '../../backends/postgres/foreign-servers.js';
+import { closeConnection, openConnection } from '../../backends/postgres/postgres-connection.js';
+import { readCatalog } from '../../backends/postgres/snapshot/app-catalog.js';
 import { runSqlFile, skippedText } from '../../backends/postgres/postgres-tables.js';
 import { serverUrl } from '../../backends/registry.js';
 import { RequestChild } from '../../base/child-process.js';
 import type { Observer } from '../../base/observer.js';
+import { setupError, withOutput } from '../../base/user-code/app-errors.js';
+import { refusalIn } from '../../base/user-code/guard/guard-folder.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
 import { LockbenchError, type CallsRun, type StrategyPlan, type Verdict } from '../../contract/index.js';
+import { BypassedPolicies } from '../../judge/calls/start-state.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { AppAnswer, AppRequest } from './app-main.js';
 import type { AppSource } from './load-app.js';
@@ -15,6 +21,7 @@ async function ask(label: string, request: AppRequest, signal: AbortSignal): Pro
   const child = new RequestChild<AppRequest, AppAnswer>(label, new URL('./app-main.js', import.meta.url), {
     env: process.env,
     quiet: true,
+    isApp: true,
     lostError: (reason) =>
       new LockbenchError(
         'BAD_PLUGIN',
@@ -25,23 +32,37 @@ async function ask(label: string, request: AppRequest, signal: AbortSignal): Pro
   const kill = (): void => void child.kill();
   signal.addEventListener('abort', kill);
   try {
-    return await whileLoading(label, child.ask(request, 2 * loadLimitMs(), 'ran'));
+    const answer = await whileLoading(label, child.ask(request, 2 * loadLimitMs(), 'ran'));
+    if (request.kind !== 'setup' || answer.thrown === undefined) return answer;
+    throw foreignServerError(answer.thrown.text) ?? setupError(label, answer.thrown);
+  } catch (error) {
+    // The output is complete only when the process has ended.
+    await child.kill();
+    throw refusalIn(request.app.folder) ?? withOutput(error, child.output);
   } finally {
     signal.removeEventListener('abort', kill);
     await child.kill();
   }
 }
 
-const sourceOf = ({ file, calls }: StrategyPlan, urls: CallsRun['urls']): AppSource => ({
+const sourceOf = ({ file, calls }: StrategyPlan, urls: CallsRun['urls'], folder: string): AppSource => ({
   file: file!,
   calls: calls!,
   urls,
+  folder,
 });
+
+async function hasPolicies(endpoint: NodeEndpoint): Promise<boolean> {
+  const client = await openConnection(endpoint, 10_000, 'lockbench');
+  const { relations } = await readCatalog(client).finally(() => closeConnection(client));
+  return relations.some((table) => table.hasPolicies);
+}
 
 export async function prepareCalls(
   strategy: StrategyPlan,
   keys: number,
   endpoints: Readonly<Partial<Record<'redis' | 'postgres', NodeEndpoint>>>,
+  folder: string,
   observer: Observer,
   signal: AbortSignal,
 ): Promise<CallsRun> {
@@ -54,28 +75,29 @@ export async function prepareCalls(
   const failure = new AbortController();
   const stop = (): void => failure.abort();
   signal.addEventListener('abort', stop);
-  const learning = (
-    calls!.redis.length === 0
-      ? Promise.resolve([])
-      : learnLocks({ file: file!, label, variables: calls!, sql }, ids, failure.signal)
-  ).then(
-    (locks) => ({ locks, whyUnlearned: null }),
-    (error: Error) => ({ locks: [], whyUnlearned: error.message, error }),
-  );
+  const learn = (): Promise<{ locks: CallsRun['locks']; error?: Error }> =>
+    learnLocks({ file: file!, label, variables: calls!, sql, folder }, ids, failure.signal).then(
+      (locks) => ({ locks }),
+      (error: Error) => ({ locks: [], error }),
+    );
+  let learning = calls!.redis.length === 0 ? null : learn();
   try {
     if (sql !== null)
       for (const text of skippedText(sql, await runSqlFile(endpoints.postgres!, sql))) observer.note(text);
-    const { given, error } = await ask(label, { kind: 'setup', app: sourceOf(strategy, urls), ids }, signal);
-    if (error !== null)
-      throw new LockbenchError(
-        'BAD_PLUGIN',
-        `${label}: setup has thrown: ${error}`,
-        'setup runs once, on empty servers. --sql FILE creates the tables before it.',
-      );
-    const learned = await learning;
-    if ('error' in learned && learned.error instanceof LockbenchError && learned.error.code === 'OTHER_SERVER')
-      throw learned.error;
-    return { given, urls, locks: learned.locks, whyUnlearned: learned.whyUnlearned };
+    const { given } = await ask(label, { kind: 'setup', app: sourceOf(strategy, urls, folder), ids }, signal);
+    // The quiet run also shows whether the calls bypass row-level security.
+    if (learning === null && (await hasPolicies(endpoints.postgres!))) learning = learn();
+    const { locks = [], error } = (await learning) ?? {};
+    if (error instanceof LockbenchError && error.code === 'OTHER_SERVER') throw error;
+    const whyUndecided = error instanceof BypassedPolicies ? error.message : null;
+    return {
+      given,
+      urls,
+      folder,
+      locks,
+      whyUndecided,
+      whyUnlearned: whyUndecided === null ? (error?.message ?? null) : null,
+    };
   } finally {
     stop();
     signal.removeEventListener('abort', stop);
@@ -90,7 +112,7 @@ export async function checkCalls(
   workers: number,
   signal: AbortSignal,
 ): Promise<readonly Verdict[]> {
-  if (tallies.every(({ outcomes }) => outcomes === null)) return [];
+  const { given, urls, folder, whyUndecided } = strategy.callsRun!;
   const verdictOf = (check: string, verdict: Verdict['verdict'], text: string | null): readonly Verdict[] => [
     {
       check,
@@ -101,6 +123,8 @@ export async function checkCalls(
       evidence: text === null ? [] : [{ kind: 'text', text }],
     },
   ];
+  if (whyUndecided !== null) return verdictOf('check-ran', 'undecided', whyUndecided);
+  if (tallies.every(({ outcomes }) => outcomes === null)) return [];
   const notRun = (why: string): readonly Verdict[] =>
     verdictOf('check-ran', 'undecided', `check did not run, because ${why}`);
   const outcomes = tallies.flatMap(({ outcomes: one }) => (typeof one === 'object' && one !== null ? one : []));
@@ -111,11 +135,10 @@ export async function checkCalls(
     return notRun(
       `a worker had more than ${mostOutcomes.toLocaleString('en')} different answers or effects. Use a shorter --duration`,
     );
-  const { given, urls } = strategy.callsRun!;
   try {
     const { error } = await ask(
       strategy.label,
-      { kind: 'check', app: sourceOf(strategy, urls), outcomes, given },
+      { kind: 'check', app: sourceOf(strategy, urls, folder), outcomes, given },
       signal,
     );
     if (error !== null && /\b(ECONNREFUSED|ECONNRESET)\b/.test(error))

@@ -7,7 +7,7 @@ import { Player } from '../../judge/calls/player.js';
 import type { Step } from '../../judge/calls/record.js';
 import { effectItem } from '../../judge/calls/rule/items.js';
 import { CallServers, type CallsPlan } from '../../judge/calls/servers.js';
-import { withClock } from '../../judge/calls/simulate-calls.js';
+import { withFallbacks } from '../../judge/calls/fallbacks.js';
 import { commandName, commonPattern, formOf, isDelete } from './commands.js';
 
 const nameOf = ([verb, first]: readonly string[]): string => commandName(verb!.toLowerCase(), first, 'latin1');
@@ -52,18 +52,25 @@ export function learnLocks(
   ids: readonly number[],
   signal: AbortSignal,
 ): Promise<readonly RedisLockKind[]> {
-  return withClock(async (hasPreloadedClock) => {
-    const servers = new CallServers();
+  return withFallbacks(async (fallbacks) => {
+    const servers = new CallServers(fallbacks, () => {});
     const player = new Player(plan, servers, signal);
     try {
-      await servers.start(plan, hasPreloadedClock, () => {});
+      await servers.start(plan);
       await player.open(ids);
       // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
-      servers.redis!.keepsKeys = true;
+      if (servers.redis !== null) servers.redis.keepsKeys = true;
       const kinds: RedisLockKind[] = [];
       for (const name of player.loaded.names) {
         const locksOf = async (id: number): Promise<readonly RedisLockKind[]> =>
-          locksIn((await player.play({ calls: [{ name, id }], isOneProcess: true, switches: [], fault: null })).steps);
+          locksIn(
+            (
+              await player.play(
+                { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null },
+                { order: [0] },
+              )
+            ).steps,
+          );
         const first = await locksOf(ids[0]!);
         kinds.push(...merged(first, ids.length > 1 ? await locksOf(ids[1]!) : first));
       }

@@ -1,8 +1,10 @@
 /** Makes the calls of an app in one worker. To the worker, each call looks like a lock that is granted when the call ends. */
+import { foreignServerError } from '../../backends/postgres/foreign-servers.js';
 import { watchSessions, type SessionWatch } from '../../backends/postgres/postgres-waits.js';
 import { nowMs, nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
-import { messageOf, plainData } from '../../base/user-code/calls-file.js';
+import { messageOf, wholeMessageOf } from '../../base/user-code/app-errors.js';
+import { plainData } from '../../base/user-code/calls-file.js';
 import { effect, handleEffects } from '../../base/user-code/effect.js';
 import type { AcquireOutcome, Calls, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
@@ -54,6 +56,13 @@ const startMs = 1000;
 export const mostOutcomes = 200_000;
 const released = Promise.resolve({ kind: 'released' } as const);
 
+/** Throws outside the current stack, where the app cannot catch the error. */
+function endWorker(error: Error): void {
+  process.nextTick(() => {
+    throw error;
+  });
+}
+
 export class CallsSession implements LockSession {
   readonly #calls: ReadonlyMap<string, CallCounts>;
   readonly #names: readonly string[];
@@ -93,10 +102,7 @@ export class CallsSession implements LockSession {
     const file = await loadApp(setup.app, (error, address) => {
       if (nowMs() > startedMs && address !== undefined && currentCall.getStore() === undefined)
         return void keptAway.add(address);
-      // The app could catch an error here.
-      process.nextTick(() => {
-        throw error;
-      });
+      endWorker(error);
     });
     startedMs = nowMs() + startMs;
     const locks = new Locks(setup.run.locks);
@@ -127,6 +133,8 @@ export class CallsSession implements LockSession {
       if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, plainData(answer)]));
     } catch (error) {
       const counts = this.#calls.get(name)!;
+      const refusal = counts.errors === 0 ? foreignServerError(wholeMessageOf(error)) : null;
+      if (refusal !== null) endWorker(refusal);
       if (call.isMeasured)
         [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? hideSecrets(messageOf(error))];
       if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));

@@ -22,6 +22,7 @@ import { loadPlugin } from '../../base/plugins.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { keysOfRun, leftoverKeys } from '../../base/run-keys.js';
 import { explainSystemError } from '../../base/system-errors.js';
+import type { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
 import { ServerHosts } from '../../backends/open-servers.js';
 import { unlessForbidden } from '../../servers/admin-commands.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -155,6 +156,7 @@ class Benchmark {
   endedEarly: string | null = null;
   readonly #clock: RunClock;
   #reachedLimit = false;
+  #guard: GuardFolder | null = null;
 
   constructor(
     private readonly context: BenchmarkContext,
@@ -244,6 +246,7 @@ class Benchmark {
       } finally {
         await Promise.all(contestants.map(({ serverLinks }) => serverLinks.close()));
         await servers?.stop();
+        this.#guard?.close();
       }
     }
   }
@@ -254,7 +257,16 @@ class Benchmark {
       [strategy.backend]: servers.endpoints[0],
       ...(second && { [second.backend]: second.servers.endpoints[0] }),
     };
-    return (await import('../calls/prepare.js')).prepareCalls(strategy, plan.keys, endpoints, observer, signal);
+    const { GuardFolder } = await import('../../base/user-code/guard/guard-folder.js');
+    this.#guard = new GuardFolder((text) => observer.note(text));
+    return (await import('../calls/prepare.js')).prepareCalls(
+      strategy,
+      plan.keys,
+      endpoints,
+      this.#guard.path,
+      observer,
+      signal,
+    );
   }
 
   #addFree({ label }: StrategyPlan, generation: number, round: MeasuredRound): void {

@@ -143,6 +143,7 @@ async function connectCalls(task: WorkerTask): Promise<Connection> {
     app: {
       file: strategy.file!,
       calls: strategy.calls!,
+      folder: run.folder,
       urls: { ...run.urls, [strategy.backend]: serverUrl(endpoints[0]!, strategy.backend) },
     },
     run,

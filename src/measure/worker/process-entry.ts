@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { Plan } from '../../contract/index.js';
 import { exitWithParent, sendToParent, sendToParentNow } from '../../base/child-process.js';
 import { after, nowNs } from '../../base/clock.js';
-import { errorData } from '../../contract/errors.js';
+import { errorData, LockbenchError } from '../../contract/errors.js';
 import { FrameSource } from '../record/frame.js';
 import { allocateOwn, controlOf, windowIndex, workerColumns, type Control } from '../record/shared.js';
 import {
@@ -101,7 +101,11 @@ function sendFrames(frames: FrameSource, { window }: Control, { operations, mach
   return () => stop();
 }
 
-exitWithParent(undefined, (error) => rounds.survives(error));
+exitWithParent(undefined, (error) => {
+  // The main process needs the code of the error, because a refused connection ends the whole run.
+  if (error instanceof LockbenchError) send({ kind: 'failed', error: errorData(error) });
+  return rounds.survives(error);
+});
 let onWindowMessage: ReturnType<typeof startRound> = () => {};
 process.once('message', (plugins: WorkerPlugins) => {
   process.on('message', (message: ToWorker<ProcessTask>) => {

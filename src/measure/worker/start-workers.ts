@@ -30,7 +30,7 @@ export function startWorkers(
     const variables = strategy.file === null ? {} : process.env;
     return isolate === 'thread'
       ? startThread(plugins)
-      : startProcess(plugins, (listener) => startLocalProcess(listener, variables));
+      : startProcess(plugins, (listener) => startLocalProcess(listener, variables, strategy.calls !== undefined));
   });
 }
 
@@ -78,11 +78,17 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
 /**
  * Starts a worker process on this machine.
  * @param env Additional environment variables.
+ * @param isApp True if the worker makes the calls of an app.
  */
-export function startLocalProcess(listener: (message: FromWorker) => void, env: NodeJS.ProcessEnv = {}): WorkerProcess {
+export function startLocalProcess(
+  listener: (message: FromWorker) => void,
+  env: NodeJS.ProcessEnv = {},
+  isApp = false,
+): WorkerProcess {
   return new Child<ToProcess, FromWorker>(new URL('./process-entry.js', import.meta.url), listener, {
     extraEnv: env,
     isBusy: true,
+    isApp,
   });
 }
 

@@ -17,8 +17,8 @@ parentPort!.on('message', (message: ToWorker) => {
   else rounds.tell(message);
 });
 const plugins = workerData as WorkerPlugins;
-const { env, backend, calls } = plugins.strategy;
-if (calls !== undefined || (env !== undefined && backend === 'postgres'))
+const { env, backend } = plugins.strategy;
+if (env !== undefined && backend === 'postgres')
   process.on('uncaughtException', (error) => {
     if (!rounds.survives(error)) fail(error);
   });

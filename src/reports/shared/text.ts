@@ -14,9 +14,10 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
   let empty = true;
   const [prose, command] = splitAtCommand(printable(text));
   const words = prose
-    .split(/ +/)
+    // An option that users paste stays on one line with its value.
+    .split(/(?<!add --accept) +/)
     .filter((word) => word !== '')
-    .flatMap((word) => chunks(word, wordLimit));
+    .flatMap((word) => (word.startsWith('--accept ') ? word : chunks(word, wordLimit)));
   for (const word of words) {
     if (!empty && line.length + 1 + word.length > width) {
       lines.push(line);

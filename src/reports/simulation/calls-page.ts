@@ -50,7 +50,15 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       `What the name in brackets means: ${documentPath('calls.md')}#findings`,
       ...(stories > 1 ? [`The search has stopped here. To look for other mistakes, add --accept ${first.accept}`] : []),
     ];
-  const { whyUndecided, notCompared, notTested, orders, alwaysThrowing = [] } = calls!;
+  const {
+    whyUndecided,
+    notCompared,
+    notTested,
+    orders,
+    alwaysThrowing = [],
+    pairsLeftOut = [],
+    unfinished = [],
+  } = calls!;
   const other = findings.some(({ isAccepted }) => isAccepted) ? 'other ' : '';
   const more = orders[0] < orders[1] ? ' --stories or --for plays more.' : '';
   return [
@@ -58,8 +66,14 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
       : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: no ${other}mistake. This does not prove that the calls are safe.${more}`,
     ...(whyUndecided === undefined ? alwaysThrowing : []).map(
-      ({ name, error }) => `Not tested: a call of ${name} that succeeds. It threw in every story: "${error}".`,
+      ({ name, error }) => `Not tested: a call of ${name} that succeeds. It failed in every story: "${error}".`,
     ),
+    ...(pairsLeftOut.length === 0
+      ? []
+      : [`Left out, although they use the same data: ${listed(pairsLeftOut.map((pair) => pair.join(' beside ')))}.`]),
+    ...(whyUndecided !== undefined || unfinished.length === 0
+      ? []
+      : [`--for ended before all ${inWords(unfinished)} were tried.`]),
     ...findings.map(noteText),
     ...(notTested.length === 0
       ? []

@@ -1,15 +1,16 @@
 /** Entry point of one process of the app under test. See `protocol.ts`. */
-import { ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { Server } from 'node:http';
 import { answerRequests } from '../../../base/child-process.js';
 import { documentPath } from '../../../base/documents.js';
-import { copyOfGiven, loadCalls, messageOf, plainData } from '../../../base/user-code/calls-file.js';
-import { isCompiling } from '../../../base/user-code/connections.js';
+import { copyOfGiven, loadCalls, plainData } from '../../../base/user-code/calls-file.js';
+import { messageOf, thrownOf } from '../../../base/user-code/app-errors.js';
 import { effect, handleEffects } from '../../../base/user-code/effect.js';
-import { OwnNetwork } from '../../../base/user-code/own-network.js';
-import { replaceExit } from '../../../base/user-code/user-code.js';
+import { OwnNetwork } from '../../../base/user-code/guard/own-network.js';
+import { around } from '../../../base/user-code/guard/started-code.js';
+import { placeIn, placeText, replaceExit, stackHere } from '../../../base/user-code/user-code.js';
 import { LockbenchError, type Calls } from '../../../contract/index.js';
-import { builtin, Replacements } from '../../virtual-time/replacements.js';
+import { Replacements } from '../../virtual-time/replacements.js';
 import { installClocks, real } from '../../virtual-time/virtual-globals.js';
 import { installTimers } from '../../virtual-time/virtual-timers.js';
 import { AppTime } from './app-time.js';
@@ -31,11 +32,16 @@ const threadLimitMs = 30_000;
 /** Longest real time in ms to wait for a socket of the app that does not read its bytes. */
 const unreadLimitMs = 200;
 
+/** Limits the tracing in `setup`, which finds the line of a failed request, to about 0.1 s. */
+const mostSetupStacks = 5000;
+
 const time = new AppTime();
 const events: AppEvent[] = [];
 const sockets = new GatedSockets(time, (event) => events.push(event));
 const effects = new Map<number, () => void>();
 const programs = new Set<ChildProcess>();
+/** The names of the calls of this story, by their owner. */
+const callNames = new Map<number, string>();
 let [aheadMs, effectCount] = [0, 0];
 let isStarting = true;
 let refusal: LockbenchError | null = null;
@@ -48,9 +54,25 @@ function uncontrolled(what: string, hint: string): void {
   refusal ??= new LockbenchError('BAD_PLAN', `${what}, which lockbench cannot control`, hint);
 }
 
-function install(servers: readonly string[]): void {
+function onProgram(command: string, child: ChildProcess | null): void {
+  if (!isStarting) {
+    const place = placeIn(stackHere());
+    uncontrolled(
+      `${callNames.get(time.current.number) ?? 'work outside the calls'} starts the program ${command}${place === null ? '' : ` (${placeText(place)})`}`,
+      `Replace it by an effect. See ${documentPath('calls.md')}.`,
+    );
+  }
+  if (refusal !== null) throw refusal;
+  if (child !== null) programs.add(child.once('close', () => programs.delete(child)));
+}
+
+function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
+  // A validation library or an ORM often has more than the usual ten frames above the user's line.
+  Error.stackTraceLimit = 30;
   network = new OwnNetwork({
     servers,
+    folder,
+    onProgram,
     refuse(error, address) {
       // A connection from a background timer, such as one for telemetry, is reported but does not end the test. Perhaps
       // the timer has fired only because lockbench has skipped time.
@@ -69,41 +91,15 @@ function install(servers: readonly string[]): void {
   installClocks(
     globals,
     () => real.nowMs() + time.nowMs,
-    () => Math.floor(real.Date.now() + aheadMs),
+    () => Math.floor(real.wallMs() + aheadMs),
   );
-  const onProgram = (): void => {
-    if (!isStarting && !isCompiling())
-      uncontrolled('a call starts another program', `Replace it by an effect. See ${documentPath('calls.md')}.`);
-  };
-  const around = (
-    target: object,
-    name: string,
-    run: (self: never, go: () => unknown, args: unknown[]) => unknown,
-  ): void =>
-    globals.replace(target, {
-      [name]: new Proxy(Reflect.get(target, name) as () => unknown, {
-        apply: (original, self, args: unknown[]) => run(self as never, () => Reflect.apply(original, self, args), args),
-      }),
-    });
-  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
-    around(builtin('node:child_process'), name, (_, go) => {
-      onProgram();
-      if (refusal !== null) throw refusal;
-      return go();
-    });
-  around(ChildProcess.prototype, 'spawn', (child: ChildProcess, go) => {
-    onProgram();
-    if (refusal !== null) throw refusal;
-    if (!isCompiling()) programs.add(child.once('close', () => programs.delete(child)));
-    return go();
-  });
   // Assigns an HTTP request to the call that is running now. By default, the handler would run in the async context of
   // its connection, which an earlier call may have opened.
-  around(Server.prototype, 'emit', (_, go, [name]) => (name === 'request' ? time.asCause(go) : go()));
+  around(Server.prototype, 'emit', (args, go) => (args[0] === 'request' ? time.asCause(() => go(args)) : go(args)));
   // Drops messages that are not for lockbench, such as the "ready" that an app sends to its process manager.
-  around(process, 'send', (_, go, [message]) => !/^(ran|failed|uncaught)$/.test(Object(message).kind) || go());
+  around(process, 'send', (args, go) => !/^(ran|failed|uncaught)$/.test(Object(args[0]).kind) || go(args));
   globals.publish();
-  replaceExit(onCrash);
+  replaceExit(onCrash, 'the app');
   handleEffects(
     (name) =>
       new Promise((resolve) => {
@@ -115,13 +111,13 @@ function install(servers: readonly string[]): void {
 }
 
 function onCrash(error: unknown): void {
-  events.push({ kind: 'crash', owner: time.current.number, error: messageOf(error) });
+  events.push({ kind: 'crash', owner: time.current.number, error: messageOf(error), thrown: thrownOf(error) });
 }
 
 async function resultOf(task: Task): Promise<unknown> {
   switch (task.kind) {
     case 'load':
-      file = await loadCalls(task.file);
+      file = await loadCalls(task.file, task.folder);
       loaded = { owner: time.current.number, atMs: time.nowMs };
       return {
         names: Object.keys(file.calls),
@@ -129,11 +125,13 @@ async function resultOf(task: Task): Promise<unknown> {
         ignore: [file.ignore ?? []].flat(),
       } satisfies Loaded;
     case 'setup':
+      setTracing(true, mostSetupStacks);
       return copyOfGiven(await file.setup?.({ ids: task.ids }));
     case 'check':
       if ((await file.check!(task.context)) === false) throw new Error('check returned false');
       return null;
     case 'call': {
+      callNames.set(time.current.number, task.name);
       const value: unknown = await file.calls[task.name]!({ ...task.context, effect });
       // Compares the class name instead of using `instanceof`, because the first use of `Response` loads a large
       // module.
@@ -158,6 +156,7 @@ function apply(stimulus: Stimulus, owner: number): void {
     case 'story':
       isStarting = false;
       time.forgetOwners();
+      callNames.clear();
       return setTracing(stimulus.isTraced);
     case 'wait':
       return;
@@ -166,7 +165,11 @@ function apply(stimulus: Stimulus, owner: number): void {
         (value) => events.push({ kind: 'end', owner, answer: { value, error: null } }),
         (error: unknown) => {
           if (stimulus.kind === 'load') refusal ??= error as LockbenchError;
-          events.push({ kind: 'end', owner, answer: { value: null, error: messageOf(error) } });
+          events.push({
+            kind: 'end',
+            owner,
+            answer: { value: null, error: messageOf(error), thrown: thrownOf(error) },
+          });
         },
       );
   }
@@ -204,7 +207,7 @@ process.on('unhandledRejection', onCrash);
 answerRequests(
   async ({ stimulus, owner, nowMs, ...request }: AppRequest): Promise<AppAnswer> => {
     [time.nowMs, aheadMs] = [nowMs, request.aheadMs];
-    if (stimulus.kind === 'load') install(stimulus.servers);
+    if (stimulus.kind === 'load') install(stimulus);
     if (['load', 'setup', 'call', 'check'].includes(stimulus.kind)) time.addOwner(owner);
     try {
       time.cause(owner, () => apply(stimulus, owner));
@@ -212,6 +215,7 @@ answerRequests(
       onCrash(error);
     }
     if (stimulus.kind !== 'story') await settle(stimulus.kind === 'wait');
+    network!.collectRefusal();
     if (refusal !== null) throw refusal;
     const isBusy = isStarting && (programs.size > 0 || areThreadsBusy());
     return { kind: 'ran', events: events.splice(0), timers: time.nextTimers(), isBusy };

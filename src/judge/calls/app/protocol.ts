@@ -4,6 +4,7 @@
  */
 import type { CallContext, CallsOutcome } from '../../../contract/index.js';
 import type { Place } from '../../../base/user-code/user-code.js';
+import type { Thrown } from '../../../base/user-code/app-errors.js';
 
 /** Identifies one run of a call, of `setup` or of `check`. */
 export type Owner = number;
@@ -12,7 +13,7 @@ export const background: Owner = 0;
 
 /** Work that ends with an `end` event. */
 export type Task =
-  | { readonly kind: 'load'; readonly file: string; readonly servers: readonly string[] }
+  | { readonly kind: 'load'; readonly file: string; readonly folder: string; readonly servers: readonly string[] }
   | { readonly kind: 'setup'; readonly ids: readonly number[] }
   | { readonly kind: 'call'; readonly name: string; readonly context: Omit<CallContext, 'effect'> }
   | { readonly kind: 'check'; readonly context: CallsOutcome };
@@ -50,6 +51,8 @@ export interface Answer {
   readonly value: unknown;
   /** The message of the error that was thrown. Null if there was none. */
   readonly error: string | null;
+  /** The whole error with its line. Only set if `error` is. */
+  readonly thrown?: Thrown;
 }
 
 export type AppEvent = { readonly owner: Owner } & (
@@ -62,7 +65,7 @@ export type AppEvent = { readonly owner: Owner } & (
   /** Work in the background has tried to connect to a server that is not part of the test. */
   | { readonly kind: 'kept-away'; readonly address: string }
   /** An error that would have ended a real process. */
-  | { readonly kind: 'crash'; readonly error: string }
+  | { readonly kind: 'crash'; readonly error: string; readonly thrown: Thrown }
 );
 
 export interface AppAnswer {

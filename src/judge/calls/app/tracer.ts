@@ -4,7 +4,7 @@
  * created. This is slow, so it is turned on only for runs that need source lines.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
-import { userPlacesIn, type Place } from '../../../base/user-code/user-code.js';
+import { stackHere, userPlacesIn, type Place } from '../../../base/user-code/user-code.js';
 
 export interface Trace {
   readonly stack: Error;
@@ -12,24 +12,23 @@ export interface Trace {
   places?: readonly Place[];
 }
 
-const framesKept = 25;
+const framesKept = 26;
 const traces = new WeakMap<object, Trace | null>();
 let isOn = false;
+let stacksLeft = Infinity;
 const hook = createHook({ init: (_id, _type, _trigger, resource) => void traces.set(resource, traceHere()) });
 
-export function setTracing(isTraced: boolean): void {
-  isOn = isTraced;
+/** @param mostStacks The tracing ends by itself after this number of stacks. */
+export function setTracing(isTraced: boolean, mostStacks = Infinity): void {
+  [isOn, stacksLeft] = [isTraced, mostStacks];
   if (isOn) hook.enable();
   else hook.disable();
 }
 
 export function traceHere(): Trace | null {
   if (!isOn) return null;
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = framesKept;
-  const stack = new Error();
-  Error.stackTraceLimit = stackTraceLimit;
-  return { stack, parent: traces.get(executionAsyncResource()) ?? null };
+  if ((stacksLeft -= 1) <= 0) setTracing(false);
+  return { stack: stackHere(framesKept), parent: traces.get(executionAsyncResource()) ?? null };
 }
 
 /** Makes the running callback a continuation of `trace`. */

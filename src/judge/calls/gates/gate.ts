@@ -39,6 +39,8 @@ export interface Result {
   readonly isOfAllKeys?: boolean;
   /** The first row of the result. Its keys are the column names of the table, not the aliases of the query. */
   readonly row: ReadonlyMap<string, string>;
+  /** A table whose row-level security did not apply to the statement, because it ran as a superuser. */
+  readonly bypassed?: string;
 }
 
 export interface Connection {
@@ -57,6 +59,8 @@ export interface Connection {
   resultOf(request: GateRequest, reply: string): Result;
   /** Rolls back the transaction and frees the session's locks, as a crash of the app would. The app is not told. */
   release(): void;
+  /** Ends a blocked request without a reply. Missing if the server cannot do that. */
+  withdraw?(): void;
   close(): void;
 }
 
@@ -69,6 +73,9 @@ export interface Gate {
 
 /** Thrown if a story cannot have a result. The message is the reason. */
 export class Undecided extends Error {}
+
+/** Thrown if no further story can have a result either. */
+export class Untestable extends Undecided {}
 
 /** Decodes raw bytes as UTF-8, and shortens the text for the report. */
 export function shortText(bytes: string, most = 24): string {

@@ -3,7 +3,8 @@
  * waits for a lock or is still running.
  */
 import { connect, type Socket } from 'node:net';
-import type { PostgresSnapshot } from '../../../backends/postgres/postgres-snapshot.js';
+import { foreignServerError } from '../../../backends/postgres/foreign-servers.js';
+import type { PostgresSnapshot } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
 import { integerAt, messagesIn, serverErrorOf, wireMessage } from '../../../backends/postgres/postgres-wire.js';
 import { after, nowMs } from '../../../base/clock.js';
 import { LockbenchError } from '../../../contract/index.js';
@@ -19,12 +20,13 @@ import {
   type GateRequest,
   type Result,
 } from './gate.js';
-import { advisoryLocks, sqlAccess } from './sql-access.js';
+import { advisoryLocks, sqlAccess, tableWithPolicies } from './sql-access.js';
 
 const statementLimitMs = 30_000;
 const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
 const sync = wireMessage('S', '');
 const endsTransaction = /^\s*(commit|end|rollback|abort)\b/i;
+const setsRole = /^\s*set\s+((local|session)\s+)?(role|session\s+authorization)\b|\bset_config\s*\(\s*'role'/i;
 const noRow: ReadonlyMap<string, string> = new Map();
 
 /** Formats a value of a query result. If the client has asked for binary format, only small integers are decoded. */
@@ -56,6 +58,9 @@ class PostgresConnection implements Connection {
   /** True if the next statement takes the snapshot of a whole transaction. */
   #takesSnapshot = false;
   #written = new Set<string>();
+  #isSuperuser = true;
+  /** The table whose row-level security the last request has bypassed. */
+  #bypassed: string | undefined;
 
   constructor(private readonly gate: PostgresGate) {
     this.#socket = connect({ host: gate.endpoint.host, port: gate.endpoint.port, noDelay: true }).setEncoding('latin1');
@@ -128,6 +133,10 @@ class PostgresConnection implements Connection {
     this.#hasSessionLock ||= access?.writes.includes(advisoryLocks) === true && /advisory_lock/i.test(this.#sql);
     this.isListening ||= /^\s*listen\b/i.test(this.#sql);
     this.gate.noteSql(this.#sql);
+    const isExempt = this.#isSuperuser && !commands.some(([sql]) => sql!.split(';').some((one) => setsRole.test(one)));
+    this.#bypassed = isExempt
+      ? commands.map((one) => tableWithPolicies(one, this.gate.snapshot)).find(Boolean)
+      : undefined;
     const messages = bytes.startsWith('\0') ? [] : messagesIn(bytes);
     const last = messages.at(-1)?.type;
     const parse = messages.find(({ type }) => type === 'P');
@@ -150,6 +159,8 @@ class PostgresConnection implements Connection {
     for (const { type, body, bytes: whole } of messagesIn(this.#unread)) {
       this.#unread = this.#unread.slice(whole.length);
       if (!this.#isHidden || type === 'A') this.#output += whole;
+      if (type === 'S' && body.startsWith('is_superuser\0')) this.#isSuperuser = body.endsWith('\0on\0');
+      if (type === 'E') this.gate.refusal ??= foreignServerError(body);
       if (type === 'K') this.pid = integerAt(body, 0, 4);
       if (type === 'T' && !this.#isHidden) this.#columns.set(this.#sql, body);
       if (type === 'Z') {
@@ -170,7 +181,11 @@ class PostgresConnection implements Connection {
     return output;
   }
 
-  resultOf({ commands }: GateRequest, reply: string): Result {
+  resultOf(request: GateRequest, reply: string): Result {
+    return { ...this.#resultOf(request, reply), ...(this.#bypassed !== undefined && { bypassed: this.#bypassed }) };
+  }
+
+  #resultOf({ commands }: GateRequest, reply: string): Result {
     const messages = messagesIn(reply);
     const bodyOf = (type: string): string | undefined => messages.find((one) => one.type === type)?.body;
     const [failure, data] = ['E', 'D'].map(bodyOf);
@@ -237,6 +252,8 @@ export class PostgresGate implements Gate {
   readsClock = false;
   /** True if the app has set a timeout that the clock of the server measures. */
   hasTimeouts = false;
+  /** Set if a statement has tried to reach a foreign server. */
+  refusal: LockbenchError | null = null;
   wake = (): void => {};
 
   constructor(
@@ -279,6 +296,7 @@ export class PostgresGate implements Gate {
   async settle(): Promise<void> {
     if (!this.isChanged) return;
     await this.#waitForReplies();
+    if (this.refusal !== null) throw this.refusal;
     // A notification can arrive after the reply to the COMMIT that caused it, but always before the reply to a later
     // message. So a Sync on each listening connection collects all notifications.
     for (const one of this.connections) if (one.isListening) one.sendHidden(sync);

@@ -10,36 +10,19 @@ import type { ServerLink } from '../../virtual-time/server-link.js';
 import { SimSocket } from '../../virtual-time/sim-socket.js';
 import { SimProcess, VirtualTime } from '../../virtual-time/virtual-time.js';
 import { anything, shortText, type Access, type Connection, type Gate, type GateRequest, type Result } from './gate.js';
-
-export interface KeyState {
-  readonly name: string;
-  /** Null if the key does not expire. */
-  readonly expiresInMs: number | null;
-}
-
-export interface KeyChange extends KeyState {
-  readonly isNew: boolean;
-  /** The content of the key. Null if it was deleted. */
-  readonly value: unknown;
-}
+import { RedisSnapshot, type KeyState } from './redis-snapshot.js';
 
 /** The reply of PTTL for a key that does not exist. */
 const missing = -2;
+const requestMs = 0.1;
 const nobody = { client: null, place: null };
 const noRow: ReadonlyMap<string, string> = new Map();
-const readers: Readonly<Record<string, readonly string[]>> = {
-  string: ['GET'],
-  hash: ['HGETALL'],
-  list: ['LRANGE', '0', '-1'],
-  set: ['SMEMBERS'],
-  zset: ['ZRANGE', '0', '-1', 'WITHSCORES'],
-  stream: ['XRANGE', '-', '+'],
-};
 
 /** Collects what the simulated network sends to a client. */
 class GateSocket extends SimSocket {
   output = '';
   hasEnded = false;
+  lastCommand: readonly string[] = [];
 
   override deliver(bytes: string): void {
     this.output += bytes;
@@ -89,7 +72,7 @@ class RedisConnection implements Connection {
   #commandsOf(words: readonly string[]): GateRequest['commands'] {
     const name = words[0]!.toUpperCase();
     const queued = this.#transaction;
-    if (name === 'SELECT') this.gate.databases.add(words[1] ?? '0');
+    if (name === 'SELECT') this.gate.snapshot.databases.add(words[1] ?? '0');
     if (name === 'MULTI') this.#transaction = [];
     else if (queued === null) return isSetup(words) ? [] : [words];
     else if (name !== 'EXEC' && name !== 'DISCARD') queued.push([...words]);
@@ -109,7 +92,12 @@ class RedisConnection implements Connection {
     };
   }
 
-  send({ bytes, commands }: GateRequest): void {
+  send(request: GateRequest): void {
+    this.socket.lastCommand = request.commands[0] ?? [];
+    this.gate.snapshot.withKeysOf(request.commands, () => this.#execute(request));
+  }
+
+  #execute({ bytes, commands }: GateRequest): void {
     const [verb = '', , count, key, ...others] = commands[0] ?? [];
     const ttlOf = (): number => (/^(eval|fcall)/i.test(verb) && Number(count) > 0 ? this.gate.ttlOf(key!) : missing);
     const existed = ttlOf() !== missing;
@@ -146,6 +134,13 @@ class RedisConnection implements Connection {
 
   release(): void {}
 
+  withdraw(): void {
+    const { network } = this.gate;
+    network.server.unblock(this.socket.connection);
+    this.gate.run(() => network.deliverMessages());
+    this.take();
+  }
+
   close(): void {
     this.gate.run(() => this.socket.abort());
     this.gate.run(() => {}, 0.2);
@@ -156,18 +151,20 @@ export class RedisGate implements Gate {
   readonly server = 'Redis';
   readonly time = new VirtualTime();
   readonly network: Network;
-  readonly databases = new Set(['0']);
+  readonly snapshot: RedisSnapshot;
   /** True if keys do not get older while the app sleeps. Blocking commands still time out. */
   keepsKeys = false;
+  /** True until the first story. Requests then take no time, because each ms costs a search for expired keys. */
+  #isSeeding = true;
   readonly #app = new SimProcess(1);
   /** Whether each command only reads, by its name. */
   readonly #isReading = new Map<string, boolean>();
-  #saved = new Map<string, KeyState & { readonly database: string; readonly dump: string }>();
 
-  constructor(private readonly link: ServerLink) {
+  constructor(link: ServerLink, loadsAllKeys: boolean) {
     link.reset();
     this.network = new Network(this.time, 1, link, 6379, () => 1);
     this.network.delays = { usualMs: [0, 0], slowShare: 0, slowMs: [0, 0] };
+    this.snapshot = new RedisSnapshot(this.network, loadsAllKeys);
   }
 
   connect(): Connection {
@@ -182,10 +179,11 @@ export class RedisGate implements Gate {
   }
 
   /** Calls `action`, and lets time pass on the server. By default, only as much as a request takes. */
-  run(action: () => void, ms = 0.1): void {
+  run(action: () => void, ms?: number): void {
     const { time } = this;
     action();
-    const untilMs = time.nowMs + ms;
+    if (ms === undefined && this.#isSeeding) this.network.aheadMs -= requestMs;
+    const untilMs = time.nowMs + (ms ?? requestMs);
     while ((time.pending()[0]?.atMs ?? Infinity) <= untilMs) time.step();
     time.nowMs = untilMs;
   }
@@ -243,66 +241,13 @@ export class RedisGate implements Gate {
     };
   }
 
-  /** Calls `use` for each key. Meanwhile, the commands of lockbench go to the database of that key. */
-  #eachKey<T>(use: (key: KeyState, database: string) => T): readonly T[] {
-    return [...this.databases].flatMap((database) => {
-      this.link.watchedDatabase = database;
-      return this.network.keys().map((key) => use(key, database));
-    });
-  }
-
   keys(): readonly KeyState[] {
-    return this.#eachKey(({ name, expiresInMs }) => ({ name: Buffer.from(name, 'latin1').toString(), expiresInMs }));
-  }
-
-  save(): void {
-    this.#saved = new Map(
-      this.#eachKey(
-        (key, database) =>
-          [`${database} ${key.name}`, { ...key, database, dump: String(this.#call('DUMP', key.name)) }] as const,
-      ),
-    );
+    return this.snapshot.keys();
   }
 
   restore(): void {
-    this.network.forgetChanges();
-    this.#call('FLUSHALL');
-    for (const database of new Set([...this.#saved.values()].map((one) => one.database))) {
-      this.link.watchedDatabase = database;
-      this.network.keys();
-      for (const { name, expiresInMs, dump, ...rest } of this.#saved.values())
-        if (rest.database === database) this.#call('RESTORE', name, expiresInMs ?? 0, dump);
-    }
-  }
-
-  changes(): readonly KeyChange[] {
-    const gone = new Map(this.#saved);
-    const decoded = (bytes: string): string => Buffer.from(bytes, 'latin1').toString();
-    const changed = this.#eachKey(({ name, expiresInMs }, database): KeyChange | [] => {
-      const saved = this.#saved.get(`${database} ${name}`);
-      gone.delete(`${database} ${name}`);
-      if (saved !== undefined && saved.dump === this.#call('DUMP', name)) return [];
-      return { name: decoded(name), expiresInMs, isNew: saved === undefined, value: this.#contentOf(name, decoded) };
-    });
-    return [
-      ...changed.flat(),
-      ...[...gone.values()].map(({ name, expiresInMs }) => ({
-        name: decoded(name),
-        expiresInMs,
-        isNew: false,
-        value: null,
-      })),
-    ];
-  }
-
-  #contentOf(name: string, decoded: (bytes: string) => string): unknown {
-    const type = String(this.#call('TYPE', name));
-    const [command = 'DUMP', ...rest] = readers[type] ?? [];
-    const value = this.#call(command, name, ...rest);
-    if (!Array.isArray(value)) return decoded(String(value));
-    if (type === 'stream') return (value as [string, string[]][]).map(([, fields]) => decoded(fields.join(' ')));
-    const texts = (value as string[]).map(decoded);
-    if (type !== 'hash' && type !== 'zset') return type === 'set' ? texts.sort() : texts;
-    return Object.fromEntries(texts.flatMap((text, at) => (at % 2 === 0 ? [[text, texts[at + 1]]] : [])));
+    this.#isSeeding = false;
+    const blocked = ([...this.network.sockets] as GateSocket[]).filter(({ held }) => held !== null);
+    this.snapshot.restore(blocked.map(({ database, lastCommand }) => ({ database, words: lastCommand })));
   }
 }

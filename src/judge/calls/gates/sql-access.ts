@@ -1,5 +1,5 @@
 /** Finds the tables that an SQL statement can touch. It may list too many tables, which only slows down the search. */
-import type { PostgresSnapshot } from '../../../backends/postgres/postgres-snapshot.js';
+import type { PostgresSnapshot } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
 import { anything, shortText, type Access } from './gate.js';
 
 const commentsAndTexts = /--.*|\/\*[^]*?\*\/|'(?:[^']|'')*'/g;
@@ -59,4 +59,18 @@ export function sqlAccess(
       ...(isOpaque && (isWriting || own !== undefined) ? [anything] : []),
     ],
   };
+}
+
+/** Returns a table with row-level security that a statement can use, also through a view, a function or a trigger. */
+export function tableWithPolicies(
+  command: readonly string[],
+  { relations, functions }: Pick<PostgresSnapshot, 'relations' | 'functions'>,
+): string | undefined {
+  const secured = relations.filter(({ hasPolicies }) => hasPolicies);
+  if (secured.length === 0) return undefined;
+  // The checks of foreign keys ignore row-level security for every role.
+  const { reads = [] } =
+    sqlAccess(command, { relations: relations.map((one) => ({ ...one, neighbours: [] })), functions }) ?? {};
+  return (secured.find(({ name }) => reads.includes(name)) ?? (reads.includes(anything) ? secured[0] : undefined))
+    ?.name;
 }

@@ -1,7 +1,7 @@
 /** Converts the rows, effects, keys and answers of a run to items with fields, so that the same code compares them. */
-import type { Row, TableChanges } from '../../../backends/postgres/postgres-snapshot.js';
+import type { Row, TableChanges } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
 import type { Answer } from '../app/protocol.js';
-import type { KeyChange } from '../gates/redis-gate.js';
+import type { KeyChange } from '../gates/redis-snapshot.js';
 import type { Run } from '../record.js';
 
 /** Maps a path such as `items[0].price` to its value as JSON. */
@@ -25,6 +25,8 @@ export interface Item {
   readonly before?: Fields;
   /** The primary key of a new row, if that is one column. */
   readonly id?: string;
+  /** The partition that has the row. `name` is then the partitioned table. */
+  readonly partition?: string;
 }
 
 export function fieldsOf(value: unknown, path = '', fields = new Map<string, string>()): Fields {
@@ -41,9 +43,11 @@ export function fieldsOf(value: unknown, path = '', fields = new Map<string, str
   return fields;
 }
 
-function rowItems({ table: { name, primaryKey }, after, before }: TableChanges): readonly Item[] {
+function rowItems({ table, after, before }: TableChanges): readonly Item[] {
+  const { primaryKey, partition } = table;
+  const name = partition?.root ?? table.name;
   const keyOf = (row: Row): string => primaryKey.map((column) => `${column} ${String(row[column])}`).join(', ');
-  const item = { kind: 'row', source: name, name, row: '' } as const;
+  const item = { kind: 'row', source: name, name, row: '', ...(partition && { partition: table.name }) } as const;
   const old = new Map(before.map((row, at) => [keyOf(row) || String(at), row]));
   const written = after.map((row): Item => {
     const [fields, saved] = [fieldsOf(row), old.get(keyOf(row))];

@@ -55,10 +55,15 @@ function everyItem({ items, keys, answers, later }: Outcome): readonly Item[] {
   return [...items, ...keys, ...answers.filter((one) => one !== null), ...others];
 }
 
+/** Describes the new rows of a run, by their id and then by their table. */
+type Labels = ReadonlyMap<string, ReadonlyMap<string, string>>;
+
 export class Noise {
   /** Keys without an expiry whose content fits no sequential run, but has changed no later call. */
   readonly unjudgedKeys = new Set<string>();
   readonly #levels = new Map<string, number>();
+  /** The tables whose ids each field has held. Two tables can give the same number to their new rows. */
+  readonly #targets = new Map<string, Set<string>>();
   readonly #ignored: readonly RegExp[];
 
   constructor(private readonly ignore: readonly string[]) {
@@ -79,8 +84,14 @@ export class Noise {
     return this.#ignored.some((pattern) => names.some((name) => pattern.test(name)));
   }
 
-  #mask(item: Item, { clock: [fromMs, toMs] }: Run, labels: ReadonlyMap<string, string> | null): Item | [] {
-    if (item.kind !== 'answer' && this.#isIgnored(item.name)) return [];
+  /** Returns the new row whose id is in a field, in words. */
+  #labelOf(key: string, value: string, labels: Labels | null): string | undefined {
+    const [rows, targets] = [labels?.get(value.replaceAll('"', '')), this.#targets.get(key)];
+    return [...(rows ?? [])].find(([table]) => targets?.has(table) ?? true)?.[1];
+  }
+
+  #mask(item: Item, { clock: [fromMs, toMs] }: Run, labels: Labels | null): Item | [] {
+    if (item.kind !== 'answer' && this.#isIgnored(item.name, item.partition ?? item.name)) return [];
     const fields = new Map<string, string>();
     for (const [path, value] of item.fields) {
       const [level, general] = [this.#levels.get(pathKey(item, path)) ?? 0, generalPath(path)];
@@ -90,7 +101,8 @@ export class Noise {
       const ms = timeOf(value, fromMs);
       const isNow = ms !== null && ms > fromMs - nowToleranceMs && ms < toMs + nowToleranceMs;
       const days = ms === null ? null : Math.round((ms - fromMs) / dayMs);
-      const meaning = days === null ? labels?.get(value.replaceAll('"', '')) : days === 0 ? 'now' : `in ${days} days`;
+      const meaning =
+        days === null ? this.#labelOf(pathKey(item, path), value, labels) : days === 0 ? 'now' : `in ${days} days`;
       const masked = level === byPresence ? unknownValue : isNow ? 'now' : level === byMeaning ? meaning : value;
       // Leaves out a field that was only refreshed, such as `updated_at`, because a timestamp in whole seconds changes
       // only in some runs.
@@ -102,10 +114,11 @@ export class Noise {
 
   outcomeOf(run: Run): Outcome {
     const items = itemsOf(run);
-    const labels = new Map<string, string>();
-    for (const item of items)
-      if (item.id !== undefined)
-        labels.set(item.id, `a new row of ${item.name} ${[this.#mask(item, run, null)].flat().map(itemText).join()}`);
+    const labels = new Map<string, Map<string, string>>();
+    for (const item of items.filter(({ id }) => id !== undefined)) {
+      const label = `a new row of ${item.name} ${[this.#mask(item, run, null)].flat().map(itemText).join()}`;
+      labels.set(item.id!, (labels.get(item.id!) ?? new Map<string, string>()).set(item.name, label));
+    }
     const masked = (all: readonly Item[]): readonly Item[] => all.flatMap((item) => this.#mask(item, run, labels));
     return {
       items: masked(items),
@@ -134,7 +147,7 @@ export class Noise {
    * added or removed rows, of effects or of errors differ.
    * @returns The rows, effect or error whose number differs, in words. Null if only values differ.
    */
-  learn(one: Run, other: Run): string | null {
+  learn(one: Run, other: Run, mayHide: (key: string) => boolean = () => true): string | null {
     const kindsOf = (run: Run): readonly string[] => [
       ...this.outcomeOf(run).items.flatMap(({ kind, source, change }) =>
         change === 'changed' ? [] : kind === 'row' ? `the rows of ${source}` : `the effect "${source}"`,
@@ -147,12 +160,36 @@ export class Noise {
     if (unstable !== undefined) return unstable;
     for (;;) {
       const [a, b] = [this.#valuesOf(one), this.#valuesOf(other)];
-      const keys = [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key));
+      const keys = [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key) && mayHide(key));
       if (keys.length === 0) return null;
       // The lowest level rises first, because the meaning of an id depends on the other fields of its row.
       const lowest = Math.min(...keys.map((key) => this.#levels.get(key) ?? 0));
       for (const key of keys) if ((this.#levels.get(key) ?? 0) === lowest) this.#levels.set(key, lowest + 1);
     }
+  }
+
+  /**
+   * Learns which fields hold values of sequences, because concurrent calls may take these in any order.
+   * @param play Plays the calls of `run` again, with sequences that start at other values each time.
+   */
+  async learnSequences(run: Run, play: () => Promise<Run>): Promise<void> {
+    if (!run.usesSequences) return;
+    const [one, other] = [await play(), await play()];
+    if (this.learn(one, other) !== null) return;
+    const known = new Map(this.#targets);
+    // In a shifted run, no two tables share an id, so each label names the right table.
+    this.#targets.clear();
+    for (const item of everyItem(this.outcomeOf(one)))
+      for (const [path, value] of item.fields) {
+        const table = one.rows
+          .map(({ table: { partition, name } }) => partition?.root ?? name)
+          .find((name) => value.startsWith(`a new row of ${name} `));
+        if (table !== undefined)
+          known.set(pathKey(item, path), (known.get(pathKey(item, path)) ?? new Set<string>()).add(table));
+      }
+    for (const [key, tables] of known) this.#targets.set(key, tables);
+    // A field that points to several tables can still be ambiguous in the real run.
+    this.learn(run, one, (key) => known.has(key));
   }
 
   /**

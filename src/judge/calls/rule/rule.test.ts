@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Relation, Row } from '../../../backends/postgres/postgres-snapshot.js';
+import type { Relation } from '../../../backends/postgres/snapshot/app-catalog.js';
+import type { Row } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
 import { seededRandom } from '../../../base/random.js';
 import type { Run, Step } from '../record.js';
 import { callFaults, callStoryText, parseCallStory } from '../story.js';
@@ -54,6 +55,7 @@ function runOf({ balance, log = [], effects = [], answers }: Written): Run {
     fault: null,
     hasBackground: false,
     isHolding: false,
+    usesSequences: false,
     connections: 1,
     ms: 0,
     clock: [1.8e12, 1.8e12],

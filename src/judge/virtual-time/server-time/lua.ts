@@ -129,6 +129,7 @@ export const commandScript = timedScript('return redis.pcall(unpack(ARGV))');
 
 /**
  * Lua script that deletes expired keys and hash fields. Returns the earliest remaining expiry, or -1 if there is none.
+ * A real expiry, which a program has set without the wrappers, becomes a virtual one.
  * - ARGV[1]: the virtual time plus `farMs`.
  * - ARGV[2]: 1 if hash fields can expire.
  * - Remaining arguments: the database numbers.
@@ -141,7 +142,9 @@ end
 for i = 3, #ARGV do
   redis.call('SELECT', ARGV[i])
   for _, key in ipairs(redis.call('KEYS', '*')) do
-    if isOver(redis.call('PEXPIRETIME', key)) then redis.call('DEL', key)
+    local at = redis.call('PEXPIRETIME', key)
+    if at > 0 and at < ${farMs} then at = at + ${farMs} redis.call('PEXPIREAT', key, at) end
+    if isOver(at) then redis.call('DEL', key)
     elseif ARGV[2] == '1' and redis.call('TYPE', key).ok == 'hash' then
       for _, field in ipairs(redis.call('HKEYS', key)) do
         if isOver(redis.call('HPEXPIRETIME', key, 'FIELDS', 1, field)[1]) then redis.call('HDEL', key, field) end
