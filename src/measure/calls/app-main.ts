@@ -1,8 +1,9 @@
 /** Entry point of the process that runs `setup` before a load test, or `check` after it. */
 import { answerRequests } from '../../base/child-process.js';
-import { messageOf, thrownOf, type Thrown } from '../../base/user-code/app-errors.js';
+import { messageOf, thrownOf, thrownText, type Thrown } from '../../base/user-code/app-errors.js';
 import { copyOfGiven } from '../../base/user-code/calls-file.js';
-import type { CallsOutcome } from '../../contract/index.js';
+import { replaceExit } from '../../base/user-code/user-code.js';
+import { LockbenchError, type CallsOutcome } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';
 import type { Outcomes } from './session.js';
 
@@ -32,9 +33,13 @@ function outcomeOf(outcomes: readonly Outcomes[], given: unknown): CallsOutcome 
 }
 
 Error.stackTraceLimit = 30;
+let onCrash: (error: unknown) => void = () => {};
+replaceExit((call) => onCrash(call), 'the app');
 answerRequests(
   (request: AppRequest) =>
     new Promise<AppAnswer>((resolve, reject) => {
+      onCrash = (error) =>
+        reject(new LockbenchError('BAD_PLUGIN', `the app has ended its process${thrownText(thrownOf(error))}`));
       const run = async (): Promise<void> => {
         const file = await loadApp(request.app, reject);
         try {
@@ -53,4 +58,6 @@ answerRequests(
       };
       run().catch(reject);
     }),
+  undefined,
+  (error) => (onCrash(error), true),
 );

@@ -10,6 +10,8 @@ export interface GuardSettings {
   readonly folder: string;
   /** The servers that may be used, as `host:port`. */
   readonly servers: readonly string[];
+  /** The variables into which lockbench has put these addresses. */
+  readonly variables?: readonly string[];
   /** The line at which the app has started this program or one of its parents, such as `app.mjs:7`. */
   readonly origin?: string | undefined;
 }
@@ -25,11 +27,14 @@ export function inheritedSettings(): GuardSettings {
 export const withOrigin = (program: string, { origin }: GuardSettings): string =>
   origin === undefined ? program : `${program} (started at ${origin})`;
 
-export function variableHint(addresses: readonly GivenAddress[]): string {
+export function variableHint(addresses: readonly GivenAddress[], settings: GuardSettings): string {
   const names = [...new Set(addresses.flatMap(({ variables }) => variables))];
+  const overridden = names.find((name) => settings.variables?.includes(name));
+  if (overridden !== undefined)
+    return `lockbench has set ${overridden}, but something has changed it. Load files such as .env so that the environment wins.`;
   if (names.length === 0)
     return `Give it the address from a variable of --env, as in psql "$DATABASE_URL". See ${documentPath('calls.md')}.`;
-  return `Add ${names.join()} to --env, directly after another variable of the same server. If the test does not need the address, empty it: export ${names[0]}=. No file such as .env may override these variables.`;
+  return `Add ${names.join()} to --env, directly after another variable of the same server. If the test does not need the address, set the variable to an empty text.`;
 }
 
 /** Returns the error if a program is given another database. Otherwise, names the programs that may still find one. */
@@ -42,7 +47,7 @@ export function judgePrograms(programs: readonly Inspected[], settings: GuardSet
     return new LockbenchError(
       'OTHER_SERVER',
       `${withOrigin(program, settings)} is given ${address}${source}, which lockbench has not started. Nothing was sent there`,
-      variableHint(others),
+      variableHint(others, settings),
     );
   }
   for (const { program } of programs.filter(({ isComplete }) => !isComplete))

@@ -38,7 +38,7 @@ export interface NetworkRules extends GuardSettings, Partial<Pick<StartRules, 'o
 const variableByPort: Readonly<Record<string, string>> = { 5432: 'DATABASE_URL', 6379: 'REDIS_URL' };
 const local = /^(127\.0\.0\.1|0\.0\.0\.0|\[::\]):/;
 
-function otherServer(address: string, subject = 'the app'): LockbenchError {
+function otherServer(address: string, settings: GuardSettings, subject = 'the app'): LockbenchError {
   const here = stackHere();
   const [place, packages] = [placeIn(here), packagesIn(here)];
   const source = [
@@ -51,7 +51,7 @@ function otherServer(address: string, subject = 'the app'): LockbenchError {
     'OTHER_SERVER',
     `${subject} connects to ${address}${source && ` (${source})`}, which lockbench has not started. Nothing was sent there`,
     given.length > 0
-      ? variableHint(given)
+      ? variableHint(given, settings)
       : variable === undefined
         ? `Replace this request by an effect, such as effect('charge the card', { ok: true }), or by a mock. If it is the database of your app, name its variable with --env. See ${documentPath('calls.md')}.`
         : `Name the environment variable from which your app reads this address, such as --env ${variable}.`,
@@ -70,15 +70,21 @@ export class OwnNetwork {
   readonly #accepted = new Map<number, Socket>();
   /** True after the start of a program or thread, until one of them has been refused. */
   #mayBeRefused = false;
+  readonly #variables: readonly string[];
 
   constructor(private readonly rules: NetworkRules) {
+    const own = addressesOfVariables(process.env).filter(({ address }) => rules.servers.includes(address));
+    this.#variables =
+      rules.variables ?? own.flatMap(({ variables }) => variables.filter((name) => name in process.env));
     around(Server.prototype, 'listen', (args, go, server: Server) => go(this.#listen(server, args)));
     around(Socket.prototype, 'connect', (args, go, socket: Socket) => {
       const allowed = this.#connect(socket, args);
       return allowed === null ? socket : go(allowed);
     });
     for (const name of ['send', 'connect'])
-      around(dgram.Socket.prototype, name, () => rules.refuse(otherServer('a server for UDP', rules.subject)));
+      around(dgram.Socket.prototype, name, () =>
+        rules.refuse(otherServer('a server for UDP', this.#settings, rules.subject)),
+      );
     const starts: StartRules = {
       settings: () => this.#settings,
       refuse: (error) => rules.refuse(error),
@@ -100,7 +106,7 @@ export class OwnNetwork {
     const { folder, servers, origin } = this.rules;
     const own = [...this.#servers.values()].flatMap((server) => server.address() ?? []);
     const addresses = own.map((one) => (typeof one === 'string' ? one : `127.0.0.1:${one.port}`));
-    return { folder, origin, servers: [...servers, ...addresses] };
+    return { folder, origin, variables: this.#variables, servers: [...servers, ...addresses] };
   }
 
   /** Calls `refuse` if a program or a thread has tried to reach another server. */
@@ -154,7 +160,7 @@ export class OwnNetwork {
     const server = this.#servers.get(address.replace(local, ''));
     if (server === undefined) {
       Reflect.set(socket, 'connecting', true);
-      const error = otherServer(address, this.rules.subject);
+      const error = otherServer(address, this.#settings, this.rules.subject);
       if (this.rules.onWebRequest === undefined || !isWebRequest(address)) this.rules.refuse(error, address);
       else {
         this.rules.onWebRequest(address);
