@@ -99,6 +99,8 @@ export class Child<Sent, Received extends Message> {
   readonly ended: Promise<string>;
   /** The end of the output of a `quiet` process. */
   output = '';
+  /** Receives all output of a `quiet` process. */
+  onOutput: (data: Buffer) => void = () => {};
   readonly #process: ChildProcess;
 
   constructor(
@@ -127,7 +129,11 @@ export class Child<Sent, Received extends Message> {
     child.on('message', receive);
     receiveFromPipe(child.stdio[directPipeFd] as Readable, receive);
     for (const stream of [child.stdout, child.stderr])
-      stream?.on('data', (data: Buffer) => (this.output = `${this.output}${data.toString()}`.slice(-keptOutputBytes)));
+      stream?.on('data', (data: Buffer) => {
+        const all = `${this.output}${data.toString()}`;
+        this.output = all.length > keptOutputBytes ? all.slice(-keptOutputBytes).replace(/^.*\n(?=.)/, '') : all;
+        this.onOutput(data);
+      });
     if (isApp) child.once('exit', () => killGroup(child.pid!));
     this.ended = new Promise((resolve) => {
       child.on('error', (error) => resolve(`${error.name}: ${error.message}`));

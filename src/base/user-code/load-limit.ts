@@ -5,6 +5,8 @@ export const usualLoadLimitMs = 120_000;
 export const loadLimitVariable = 'LOCKBENCH_LOAD_TIMEOUT_MS';
 const progressEveryMs = 3_000;
 
+/** The files whose progress is shown now. Several processes can load one file. */
+const loading = new Set<string>();
 let onWait: (text: string) => void = () => {};
 
 export function loadLimitMs(): number {
@@ -23,7 +25,9 @@ export function setLoading(limitMs: number | null, showWait: (text: string) => v
 
 /** Shows a "loading" message for the file `path` every 3 seconds, until `work` has finished. */
 export function whileLoading<T>(path: string, work: Promise<T>): Promise<T> {
+  if (loading.has(path)) return work;
+  loading.add(path);
   const startMs = nowMs();
   const show = (): void => onWait(`loading ${path}: ${Math.round((nowMs() - startMs) / 1000)} s so far`);
-  return work.finally(every(progressEveryMs, show));
+  return work.finally(every(progressEveryMs, show)).finally(() => loading.delete(path));
 }

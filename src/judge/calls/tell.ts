@@ -104,6 +104,11 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     .toSorted((a, b) => b.weight - a.weight || a.at - b.at)
     .slice(0, mostLines)
     .filter(({ weight }) => weight > -1);
+  const files = new Set(kept.flatMap((line) => line.place?.file ?? []));
+  const nameOf = (file: string): string =>
+    [...files].some((other) => other !== file && basename(other) === basename(file))
+      ? relative('', file)
+      : basename(file);
   const events = kept
     .sort((a, b) => a.at - b.at)
     .map((line): StoryEvent => ({
@@ -112,7 +117,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       text: hideSecrets(shortTokens(line.text)),
       lane: callers.indexOf(line.caller),
       line: line.place?.line ?? null,
-      ...(line.place !== undefined && { file: basename(line.place.file) }),
+      ...(line.place !== undefined && { file: nameOf(line.place.file) }),
     }));
   const hasTwoIds = story.calls[0]!.id !== story.calls[1]!.id;
   // A call can succeed without any step of its own, because a full pool sends a queued request in the async context of

@@ -14,27 +14,33 @@ export function printError(line: string): void {
   writeSync(2, `${printable(line)}\n`);
 }
 
-let path: string | null = null;
-let bytes = 0;
+type Log = (chunk: string | NodeJS.ArrayBufferView) => number;
 
-function log(chunk: string | NodeJS.ArrayBufferView): number {
-  const data =
-    typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-  if (bytes < mostBytes) {
-    bytes += data.length;
-    const end = bytes < mostBytes ? '' : '\nlockbench leaves out the further output of this worker.\n';
-    try {
-      fs.appendFileSync(path!, hideSecrets(data.toString()) + end);
-    } catch {
-      // A full disk must not make the lock fail.
+/** Returns a function that appends to a file, up to `mostBytes`. That function returns the size of its chunk. */
+export function logWriter(path: string): Log {
+  let bytes = 0;
+  return (chunk) => {
+    const data =
+      typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    if (bytes < mostBytes) {
+      bytes += data.length;
+      const end = bytes < mostBytes ? '' : '\nlockbench leaves out the further output of this worker.\n';
+      try {
+        fs.appendFileSync(path, hideSecrets(data.toString()) + end);
+      } catch {
+        // A full disk must not make the lock fail.
+      }
     }
-  }
-  return data.length;
+    return data.length;
+  };
 }
 
+let logFile: string | null = null;
+let log: Log;
+
 export function logInto(file: string): void {
-  const isFirst = path === null;
-  path = file;
+  const isFirst = logFile === null;
+  if (file !== logFile) [logFile, log] = [file, logWriter(file)];
   if (!isFirst) return;
   const callBack = (done: unknown, ...results: readonly unknown[]): void => {
     if (typeof done === 'function') process.nextTick(done, ...results);

@@ -10,6 +10,7 @@ import { backgroundDelay } from '../../base/clock.js';
 import { FrameSink } from '../record/frame.js';
 import { controlOf, workerColumns } from '../record/shared.js';
 import type { WorkerPlugins, FromWorker, ProcessTask, ToWorker, WorkerTask } from './protocol.js';
+import { logWriter } from './lock-log.js';
 
 /** Time for a worker to close its connections and to end. After that, the worker is killed. */
 const endLimitMs = 1500;
@@ -89,6 +90,7 @@ export function startLocalProcess(
     extraEnv: env,
     isBusy: true,
     isApp,
+    quiet: isApp,
   });
 }
 
@@ -115,6 +117,8 @@ function startProcess(
           counters.put(message.figures);
         events.onMessage(message);
       };
+      // The threads and programs of an app write past the log of its worker.
+      if (task.logFile !== null) child.onOutput = logWriter(task.logFile);
       void child.ended.then((reason) => events.onEnd(reason));
       child.send({ kind: 'task', task });
       return { tell: (message) => child.send(message), kill, countersNs: () => counters.atNs };
@@ -145,6 +149,7 @@ export type ToProcess = WorkerPlugins | ToWorker<ProcessTask>;
 export interface WorkerProcess {
   /** Resolves with the reason when the process has ended or its machine is lost. */
   readonly ended: Promise<string>;
+  onOutput?: (data: Buffer) => void;
   send(message: ToProcess): void;
   kill(): Promise<void>;
 }

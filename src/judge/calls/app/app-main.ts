@@ -24,7 +24,7 @@ import {
   type Stimulus,
   type Task,
 } from './protocol.js';
-import { areThreadsBusy } from './threads.js';
+import { areThreadsBusy, startsJob } from './threads.js';
 import { placesOf, setTracing, traceHere } from './tracer.js';
 
 /** Longest real time in ms for which a call may keep threads busy. */
@@ -184,15 +184,15 @@ const turn = (): Promise<void> => new Promise((resolve) => real.setImmediate(res
  */
 async function settle(isThorough: boolean): Promise<void> {
   const startMs = real.nowMs();
+  const hasMoved = (): boolean => !isThorough && events.some(({ kind }) => kind !== 'open' && kind !== 'close');
   for (let [quiet, unreadMs] = [0, 0]; quiet < 2 && refusal === null;) {
-    await turn();
+    const hasNewJob = await (quiet === 1 && !hasMoved() ? startsJob(turn) : turn());
     const isUnread = unreadMs < unreadLimitMs && network!.isBusy;
     quiet = time.quickTimers > 0 || isUnread ? 0 : quiet + 1;
     const beforeMs = real.nowMs();
     if (isUnread) await turn();
     unreadMs = isUnread ? unreadMs + real.nowMs() - beforeMs : 0;
-    const hasMoved = !isThorough && events.some(({ kind }) => kind !== 'open' && kind !== 'close');
-    if (quiet === 0 || hasMoved || !(areThreadsBusy() || (isStarting && programs.size > 0))) continue;
+    if (quiet === 0 || hasMoved() || !(hasNewJob || areThreadsBusy() || (isStarting && programs.size > 0))) continue;
     quiet = -1;
     await new Promise((resolve) => real.setTimeout(resolve, 1));
     // While the app starts, returns after a second even if it is still busy. The parent process shows the loading

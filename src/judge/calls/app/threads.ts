@@ -1,4 +1,5 @@
 /** Tells whether other threads of this process are working, for example on the hash of a password. */
+import { createHook } from 'node:async_hooks';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 const folder = '/proc/self/task';
@@ -25,4 +26,21 @@ export function areThreadsBusy(): boolean {
   Atomics.wait(sleeper, 0, 0, sampleMs);
   const { user, system } = process.cpuUsage(before);
   return user + system > 100 * sampleMs;
+}
+
+let jobs = 0;
+const jobHook = createHook({
+  init: (_, type) => void (jobs += Number(!/^(Immediate|Timeout|PROMISE|TickObject|Microtask)$/.test(type))),
+});
+
+/**
+ * Returns whether a job for another thread starts during `wait`. A short job can end before anybody sees its thread at
+ * work, and its callback can start the next one. bcrypt does that for its salt and its hash.
+ */
+export async function startsJob(wait: () => Promise<void>): Promise<boolean> {
+  jobs = 0;
+  jobHook.enable();
+  await wait();
+  jobHook.disable();
+  return jobs > 0;
 }
