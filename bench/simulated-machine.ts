@@ -34,6 +34,7 @@ const locksPerSecond = 1000;
 const rowsPerTurn = 10_000;
 
 const report: WorkerReport = {
+  requests: [],
   errors: {},
   backlog: { pending: 0, peak: 0, dropped: 0 },
   commands: 0,

@@ -1,4 +1,4 @@
-import type { KeyChoice } from '../contract/index.js';
+import type { KeyChoice, Measurement, Plan } from '../contract/index.js';
 import type { Random } from './random.js';
 
 /** Exponent of Zipf's law. 0.99 is the default of the YCSB benchmark. */
@@ -29,11 +29,21 @@ export function keyChooser(choice: KeyChoice, keys: number, contender: number, r
   }
 }
 
+/** Returns the settings with which each client takes a lock of its own, as fast as it can. */
+export function freeKeySettings({
+  workers,
+  contenders,
+}: Pick<Plan, 'workers' | 'contenders'>): Measurement['settings'] {
+  const keys = workers * contenders;
+  return { workload: 'hold', resource: 'none', extendEveryMs: null, keys, keyChoice: 'own', holdMs: 0, thinkMs: 0 };
+}
+
 /** Returns the share of all operations that the most popular key gets. */
 export function hottestShare(choice: KeyChoice, keys: number): number {
   if (choice === 'hot') return 0.9 + 0.1 / keys;
+  if (choice !== 'zipf') return 1 / keys;
   let sum = 0;
-  for (let k = 0; k < keys; k += 1) sum += choice === 'zipf' ? 1 / (k + 1) ** zipfExponent : 1;
+  for (let k = 0; k < keys; k += 1) sum += 1 / (k + 1) ** zipfExponent;
   return 1 / sum;
 }
 

@@ -5,7 +5,6 @@
 import { createHash } from 'node:crypto';
 import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
-import { thresholdsFor } from '../measure/metrics/thresholds.js';
 import { combinationsOf } from '../plan/study.js';
 import { studyPage } from '../reports/study/page.js';
 import { firstHz, rateSearch } from '../measure/studies/rate-search.js';
@@ -40,14 +39,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
       'Run the command once for each value.',
     );
   const planned = await createPlan({ ...args, rate: String(firstHz) });
-  const { strategies, thresholds } = planned.plan;
-  const free = strategies.find((strategy) => thresholdsFor(planned.plan, strategy).length === 0);
-  if (free !== undefined)
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      `--rate max searches for the highest rate that meets a threshold, but there is no --threshold for ${free.label}`,
-      "Example: --rate max --threshold 'response.p99<10ms'",
-    );
+  const { thresholds } = planned.plan;
   // Rejects thresholds such as `throughput>100`. The search assumes that only a too high rate fails a threshold.
   const growing = thresholds.find(({ unit, operator }) => /^(hz|count)$/.test(unit) && operator.startsWith('>'));
   if (growing !== undefined)
@@ -60,7 +52,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
   const plan = { ...planned.plan, seed };
   return prepare(args, [planned], unfinished, {
     study: rateSearch(id, plan),
-    description: `searches for the highest rate that meets ${thresholds.map(({ text }) => text).join(' and ')}`,
+    description: `searches for the highest rate that ${thresholds.length === 0 ? 'is carried' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
     plan: { id, seed, search: 'rate', firstRun: plan },
   });
 }

@@ -1,5 +1,6 @@
 /** The result of a load test of an app's calls. See docs/load-test.md. */
 import type { LatencySummary } from './latency.js';
+import type { Requests, SeriesPoint } from './requests.js';
 
 /**
  * The average time of a call in microseconds, by what it did. Each moment counts for the first part that applies. A
@@ -18,6 +19,15 @@ export interface CallFigures {
   /** The time from the start of a call to its end. Includes calls that threw, or had not ended. */
   readonly timeUs: LatencySummary;
   readonly partsUs: CallParts;
+  /** The call's share of the mix, by its weight. Results of older versions lack this field and the next four. */
+  readonly share?: number;
+  readonly requests?: Requests;
+  /** The time from the planned start of a call to its end. */
+  readonly responseUs?: LatencySummary;
+  /** Calls per second that have succeeded. */
+  readonly throughputHz?: number;
+  readonly series?: readonly SeriesPoint[];
+  /** Number of calls that threw, or answered a status of 500 or more. */
   readonly errors: number;
   /** The message of the first error. Null if there was none. */
   readonly firstError: string | null;
@@ -45,6 +55,8 @@ export interface LockFigures {
 export interface KeyFigures {
   readonly key: string;
   readonly server: LockFigures['server'];
+  /** The names of the calls that asked for this key. Missing in results of older versions. */
+  readonly calls?: readonly string[];
   /** The share of all calls that asked for this key, and its share of all time spent waiting for locks. */
   readonly askedRatio: number;
   readonly waitRatio: number;

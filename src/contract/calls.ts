@@ -33,6 +33,8 @@ export interface Calls<Given = unknown> {
   /** Creates the rows and keys that the calls need. It runs once, after `--sql`. */
   setup?(context: { readonly ids: readonly number[] }): Given | Promise<Given>;
   readonly calls: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
+  /** How often a load test makes each call, such as `{ read: 9, pay: 1 }`. Default for each call: 1 */
+  readonly weights?: Readonly<Record<string, number>>;
   /** Throws if the outcome is wrong. */
   check?(context: CallsOutcome<Given>): unknown;
   /** Tables, columns, keys, effects and fields of answers that are not compared, such as `orders.attempts`. */

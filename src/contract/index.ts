@@ -25,3 +25,4 @@ export * from './debate.js';
 export * from './payment.js';
 export * from './scene.js';
 export * from './simulation.js';
+export type * from './requests.js';

@@ -24,7 +24,7 @@ export interface LockSettings {
   readonly ttlMs: number;
   /** Mean delay in ms before a client retries a busy lock. Each delay is random, from 50 % to 150 % of this value. */
   readonly retryMs: number;
-  /** Time in ms after which a job gives up. Only a real run has this limit. Default: 5 s */
+  /** Time in ms after which a job gives up. In virtual time, it only counts as late. Default: 5 s */
   readonly waitMs?: number;
 }
 
@@ -43,4 +43,6 @@ export interface LoadFigures {
   /** Time from the planned start of a job until it has the lock, in microseconds. */
   readonly waitUs: Readonly<Record<'p50' | 'p90' | 'p99' | 'max', number>>;
   readonly commandsPerJob: number;
+  /** The share of the jobs that waited for longer than `waitMs`. Missing in results of older versions. */
+  readonly lateShare?: number;
 }

@@ -192,6 +192,8 @@ export interface Plan extends Hold {
    */
   readonly generations: number;
   readonly warmupMs: number;
+  /** If set, new workers first use free locks until their speed is steady, but for at most this time in ms. */
+  readonly steadyLimitMs?: number;
   /** The measurement ends after this number of granted locks. Null if it ends after `durationMs`. */
   readonly operations: number | null;
 
@@ -239,6 +241,8 @@ export interface ThresholdPlan {
   readonly text: string;
   /** Name of the lock design that the condition applies to. Null if the condition applies to all lock designs. */
   readonly strategy: string | null;
+  /** The call of an app that the condition applies to. Default: all calls together */
+  readonly call?: string;
   readonly metric: string;
   readonly operator: ThresholdOperator;
   readonly limit: number;

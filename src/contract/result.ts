@@ -10,6 +10,7 @@ import type { Options } from './options.js';
 import type { Claims, ClientName, BackendName, Persistence, Topology } from './design.js';
 import type { FaultRecord } from './fault.js';
 import type { FailureCode } from './redis.js';
+import type { Bottleneck, Requests, SeriesPoint } from './requests.js';
 import type {
   Fencing,
   Hold,
@@ -35,32 +36,6 @@ export const resultSchemaVersion = 2;
  */
 export const latencyNames = ['acquire', 'release', 'extend', 'service', 'response', 'sendDelay', 'wait'] as const;
 export type LatencyName = (typeof latencyNames)[number];
-
-export interface SeriesPoint {
-  /** End of the time interval that this data point describes, in ms since the start of the measurement. */
-  readonly tMs: number;
-  readonly grants: number;
-  /** Target request rate per second, from the option `--rate`. Missing without this option. */
-  readonly wantedHz?: number;
-  /**
-   * Number of requests that did not get the lock. Missing in results of older versions, which also lack `errors`,
-   * `p90Us` and `limitedBy`.
-   */
-  readonly failed?: number;
-  /** Number of failed commands plus errors that the lock threw. */
-  readonly errors?: number;
-  /** Percentiles of the response time. Intervals with too few samples are combined, and then have the same values. */
-  readonly p50Us: number | null;
-  readonly p90Us?: number | null;
-  readonly p99Us: number | null;
-  readonly limitedBy?: Resources['limitedBy'];
-  readonly violations: number;
-  /**
-   * Time of the first violation in this interval, in ms since the start of the measurement. Null if there was no
-   * violation.
-   */
-  readonly violationMs: number | null;
-}
 
 /** A period in which no client got a lock. Times are in ms since the start of the measurement. */
 export interface Outage {
@@ -96,7 +71,7 @@ export interface NodeFailure {
 }
 
 export interface Resources {
-  readonly limitedBy: 'generator' | 'server' | 'machine' | 'lock' | 'unknown';
+  readonly limitedBy: Bottleneck;
   /** CPU time in microseconds that the workers used for each granted lock. */
   readonly generatorUsPerCycle: number | null;
   readonly serverUsPerCycle: number | null;
@@ -165,6 +140,9 @@ export interface RunResult extends Hold {
   /** Name of the lock design with the options that the user has set, such as "redlock@quorum=all". */
   readonly strategy: string;
   readonly design: string;
+  /** The user's file as a value for `--strategy`, and the variables of `--env`. Missing for a built-in lock. */
+  readonly file?: string;
+  readonly env?: readonly string[];
   readonly options: Options;
   readonly backend: BackendName;
   /** The Redis client. Null if the lock design does not use Redis. */
@@ -205,6 +183,12 @@ export interface RunResult extends Hold {
   /** Total measured time in ms. */
   readonly durationMs: number;
 
+  /** The automatic warm-up: its longest time, and how often the speed still rose at its end. Missing if there was none. */
+  readonly warmup?: { readonly longestMs: number; readonly count: number; readonly unsteady: number };
+  /** Missing in results of older versions. */
+  readonly requests?: Requests;
+  /** The highest rate that a ramp has carried. Null if it has not found the limit. Missing without a ramp. */
+  readonly capacityHz?: number | null;
   readonly attempts: number;
   readonly tries: number;
   readonly grants: number;
@@ -386,6 +370,8 @@ export interface StoredHistograms {
   readonly startMs: number;
   readonly durationMs: number;
   readonly histograms: Readonly<Record<LatencyName, EncodedHistogram>>;
+  /** The times to get a lock without contention. Only in the first entry of a lock, and only if they were measured. */
+  readonly freeKey?: EncodedHistogram;
 }
 
 export interface EncodedHistogram {

@@ -27,7 +27,7 @@ export function describePlan(plan: Plan): string[] {
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
     ...(hasCalls ? [ofCalls] : ofLocks),
-    `${formatSettingMs(plan.warmupMs)} warm-up, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
+    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'a warm-up until the speed is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
     ...(plan.extendEveryMs === null
       ? []

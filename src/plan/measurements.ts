@@ -5,6 +5,7 @@
  * - clients release the lock after it has expired
  * Options such as --keys or --fault replace these cases with a single measurement.
  */
+import { freeKeySettings } from '../base/keys.js';
 import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs } from './threshold-time.js';
 
@@ -113,7 +114,7 @@ function defaultMeasurements(
       windows,
       generations,
       windowMs: freeMs / windows,
-      settings: { ...common, keys: workers * contenders, keyChoice: 'own', holdMs: 0, thinkMs: 0 },
+      settings: freeKeySettings({ workers, contenders }),
     },
     {
       name: 'hot',

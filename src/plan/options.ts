@@ -351,7 +351,11 @@ const table = {
       help: 'length of the measurement',
       defaultText: '10s, or 60s for a ramp',
     },
-    warmup: { ...duration, default: 1000, help: 'how long clients use the locks before the measurement starts' },
+    warmup: {
+      ...duration,
+      default: 1000,
+      help: 'how long clients use the locks before the measurement starts. Without this option, new workers first warm up until their speed is steady',
+    },
     operations: {
       kind: 'integer',
       default: 0,

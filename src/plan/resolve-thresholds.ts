@@ -14,12 +14,13 @@ import type { Parsed } from './read-options.js';
 import type { Problems } from './problems.js';
 
 export interface MeasuredPlan {
-  readonly strategies: readonly Pick<StrategyPlan, 'label' | 'topology'>[];
+  readonly strategies: readonly Pick<StrategyPlan, 'label' | 'topology' | 'calls'>[];
   readonly trials: boolean;
   readonly rateHz: number | null;
   readonly extendEveryMs: number | null;
 }
 
+const ofOneCall = /^(response|wait|throughput|attempts|grants|errors)\b/;
 const option = '--threshold';
 
 export function resolveThresholds(
@@ -56,8 +57,24 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
   }
   const missing = missingFor(metric, plan);
   if (missing !== null) problems.refuse(option, text, `${metric.name} is measured only with ${missing}`);
-  checkContestants(text, label, plan, problems);
-  return { text, strategy: label, metric: metric.name, operator, limit: limit.value, unit: metric.unit };
+  const threshold = { text, strategy: label, metric: metric.name, operator, limit: limit.value, unit: metric.unit };
+  const app = plan.strategies.find(({ calls }) => calls !== undefined);
+  if (app === undefined || label === null || label === app.label) {
+    checkContestants(text, label, plan, problems);
+    return threshold;
+  }
+  if (!ofOneCall.test(metric.name))
+    problems.refuse(
+      option,
+      text,
+      'one call has only the metrics response, wait, throughput, attempts, grants and errors',
+    );
+  // The name is checked when the app has loaded.
+  return {
+    ...threshold,
+    strategy: app.label,
+    call: label.startsWith(`${app.label}:`) ? label.slice(app.label.length + 1) : label,
+  };
 }
 
 function missingFor({ name }: Metric, { trials, rateHz, extendEveryMs }: MeasuredPlan): string | null {

@@ -32,6 +32,7 @@ const operationsLimitMs = 600_000;
 const settlingMs = 1000;
 /** Default warm-up in ms if a run has several measurements. It is short, because each measurement repeats it. */
 const shortWarmupMs = 300;
+const longestWarmupMs = 10_000;
 const usualRampMs = 60_000;
 const usualBurstMs = 1000;
 const maxLatencyMs = 10_000;
@@ -137,7 +138,16 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const measured = chooseMeasurements(settings, { hasDefaultMeasurements, isSteady, isDurationFixed });
   const warmupMs =
     given.warmup ?? (hasDefaultMeasurements || measured.generations > 1 ? shortWarmupMs : defaultValues.warmup);
-  return deepFreeze({ ...settings, ...measured, warmupMs });
+  // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
+  const mayRunFree = hasDefaultMeasurements || Object.keys(external).length === 0;
+  const isAutomatic =
+    given.warmup === undefined &&
+    mayRunFree &&
+    faults.length === 0 &&
+    machines === undefined &&
+    catalogue.callsFiles.size === 0;
+  const steadyLimitMs = Math.min(longestWarmupMs, 2 * measured.durationMs);
+  return deepFreeze({ ...settings, ...measured, warmupMs, ...(isAutomatic && { steadyLimitMs }) });
 }
 
 /** Splits the value of `--rate` if it is a ramp, such as `100..5000`. */

@@ -82,6 +82,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     strategies,
     thresholds,
     abortOnFail: stored.abortOnFail ?? false,
+    ...(Number(stored.steadyLimitMs) > 0 && { steadyLimitMs: Number(stored.steadyLimitMs) }),
   };
   const problems = differences(withoutClaims(stored), planWithEarlierNames(plan));
   if (problems.length > 0)

@@ -123,6 +123,9 @@ function section(title: string, content: Part, hint = ''): Part {
 function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
   const hints = [
     one.startedAt === undefined ? '' : `The time counts from ${timeOfDay(one.startedAt, 0)} UTC.`,
+    one.series[0]?.planned === undefined
+      ? ''
+      : 'The rate shows when requests succeeded. Their times and outcomes count at their planned start.',
     one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
     (one.outages ?? []).length === 0
       ? ''
@@ -131,19 +134,19 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
   ];
   return section(
     `${one.label} over time`,
-    timelineChart(one, colourOf(labels.indexOf(one.label))),
+    timelineChart(one, colourOf(Math.max(0, labels.indexOf(one.label)))),
     hints.filter(Boolean).join(' '),
   );
 }
 
 /** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
-function calmCharts({ overTime = [] }: Page, labels: readonly string[]): readonly Part[] {
+function calmCharts({ overTime = [], hasCalls }: Page, labels: readonly string[]): readonly Part[] {
   const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
   if (more.length === 0) return [first ?? nothing];
   return [
     first!,
     html`<details>
-      <summary><h2>The other ${plural(more.length, 'lock')} over time</h2></summary>
+      <summary><h2>The other ${plural(more.length, hasCalls === true ? 'call' : 'lock')} over time</h2></summary>
       ${more}
     </details>`,
   ];
@@ -171,16 +174,16 @@ function chartsOf(
     ];
   }
   const stored = histograms?.() ?? [];
-  const hint =
-    'Lower is better. At 99 %, one of 100 attempts took longer than the curve shows. Both axes are logarithmic.';
   const latencies = (
     [
       [hasCalls === true ? 'How long calls take' : 'How long clients wait for the lock', 'wait'],
-      ['How long it takes to get a free lock', 'acquire'],
+      stored.some(({ freeKey }) => freeKey !== undefined)
+        ? (['How long it takes to get a free lock', 'freeKey'] as const)
+        : (['How long the successful attempt takes', 'acquire'] as const),
     ] as const
   ).flatMap(([title, latency]) => {
-    const chart = percentileChart(stored, latency, labels);
-    return chart === null ? [] : [section(title, chart, hint)];
+    const drawn = percentileChart(stored, latency, labels);
+    return drawn === null ? [] : [section(title, drawn.chart, drawn.hint)];
   });
   if (shares.length === 0) return latencies;
   const shareHint = 'Each bar is one client in one round. Equal bars mean that all clients got the lock equally often.';

@@ -2,6 +2,7 @@
 import { longestJobMs } from '../base/hold.js';
 import { hottestShare } from '../base/keys.js';
 import type { Load } from '../contract/index.js';
+import { keyLimitHz } from '../measure/metrics/capacity.js';
 
 export interface Shortage {
   readonly of: 'keys' | 'clients';
@@ -23,6 +24,9 @@ export function shortagesOf(load: Load): readonly Shortage[] {
       : { of, mostHz: (1000 * places[of]) / load.holdMs, needed: Math.floor(jobsAtOnce) + 1 },
   );
 }
+
+/** Returns the rate that no lock can exceed with these keys and clients. */
+export const ceilingHz = (load: Load): number => Math.min(keyLimitHz(load), (1000 * load.clients) / load.holdMs);
 
 /** Round values for settings, in ms: 1, 2, 5, 10, 20 and so on. */
 const roundValues = Array.from({ length: 24 }, (_, at) => [1, 2, 5][at % 3]! * 10 ** Math.floor(at / 3));

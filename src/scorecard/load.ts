@@ -5,7 +5,8 @@ import { holdOption, longestJobMs } from '../base/hold.js';
 import { omit } from '../base/omit.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';
-import { rateReached } from '../measure/metrics/run-validity.js';
+import { highestCarried, overloadOf, requestsOf, toleratedLoss } from '../measure/metrics/capacity.js';
+import { overloadOfRun, rateReached } from '../measure/metrics/run-validity.js';
 import {
   LockbenchError,
   type Load,
@@ -19,7 +20,7 @@ import { isViolation } from '../judge/checks/shared/run-checks.js';
 import { checkSimulation } from '../judge/virtual-time/simulate.js';
 import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
-import { retryDelaysFor, roundUp, ttlFor } from './load-limits.js';
+import { ceilingHz, retryDelaysFor, roundUp, ttlFor } from './load-limits.js';
 import type { LockTests } from '../measure/run/own-locks.js';
 import { reasonOf } from './cell.js';
 import type { Resolve } from './tests.js';
@@ -29,7 +30,7 @@ export interface LoadResult {
   readonly time: 'virtual' | 'real';
   /** True if the lock sustains the requested rate. Null if unknown, for example because this machine is too slow. */
   readonly carries: boolean | null;
-  /** Maximum throughput in jobs per second, when clients do not pause. Null if it was not measured. */
+  /** The highest rate that is carried, in jobs per second. See `capacity.ts`. Null if it was not measured. */
   readonly mostHz: number | null;
   /** True if `mostHz` was limited by this machine rather than by the lock. */
   readonly isLowerBound: boolean;
@@ -153,14 +154,14 @@ function emptyResult(strategy: string, { load, resolve }: LoadOptions, settings:
 async function inVirtualTime<T>(
   strategy: string,
   { load, resolve, signal }: LoadOptions,
-  use: (play: (trial: Omit<LoadTrial, 'load'>) => Promise<LoadFigures | string>) => Promise<T>,
+  use: (play: (trial: Omit<LoadTrial, 'load'> & Partial<LoadTrial>) => Promise<LoadFigures | string>) => Promise<T>,
 ): Promise<T | null> {
   const [design] = resolve({ strategy }).strategies;
   let runner: VirtualRunner | null = null;
   try {
     checkSimulation(design, []);
     runner = await VirtualRunner.open({ strategy: design, signal });
-    return await use((trial) => runner!.load({ ...trial, load }));
+    return await use((trial) => runner!.load({ load, ...trial }));
   } catch (error) {
     if (error instanceof LockbenchError || signal.aborted) return null;
     throw error;
@@ -175,19 +176,50 @@ function jobsFor({ clients }: Load): number {
   return Math.max(usualJobs, 5 * clients);
 }
 
+/**
+ * Returns the highest rate that a lock carries. With even jobs, this is the rate of clients that never pause. An uneven
+ * load has long queues well below that rate, so lower rates are tried.
+ * @param busy The rate and the lost share of clients that never pause.
+ * @param isCarried Whether the user's own rate was carried.
+ */
+async function capacityOf(
+  load: Load,
+  busy: { readonly hz: number; readonly lost: number },
+  isCarried: boolean,
+  carries: (hz: number) => Promise<boolean>,
+): Promise<number | null> {
+  const boundHz = Math.min(busy.hz, ceilingHz(load));
+  const isEven = [load.shape, load.keyChoice, load.holdSpread].every((one) => one === undefined);
+  if (isEven && busy.lost <= toleratedLoss && (isCarried || boundHz < load.rateHz))
+    return Math.max(boundHz, isCarried ? load.rateHz : 0);
+  return highestCarried(
+    boundHz,
+    isCarried ? load.rateHz : null,
+    async (hz) => (isCarried || hz < load.rateHz) && carries(hz),
+  );
+}
+
 export async function tryLoad(strategy: string, options: LoadOptions): Promise<LoadResult> {
   const { load } = options;
   const settings = usualSettings(load);
-  const trial = { ...settings, jobs: jobsFor(load) };
+  const trial = {
+    ...settings,
+    jobs: jobsFor(load),
+    waitMs: Math.max(usualWaitMs, 2 * longestJobMs(load), 20 * load.holdMs),
+  };
   const virtual = await inVirtualTime(strategy, options, async (play): Promise<LoadResult | null> => {
     const most = await play({ ...trial, jobs: Math.max(usualJobs / 4, 5 * load.clients), thinkMs: 0 });
     if (typeof most === 'string') return null;
-    const known = { ...emptyResult(strategy, options, settings), time: 'virtual', mostHz: most.reachedHz } as const;
-    if (most.reachedHz < load.rateHz) return { ...known, carries: false };
-    const usual = await play(trial);
-    return typeof usual === 'string'
-      ? null
-      : { ...known, carries: true, waitUs: { p50: usual.waitUs.p50, p99: usual.waitUs.p99 } };
+    const isCarried = (hz: number, figures: LoadFigures | string | null): figures is LoadFigures =>
+      figures instanceof Object && overloadOf(hz, ceilingHz(load), hz <= most.reachedHz, figures.lateShare!) === null;
+    const usual = most.reachedHz < load.rateHz ? null : await play(trial);
+    if (typeof usual === 'string') return null;
+    const carries = isCarried(load.rateHz, usual);
+    const mostHz = await capacityOf(load, { hz: most.reachedHz, lost: most.lateShare! }, carries, async (rateHz) =>
+      isCarried(rateHz, await play({ ...trial, load: { ...load, rateHz } })),
+    );
+    const waits = carries && { waitUs: { p50: usual.waitUs.p50, p99: usual.waitUs.p99 } };
+    return { ...emptyResult(strategy, options, settings), time: 'virtual', carries, mostHz, ...waits };
   });
   return virtual ?? inRealTime(strategy, options, settings);
 }
@@ -207,13 +239,18 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
     const paced = await run({ ...paceOf(load), duration: `${seconds}s` });
     const most = await run({ think: '0', duration: `${Math.ceil(Math.max(2, load.holdMs / 50))}s` });
     if (paced === undefined || most === undefined || signal.aborted) return { ...empty, why: 'nothing was measured' };
-    const known = { ...empty, mostHz: most.throughputHz, isLowerBound: isSmall(most) };
-    if (rateReached(paced))
-      return { ...known, carries: true, waitUs: { p50: paced.waitUs.p50, p99: paced.waitUs.p99 } };
-    if (isSmall(paced) || isSmall(most)) return { ...known, why: 'this machine is too small or too busy for the load' };
-    return (most.throughputHz ?? 0) < load.rateHz
-      ? { ...known, carries: false }
-      : { ...known, why: 'the run fell behind, although the lock was fast enough in another run' };
+    const carries = overloadOfRun(paced) === null;
+    // Clients that never pause are limited by the hottest key long before they are by the machine.
+    const isLowerBound = isSmall(most) && (most.throughputHz ?? 0) < ceilingHz(load) / 2;
+    if (!carries && (isSmall(paced) || isLowerBound))
+      return { ...empty, why: 'this machine is too small or too busy for the load' };
+    const { asked, gaveUp } = requestsOf(most);
+    const mostHz = await capacityOf(load, { hz: most.throughputHz ?? 0, lost: gaveUp / asked }, carries, async (hz) => {
+      const tried = await run({ ...paceOf({ ...load, rateHz: Number(hz.toPrecision(3)) }), duration: `${seconds}s` });
+      return tried !== undefined && overloadOfRun(tried) === null;
+    });
+    const waits = carries && { waitUs: { p50: paced.waitUs.p50, p99: paced.waitUs.p99 } };
+    return { ...empty, carries, mostHz, isLowerBound, ...waits };
   } catch (error) {
     return { ...empty, why: reasonOf(error) };
   }

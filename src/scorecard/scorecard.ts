@@ -189,7 +189,7 @@ interface FreeLock {
 
 /** Measures the latency of acquiring an uncontended lock. For a user's own lock, also runs the bug search. */
 async function measureFreeLock(strategy: string, { resolve, out, signal }: ScorecardOptions): Promise<FreeLock> {
-  const plan = resolve({ strategy, duration: '2s', warmup: '200ms' });
+  const plan = resolve({ strategy, duration: '2s' });
   const measurements = plan.measurements.filter(({ name }) => name === 'free');
   const { runs } = await runBenchmark({ ...plan, measurements }, { out, signal, control: false });
   const lockTest = runs[0]?.lockTest;

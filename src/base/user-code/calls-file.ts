@@ -42,9 +42,11 @@ export async function loadCalls(file: string, folder: string): Promise<Calls> {
   throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);
 }
 
-function problemOf({ calls, setup, check, ignore, ...others }: Record<string, unknown>): string | null {
-  for (const [name, value] of Object.entries({ setup, check, ignore })) {
-    const misspelt = Object.keys(others).find((one) => one.toLowerCase().replace(/[_-]|[sd]$/g, '') === name);
+function problemOf({ calls, setup, check, ignore, weights, ...others }: Record<string, unknown>): string | null {
+  for (const [name, value] of Object.entries({ setup, check, ignore, weights })) {
+    const misspelt = Object.keys(others).find(
+      (one) => one.toLowerCase().replace(/[_-]|[sd]$/g, '') === name.replace(/s$/, ''),
+    );
     if (value === undefined && misspelt !== undefined) return `lockbench does not use ${misspelt}. Name it ${name}`;
   }
   if (typeof calls !== 'object' || calls === null || Array.isArray(calls) || Object.keys(calls).length === 0)
@@ -53,9 +55,24 @@ function problemOf({ calls, setup, check, ignore, ...others }: Record<string, un
   if (wrong !== undefined) return `calls.${wrong} must be a function, such as ({ id }) => ${wrong}(id)`;
   const [other] = Object.entries({ setup, check }).find(([, one]) => one != null && typeof one !== 'function') ?? [];
   if (other !== undefined) return `${other} must be a function`;
+  const ofWeights = weights === undefined ? null : problemOfWeights(weights, Object.keys(calls));
+  if (ofWeights !== null) return ofWeights;
   return [ignore ?? []].flat().every((one) => typeof one === 'string')
     ? null
     : "ignore must be a list of names, such as ['audit_log', 'orders.attempts']";
+}
+
+function problemOfWeights(weights: unknown, names: readonly string[]): string | null {
+  if (Object.prototype.toString.call(weights) !== '[object Object]')
+    return `weights must be an object with a number for each call, such as { ${names[0]}: 9 }`;
+  const all = Object.entries(weights as Record<string, unknown>);
+  const [unknown] = all.find(([name]) => !names.includes(name)) ?? [];
+  if (unknown !== undefined) return `weights has ${unknown}, but the calls are ${names.join(', ')}`;
+  const [wrong] = all.find(([, one]) => !/^\d*\.?\d+(e-?\d+)?$/.test(String(one))) ?? [];
+  if (wrong !== undefined) return `weights.${wrong} must be a number, and not negative`;
+  return all.filter(([, one]) => Number(one) === 0).length < names.length
+    ? null
+    : 'at least one weight must be above 0';
 }
 
 /** Converts a value of the app to data that JSON can hold. */

@@ -3,12 +3,12 @@ import { answerRequests } from '../../base/child-process.js';
 import { messageOf, thrownOf, thrownText, type Thrown } from '../../base/user-code/app-errors.js';
 import { copyOfGiven } from '../../base/user-code/calls-file.js';
 import { replaceExit } from '../../base/user-code/user-code.js';
-import { LockbenchError, type CallsOutcome } from '../../contract/index.js';
+import { LockbenchError, type CallsOutcome, type Plan } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';
 import type { Outcomes } from './session.js';
 
 export type AppRequest = { readonly app: AppSource } & (
-  | { readonly kind: 'setup'; readonly ids: readonly number[] }
+  | { readonly kind: 'setup'; readonly ids: readonly number[]; readonly thresholds: Plan['thresholds'] }
   | { readonly kind: 'check'; readonly outcomes: readonly Outcomes[]; readonly given: unknown }
 );
 
@@ -32,6 +32,16 @@ function outcomeOf(outcomes: readonly Outcomes[], given: unknown): CallsOutcome 
   };
 }
 
+function checkThresholds(thresholds: Plan['thresholds'], names: readonly string[]): void {
+  const wrong = thresholds.find(({ call }) => call !== undefined && !names.includes(call));
+  if (wrong !== undefined)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--threshold ${wrong.text}: there is no call ${wrong.call}`,
+      `The calls are ${names.join(', ')}.`,
+    );
+}
+
 Error.stackTraceLimit = 30;
 let onCrash: (error: unknown) => void = () => {};
 replaceExit((call) => onCrash(call), 'the app');
@@ -42,6 +52,7 @@ answerRequests(
         reject(new LockbenchError('BAD_PLUGIN', `the app has ended its process${thrownText(thrownOf(error))}`));
       const run = async (): Promise<void> => {
         const file = await loadApp(request.app, reject);
+        if (request.kind === 'setup') checkThresholds(request.thresholds, Object.keys(file.calls));
         try {
           const isSetup = request.kind === 'setup';
           const value = await (isSetup

@@ -163,26 +163,44 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
       return go();
     });
   /** Starts to time the wait for a connection. Returns a function that ends it. */
-  const waitFor = (library: string, size: number | null, call: Stopwatch): (() => void) => {
+  const waitFor = (library: string, size: number | null, call: Stopwatch, inUse = NaN): (() => void) => {
     if (!seen.pools.has(library)) seen.pools.set(library, { size, waitMs: 0 });
+    // A pool that is not full only opens a connection, and a larger one would not be faster.
+    if (inUse < (size ?? 0)) {
+      call.enter(part.database);
+      return () => void call.leave(part.database);
+    }
     const fromMs = call.enter(part.poolWait);
     return () => void (seen.pools.get(library)!.waitMs += call.leave(part.poolWait) - fromMs);
   };
   watchTransactions((call) => waitFor('postgres.js', null, call));
   const pools = [
-    ['pg', loaded('/pg-pool/index.js'), 'connect', (pool: Foreign) => pool.options.max],
-    ['knex', loaded('/tarn/dist/Pool.js').map(({ Pool }) => Pool), 'acquire', (pool: Foreign) => pool.max],
+    [
+      'pg',
+      loaded('/pg-pool/index.js'),
+      'connect',
+      (pool: Foreign) => pool.options.max,
+      (pool: Foreign) => pool.totalCount - pool.idleCount + pool.waitingCount,
+    ],
+    [
+      'knex',
+      loaded('/tarn/dist/Pool.js').map(({ Pool }) => Pool),
+      'acquire',
+      (pool: Foreign) => pool.max,
+      (pool: Foreign) => pool.numUsed() + pool.numPendingAcquires(),
+    ],
     [
       'sequelize',
       loaded('/sequelize-pool/lib/Pool.js').map(({ Pool }) => Pool),
       'acquire',
       (pool: Foreign) => pool.maxSize,
+      (pool: Foreign) => pool.using + pool.waiting,
     ],
   ] as const;
-  for (const [library, classes, method, sizeOf] of pools)
+  for (const [library, classes, method, sizeOf, inUse] of pools)
     for (const Pool of classes)
       wrap(Pool.prototype, method, (pool, args, go, call) =>
-        timed(args, go, call, waitFor(library, Number(sizeOf(pool)) || null, call)),
+        timed(args, go, call, waitFor(library, Number(sizeOf(pool)) || null, call, Number(inUse(pool)))),
       );
   return { ...seen, forget: followRequests() };
 }

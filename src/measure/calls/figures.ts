@@ -1,9 +1,25 @@
 /** Adds up what the workers have counted about the calls of an app. */
-import type { CallFigures, CallsLoad, KeyFigures, LockFigures } from '../../contract/index.js';
+import type { CallFigures, CallsLoad, KeyFigures, LockFigures, SeriesPoint } from '../../contract/index.js';
 import { summariseLatency } from '../record/hdr.js';
 import { mergedHistogram } from '../record/histogram.js';
 import type { CallsTally } from './session.js';
 import { part } from './stopwatch.js';
+import type { LoggedRequests } from '../record/request-log.js';
+import { requestsIn, seriesOfCall } from '../record/request-series.js';
+
+export interface LoggedTally extends CallsTally {
+  readonly requests: readonly LoggedRequests[];
+}
+
+/** The round that the charts show. */
+interface ShownRound {
+  readonly points: readonly SeriesPoint[];
+  readonly tallies: readonly LoggedTally[];
+  readonly slotMs: number;
+}
+
+const logsOf = (tallies: readonly LoggedTally[], name: string): readonly LoggedRequests[] =>
+  tallies.flatMap(({ requests }) => requests.filter(({ call }) => call === name));
 
 const mostHotKeys = 3;
 /** A key that is held for more than this share of the run has had several holders, as a semaphore does. */
@@ -22,9 +38,10 @@ function byName<T>(maps: readonly ReadonlyMap<string, T>[]): readonly (readonly 
  * @param whyUnlearned The reason why the locks on Redis are unknown. Null if they are known.
  */
 export function callsLoadOf(
-  tallies: readonly CallsTally[],
+  tallies: readonly LoggedTally[],
   durationMs: number,
   whyUnlearned: string | null,
+  shown: ShownRound,
 ): CallsLoad {
   const clients = new Set(tallies.flatMap((one) => [...one.clients]));
   const locks = byName(tallies.map((one) => one.locks)).map(([pattern, all]): LockFigures => {
@@ -49,9 +66,16 @@ export function callsLoadOf(
     const meanUs = (at: number): number => (1000 * sum(all, ({ partsMs }) => partsMs[at]!)) / Math.max(1, timeUs.count);
     const ifSeen = (isSeen: boolean, at: number): number | null => (isSeen && timeUs.count > 0 ? meanUs(at) : null);
     const hasAsked = all.some((one) => one.hasAsked);
+    const [logs, { share }] = [logsOf(tallies, name), all[0]!];
+    const slots = logs.flatMap((one) => one.slots);
     return {
       name,
       timeUs,
+      share,
+      requests: requestsIn(slots),
+      responseUs: summariseLatency(mergedHistogram(logs.map(({ responseNs }) => responseNs!))),
+      throughputHz: (1000 * sum(slots, ({ grants }) => grants)) / durationMs,
+      series: seriesOfCall(shown.points, logsOf(shown.tallies, name), shown.slotMs, share),
       partsUs: {
         lockWait: ifSeen(hasAsked, part.lockWait),
         poolWait: ifSeen(pool !== undefined, part.poolWait),
@@ -79,6 +103,7 @@ export function callsLoadOf(
       return {
         key,
         server: all[0]!.server,
+        calls: [...new Set(all.flatMap((one) => one.calls))],
         askedRatio: sum(all, (one) => one.asked) / allCalls,
         waitRatio: sum(all, (one) => one.waitMs) / (allWaitMs || 1),
         busyRatio: Math.min(1, heldMs / durationMs),

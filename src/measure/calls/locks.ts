@@ -15,6 +15,8 @@ export interface LockCounts extends Pick<LockFigures, 'server'> {
 }
 
 export interface KeyCounts extends Pick<LockFigures, 'server'> {
+  /** The names of the calls that have asked for the key. */
+  readonly calls: string[];
   asked: number;
   taken: number;
   waitMs: number;
@@ -245,11 +247,12 @@ export class Locks {
       });
     call.hasAsked = true;
     if (call.isMeasured && key !== anyRow && !this.keys.has(key) && this.keys.size < mostKeys)
-      this.keys.set(key, { server, asked: 0, taken: 0, waitMs: 0, heldMs: 0 });
+      this.keys.set(key, { server, calls: [], asked: 0, taken: 0, waitMs: 0, heldMs: 0 });
     const counts = call.isMeasured ? this.keys.get(key) : undefined;
     const fromMs = call.wanted.get(key);
     if (fromMs !== undefined) call.noteRetry();
     else if (counts !== undefined) counts.asked += 1;
+    if (counts?.calls.includes(call.name) === false) counts.calls.push(call.name);
     call.wanted.set(key, sentMs);
     return (reply) => {
       const now = call.leave(part.lockWait);

@@ -9,7 +9,7 @@ import type { Observer } from '../../base/observer.js';
 import { setupError, withOutput } from '../../base/user-code/app-errors.js';
 import { refusalIn } from '../../base/user-code/guard/guard-folder.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
-import { LockbenchError, type CallsRun, type StrategyPlan, type Verdict } from '../../contract/index.js';
+import { LockbenchError, type CallsRun, type Plan, type StrategyPlan, type Verdict } from '../../contract/index.js';
 import { BypassedPolicies } from '../../judge/calls/start-state.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { AppAnswer, AppRequest } from './app-main.js';
@@ -60,7 +60,7 @@ async function hasPolicies(endpoint: NodeEndpoint): Promise<boolean> {
 
 export async function prepareCalls(
   strategy: StrategyPlan,
-  keys: number,
+  { keys, thresholds }: Plan,
   endpoints: Readonly<Partial<Record<'redis' | 'postgres', NodeEndpoint>>>,
   folder: string,
   observer: Observer,
@@ -84,7 +84,11 @@ export async function prepareCalls(
   try {
     if (sql !== null)
       for (const text of skippedText(sql, await runSqlFile(endpoints.postgres!, sql))) observer.note(text);
-    const { given } = await ask(label, { kind: 'setup', app: sourceOf(strategy, urls, folder), ids }, signal);
+    const { given } = await ask(
+      label,
+      { kind: 'setup', app: sourceOf(strategy, urls, folder), ids, thresholds },
+      signal,
+    );
     // The quiet run also shows whether the calls bypass row-level security.
     if (learning === null && (await hasPolicies(endpoints.postgres!))) learning = learn();
     const { locks = [], error } = (await learning) ?? {};

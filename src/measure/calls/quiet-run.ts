@@ -2,6 +2,7 @@
  * Makes each call for two ids on servers of its own, and learns the locks on Redis from what the commands do. A lock is a key
  * that a script or SET NX creates, and that the same call deletes again.
  */
+import { nowMs } from '../../base/clock.js';
 import type { RedisLockKind } from '../../contract/index.js';
 import { Player } from '../../judge/calls/player.js';
 import type { Step } from '../../judge/calls/record.js';
@@ -9,6 +10,9 @@ import { effectItem } from '../../judge/calls/rule/items.js';
 import { CallServers, type CallsPlan } from '../../judge/calls/servers.js';
 import { withFallbacks } from '../../judge/calls/fallbacks.js';
 import { commandName, commonPattern, formOf, isDelete } from './commands.js';
+
+/** Limits for the further tries of calls that have shown no lock. */
+const [mostTurns, longestSearchMs] = [100, 8000];
 
 const nameOf = ([verb, first]: readonly string[]): string => commandName(verb!.toLowerCase(), first, 'latin1');
 
@@ -61,18 +65,25 @@ export function learnLocks(
       // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
       if (servers.redis !== null) servers.redis.keepsKeys = true;
       const kinds: RedisLockKind[] = [];
+      const locksOf = async (name: string, id: number): Promise<readonly RedisLockKind[]> => {
+        const story = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
+        return locksIn((await player.play(story, { order: [0] })).steps);
+      };
+      const lockless: string[] = [];
       for (const name of player.loaded.names) {
-        const locksOf = async (id: number): Promise<readonly RedisLockKind[]> =>
-          locksIn(
-            (
-              await player.play(
-                { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null },
-                { order: [0] },
-              )
-            ).steps,
-          );
-        const first = await locksOf(ids[0]!);
-        kinds.push(...merged(first, ids.length > 1 ? await locksOf(ids[1]!) : first));
+        const first = await locksOf(name, ids[0]!);
+        const found = merged(first, ids.length > 1 ? await locksOf(name, ids[1]!) : first);
+        kinds.push(...found);
+        if (found.length === 0) lockless.push(name);
+      }
+      // A call can take its lock only by chance, or only for some ids.
+      const untilMs = nowMs() + (kinds.length === 0 ? longestSearchMs : longestSearchMs / 10);
+      const usesRedis = player.stage.lines.some(({ gate }) => gate === servers.redis);
+      for (let turn = 0; usesRedis && turn < mostTurns && lockless.length > 0 && nowMs() < untilMs; turn += 1) {
+        const name = lockless.shift()!;
+        const found = await locksOf(name, ids[turn % ids.length]!);
+        kinds.push(...found);
+        if (found.length === 0) lockless.push(name);
       }
       return [...new Map(kinds.map((kind) => [JSON.stringify(kind), kind])).values()];
     } finally {

@@ -3,7 +3,7 @@ import { foreignServerError } from '../../backends/postgres/foreign-servers.js';
 import { watchSessions, type SessionWatch } from '../../backends/postgres/postgres-waits.js';
 import { nowMs, nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
-import { messageOf, wholeMessageOf } from '../../base/user-code/app-errors.js';
+import { messageOf, serverErrorIn, wholeMessageOf } from '../../base/user-code/app-errors.js';
 import { plainData } from '../../base/user-code/calls-file.js';
 import { effect, handleEffects } from '../../base/user-code/effect.js';
 import type { AcquireOutcome, Calls, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
@@ -12,8 +12,10 @@ import { watchClients, type Seen } from './clients.js';
 import { loadApp, type AppSource } from './load-app.js';
 import { Locks } from './locks.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
+import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 
 export interface CallCounts {
+  readonly share: number;
   readonly timeNs: Float64Array;
   readonly partsMs: number[];
   errors: number;
@@ -47,6 +49,8 @@ export interface SessionSetup {
   readonly keyPrefix: string;
   /** The values of `caller` that this worker may use. */
   readonly callers: number[];
+  /** True if the requests come at even intervals. Default: false */
+  readonly isEven?: boolean;
   random(): number;
   isMeasured(ns: number): boolean;
 }
@@ -63,9 +67,14 @@ function endWorker(error: Error): void {
   });
 }
 
-export class CallsSession implements LockSession {
+/** Stands for an answer with a status of 500 or more. `check` gets the answer itself. */
+class ServerError extends Error {}
+
+export class CallsSession implements LockSession, CallMix {
   readonly #calls: ReadonlyMap<string, CallCounts>;
-  readonly #names: readonly string[];
+  readonly names: readonly string[];
+  readonly #choose: () => number;
+  #next: CallRequest & { readonly isMeasured: boolean } = { call: 0, hasGivenUp: false, isMeasured: true };
   readonly #running = new Set<Stopwatch>();
   #outcomes: CallsTally['outcomes'];
 
@@ -77,11 +86,14 @@ export class CallsSession implements LockSession {
     private readonly keptAway: ReadonlySet<string>,
     private readonly sessions: SessionWatch | null,
   ) {
-    this.#names = Object.keys(file.calls);
+    const shares = sharesOf(file);
+    this.names = Object.keys(file.calls);
+    this.#choose = callChooser(shares, setup.isEven === true, setup.random);
     this.#calls = new Map(
-      this.#names.map((name) => [
+      this.names.map((name, at) => [
         name,
         {
+          share: shares[at]!,
           timeNs: emptyHistogram(),
           partsMs: [0, 0, 0, 0, 0],
           errors: 0,
@@ -117,11 +129,17 @@ export class CallsSession implements LockSession {
     if (counts.set(text, (counts.get(text) ?? 0) + 1).size > mostOutcomes) this.#outcomes = 'too many';
   }
 
+  next(isMeasured: boolean): CallRequest {
+    this.#next = { call: this.#choose(), hasGivenUp: false, isMeasured };
+    return this.#next;
+  }
+
   async acquire(key: string): Promise<AcquireOutcome> {
     const { keyPrefix, callers, run } = this.setup;
-    const name = this.#names[Math.floor(this.setup.random() * this.#names.length)]!;
+    const request = this.#next;
+    const name = this.names[request.call]!;
     const [id, caller] = [Number(key.slice(keyPrefix.length)) + 1, callers.pop()!];
-    const call = new Stopwatch(name, this.setup.isMeasured(nowNs()));
+    const call = new Stopwatch(name, request.isMeasured);
     this.#running.add(call);
     try {
       const value: unknown = await currentCall.run(call, () =>
@@ -131,17 +149,21 @@ export class CallsSession implements LockSession {
       // A body that nobody reads keeps its connection.
       const answer = isResponse ? await answerOf(value as Response) : value;
       if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, plainData(answer)]));
+      const status = serverErrorIn(answer);
+      if (status !== null) throw new ServerError(status);
     } catch (error) {
       const counts = this.#calls.get(name)!;
       const refusal = counts.errors === 0 ? foreignServerError(wholeMessageOf(error)) : null;
       if (refusal !== null) endWorker(refusal);
       if (call.isMeasured)
         [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? hideSecrets(messageOf(error))];
-      if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));
+      if (this.#outcomes !== null && !(error instanceof ServerError))
+        this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));
       throw error;
     } finally {
       callers.push(caller);
-      if (call.isMeasured && call.wanted.size > 0) this.#calls.get(name)!.refused += 1;
+      request.hasGivenUp = call.wanted.size > 0;
+      if (call.isMeasured && request.hasGivenUp) this.#calls.get(name)!.refused += 1;
       this.#end(call);
     }
     // Returns a lease that ends at once. Otherwise, two calls with the same id would count as two holders of one lock.

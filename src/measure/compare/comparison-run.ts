@@ -28,6 +28,7 @@ import {
   type Side,
 } from './plan.js';
 import { earlyEndOf, type EarlyEnd } from './stopping.js';
+import { omit } from '../../base/omit.js';
 
 /**
  * A short test before the real measurement. It detects locks that no client can get, and measures how long an acquire
@@ -125,7 +126,7 @@ export class ComparisonRun {
     const { signal, store } = this.options;
     const { generations, slices: windows, sliceMs: windowMs, warmupMs } = design;
     const measurements = [{ name: 'free', windows, windowMs, generations, settings: {} }] as const;
-    const plan: Plan = { ...this.options.benchmark, measurements, generations, warmupMs };
+    const plan: Plan = { ...omit(this.options.benchmark, 'steadyLimitMs'), measurements, generations, warmupMs };
     const parts: BenchmarkContext = {
       plan,
       store,

@@ -3,6 +3,7 @@ import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '.
 import { standstillEvidence } from '../../judge/checks/assumptions.js';
 import { isInvalid, withoutEffect } from '../../judge/checks/shared/run-checks.js';
 import { because } from '../../judge/checks/shared/verdict.js';
+import { backlogGrows, keyLimitOf, lostShare, overloadOf, requestsOf, type Overload } from './capacity.js';
 
 /** The planned request rate counts as reached if the measured rate is at least this share of the planned rate. */
 const reachedShare = 0.99;
@@ -12,11 +13,11 @@ const fewOperations = 2;
 const endedShare = 0.98;
 
 /**
- * Returns true if the calls of an app begin faster than they end. They still begin on time, because hundreds can run at
- * once. Long calls also end after the run, so the calls must have spent most of their time waiting.
+ * Judges a result of an older version, which has no backlog. Long calls also end after the run, so the calls must have
+ * spent most of their time waiting.
  */
-function pileUp({ calls: seen, series, attempts, faults, load }: RunResult): boolean {
-  if (seen === undefined || faults.length > 0 || load.shape === 'bursts') return false;
+function piledUpEarlier({ calls: seen, series, attempts }: RunResult): boolean {
+  if (seen === undefined) return false;
   const ended = series.reduce((sum, { grants, failed = 0, errors = 0 }) => sum + grants + failed + errors, 0);
   const blockedShare = (seen.sessions?.blocked ?? 0) / (seen.sessions?.inUse || 1);
   let [waitUs, allUs] = [0, 0];
@@ -28,7 +29,31 @@ function pileUp({ calls: seen, series, attempts, faults, load }: RunResult): boo
   return ended < endedShare * attempts - 1.5 * Math.sqrt(attempts) && waitUs > allUs / 2;
 }
 
-export function rateReached(run: RunResult): boolean {
+/** Returns true if requests begin faster than they end. They can still begin on time, because many run at once. */
+export function pileUp(run: RunResult): boolean {
+  const { series, faults, load, calls, holdSpread } = run;
+  if (load.targetHz === null || load.rampToHz !== undefined || load.shape === 'bursts' || faults.length > 0)
+    return false;
+  if (series[0]?.planned === undefined) return piledUpEarlier(run);
+  // A few long jobs can keep a queue growing for a whole run, although the key could carry the rate.
+  if (holdSpread !== undefined && load.targetHz < keyLimitOf(run)) return false;
+  return (calls?.calls ?? [run]).some((one) => backlogGrows(one.series ?? []));
+}
+
+export const rateReached = (run: RunResult): boolean => startedOnTime(run) && !pileUp(run);
+
+/** Returns why a run has not carried its constant rate. Null if it has. See `capacity.ts`. */
+export function overloadOfRun(run: RunResult): Overload | null {
+  const all = [requestsOf(run), ...(run.calls?.calls.flatMap(({ requests }) => requests ?? []) ?? [])];
+  return overloadOf(
+    run.load.targetHz ?? 0,
+    keyLimitOf(run),
+    rateReached(run),
+    Math.max(...all.map((one) => lostShare([one]))),
+  );
+}
+
+export function startedOnTime(run: RunResult): boolean {
   const { load, durationMs, attempts } = run;
   const { achievedHz, shape } = load;
   // In an uneven load, the number of requests that were due differs from the average.
@@ -36,7 +61,7 @@ export function rateReached(run: RunResult): boolean {
   // A run with a rising request rate is meant to overload the lock, so it need not reach its target rate.
   if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;
-  return (achievedHz >= targetHz * reachedShare || missing <= fewOperations) && !pileUp(run);
+  return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
 }
 
 export function hasLostTooManyServers({ unreachable, claims }: RunResult): boolean {
@@ -78,8 +103,8 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
   };
   const empty = repeats.filter(({ throughputHz }) => throughputHz === 0).map(({ round }) => String(round));
   const wanted = (operations ?? 0) * repeats.length;
-  const behind: Evidence = pileUp(run)
-    ? { kind: 'text', text: 'the calls began faster than they ended' }
+  const behind: Evidence = startedOnTime(run)
+    ? { kind: 'text', text: `the ${run.calls === undefined ? 'requests' : 'calls'} began faster than they ended` }
     : count('arrivals-per-second', load.achievedHz!, load.targetHz!);
   const reasons = [
     ...verdicts

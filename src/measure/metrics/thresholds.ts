@@ -3,7 +3,7 @@
  * metric could not be measured.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
-import { metricNamed, valueOrReason } from './metrics.js';
+import { metricNamed, valueOrReason, type Metric } from './metrics.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
@@ -13,10 +13,27 @@ export function thresholdsFor(
   return thresholds.filter(({ strategy }) => (strategy === null ? topology.kind !== 'none' : strategy === label));
 }
 
+function valueOfCall(metric: Metric, run: RunResult, call: string): number | string {
+  const {
+    requests,
+    responseUs,
+    throughputHz = null,
+    errors = 0,
+  } = run.calls?.calls.find(({ name }) => name === call) ?? {};
+  if (responseUs === undefined || !requests?.asked) return `no call of ${call} was measured`;
+  const latencies = { waitUs: responseUs, latencyUs: { ...run.latencyUs, response: responseUs } };
+  const counts = { attempts: requests.asked, grants: requests.succeeded, errors: { errors } };
+  return valueOrReason(metric, { ...run, ...latencies, ...counts, throughputHz });
+}
+
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
   const metric = metricNamed(threshold.metric);
   const figure =
-    metric === undefined ? `lockbench has no metric with the name ${threshold.metric}` : valueOrReason(metric, run);
+    metric === undefined
+      ? `lockbench has no metric with the name ${threshold.metric}`
+      : threshold.call === undefined
+        ? valueOrReason(metric, run)
+        : valueOfCall(metric, run, threshold.call);
   const judged = judgeFigure(threshold, figure);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.

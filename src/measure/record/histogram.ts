@@ -98,3 +98,8 @@ export function lowestInBucket(index: number): number {
   const bucket = (index >> halfMagnitude) - 1;
   return (index - (bucket << halfMagnitude)) * 2 ** bucket;
 }
+
+/** Returns the minimum number of samples for a quantile, such as 1000 for `ratio` 0.99. The maximum (1) needs one. */
+export function samplesFor(ratio: number): number {
+  return ratio === 1 ? 1 : Math.round(minSamplesAbove / (1 - ratio));
+}

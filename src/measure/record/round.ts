@@ -12,6 +12,7 @@ import {
   type Measurement,
   type NodeFailure,
   type ResourceHistory,
+  type Requests,
   type RunResult,
   type Resources,
   type SeriesPoint,
@@ -33,6 +34,8 @@ export interface Round {
   /** Names of the servers, such as "master 3". */
   readonly nodeNames: readonly string[];
   readonly measured: Readonly<Counters>;
+  /** The requests of the workers that have sent their report. Missing in results of older versions. */
+  readonly requests?: Requests;
   readonly grantsInWindow: number;
   /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */
   readonly startedInWindow: number;

@@ -12,6 +12,7 @@ import {
   type LoadShape,
   type Plan,
   type Result,
+  type RunResult,
   type StrategyPlan,
   type Workload,
 } from '../../contract/index.js';
@@ -149,6 +150,7 @@ interface Group {
 class Benchmark {
   readonly judged = new Map<string, JudgedRound[]>();
   readonly free = new Map<string, UncontendedResults>();
+  readonly warmups = new Map<string, NonNullable<RunResult['warmup']>>();
   readonly serversOf = new Map<string, Environment['servers']>();
   /** Versions of the client libraries, by library name. Example: `{ ioredis: '5.4.1' }` */
   readonly clients: Record<string, string> = {};
@@ -231,6 +233,14 @@ class Benchmark {
           generation,
           doubleGrantLimit: (strategy) =>
             earlyEnd?.doubleGrantLimit(plan, strategy, this.judged.get(strategy.label) ?? []) ?? Infinity,
+          onWarmup: ({ strategy: { label } }, ms, isSteady) => {
+            const { longestMs = 0, count = 0, unsteady = 0 } = this.warmups.get(label) ?? {};
+            this.warmups.set(label, {
+              longestMs: Math.max(longestMs, ms),
+              count: count + 1,
+              unsteady: unsteady + Number(!isSteady && !signal.aborted),
+            });
+          },
           onRound: ({ strategy }, round) => {
             this.#reachedLimit ||= round.measured.reachedLimit;
             if (round.spec.historyFolder !== null) rounds.get(strategy.label)!.push(round);
@@ -261,7 +271,7 @@ class Benchmark {
     this.#guard = new GuardFolder((text) => observer.note(text));
     return (await import('../calls/prepare.js')).prepareCalls(
       strategy,
-      plan.keys,
+      plan,
       endpoints,
       this.#guard.path,
       observer,

@@ -2,16 +2,21 @@
  * Measures several locks alternately, for a short time each. If the machine becomes slower for a while, all locks are
  * affected equally.
  */
-import type { Plan, StrategyPlan } from '../../contract/index.js';
+import type { Measurement, Plan, StrategyPlan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
 import { seededRandom, shuffled } from '../../base/random.js';
-import { planFor, type BenchmarkContext } from './round-spec.js';
+import { planFor, type BenchmarkContext, type RoundSpec } from './round-spec.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 import { killWorkers, endWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
 import type { RunClock } from './run-clock.js';
 import type { MeasuredRound } from './measure.js';
 import { runRound } from './run-round.js';
+import { isSteady, sampleEveryMs } from './steady-state.js';
+import closed from '../worker/load/closed.js';
+import { freeKeySettings } from '../../base/keys.js';
+import { omit } from '../../base/omit.js';
+import { windowOf } from './window.js';
 
 export interface Contestant {
   readonly strategy: StrategyPlan;
@@ -35,14 +40,64 @@ export interface Turns extends BenchmarkContext {
    */
   doubleGrantLimit(strategy: StrategyPlan): number;
   onRound(contestant: Contestant, round: MeasuredRound): void;
+  onWarmup?(contestant: Contestant, ms: number, isSteady: boolean): void;
 }
 
 /** Maximum warm-up time in ms for workers that have already run a measurement. */
 const shortWarmupMs = 100;
 
-function warmupMs(plan: Plan, measurement: number, window: number): number {
+function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
   if (window > 0) return 0;
-  return measurement === 0 ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
+  if (plan.steadyLimitMs === undefined)
+    return measurement === due[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
+  // The code is warm already, but the queue at a contended lock must still form.
+  return { free: 0, late: shortWarmupMs, hot: plan.warmupMs, chosen: plan.warmupMs }[measurement.name];
+}
+
+/**
+ * Lets new workers take free locks at full speed, until that speed is steady. As in JMH, this happens in short rounds like
+ * those of the measurement, because V8 discards optimised code when a worker ends its first rounds.
+ */
+async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: readonly StartedWorker[]): Promise<void> {
+  const { plan, observer, clock, store } = turns;
+  const { strategy, keyPrefix } = contestant;
+  // A lock that is kept after its job would still be taken when the measurement begins.
+  if (plan.steadyLimitMs === undefined || turns.signal.aborted || (strategy.handOverMs ?? 0) > 0) return;
+  const startMs = nowMs();
+  const spec: RoundSpec = {
+    ...turns,
+    ...contestant,
+    plan: {
+      ...omit(planFor(plan, plan.measurements[0].name, strategy), 'holdSpread', 'rampToHz'),
+      ...freeKeySettings(plan),
+      keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
+      load: closed.name,
+      rateHz: null,
+      operations: null,
+      warmupMs: 0,
+      durationMs: sampleEveryMs,
+    },
+    shape: closed,
+    measurement: 'free',
+    round: 0,
+    startedWorkers,
+    logFile: store.logFile,
+    secondsFolder: null,
+    historyFolder: null,
+    doubleGrantLimit: Infinity,
+  };
+  const samples = [{ atMs: 0, locks: 0 }];
+  while (!isSteady(samples) && nowMs() < startMs + plan.steadyLimitMs && !turns.signal.aborted) {
+    const { locks, windowMs } = windowOf(await runRound(spec)).result;
+    const last = samples.at(-1)!;
+    samples.push({ atMs: last.atMs + windowMs, locks: last.locks + locks / plan.workers });
+    const figures = { grants: locks, rateHz: (1000 * locks) / windowMs, p50Us: null, p99Us: null, violations: null };
+    clock
+      .observe(observer, 'warmup', plan.operations)
+      .tick({ label: strategy.label, elapsedMs: nowMs() - startMs, totalMs: null, ...figures });
+  }
+  clock.finished('warmup', nowMs() - startMs);
+  turns.onWarmup?.(contestant, nowMs() - startMs, isSteady(samples));
 }
 
 export async function runGeneration(turns: Turns): Promise<void> {
@@ -53,6 +108,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
     turns.startedWorkers ??
     contestants.map(({ strategy }) => startWorkers(planFor(plan, due[0].name, strategy), strategy, machines));
   try {
+    for (const [at, contestant] of contestants.entries()) await warmUp(turns, contestant, startedWorkers[at]);
     for (const measurement of due) {
       const before = measurement.generations * (repeat - 1) + generation - (plan.generations - measurement.generations);
       for (let window = 0; window < measurement.windows; window += 1) {
@@ -71,7 +127,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
               // The measurement `late` gets its own key prefix. Clients of the previous measurement may still be
               // waiting for locks with the normal prefix.
               keyPrefix: `${plan.keyPrefix}${keyPrefix}${measurement.name === 'late' ? 'late:' : ''}`,
-              warmupMs: warmupMs(plan, due.indexOf(measurement), window),
+              warmupMs: warmupMs(plan, due, measurement, window),
             },
             measurement: measurement.name,
             round,

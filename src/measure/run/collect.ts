@@ -1,7 +1,7 @@
 import type { GrantRows, History, NodeFailure } from '../../contract/index.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { CallsTally } from '../calls/session.js';
+import type { LoggedTally } from '../calls/figures.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
@@ -17,12 +17,13 @@ import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
 import { WorstKeyGaps } from '../../judge/checks/shared/gaps.js';
 import { resourcesUsed } from './usage.js';
+import { requestsIn } from '../record/request-series.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
 export interface CollectedRound extends RoundData {
   /** What each worker has counted about the calls of an app. Empty for a lock. */
-  readonly calls: readonly CallsTally[];
+  readonly calls: readonly LoggedTally[];
 }
 
 export function collect(
@@ -82,6 +83,7 @@ export function collect(
     history: { ...stored.history, faults },
     nodeNames: spec.servers.servers.map(({ name }) => name),
     measured: sumCounters(columns.map((worker) => worker.measured)),
+    requests: requestsIn(reports.flatMap(({ requests }) => requests.flatMap(({ slots }) => slots))),
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,
@@ -115,7 +117,7 @@ export function collect(
     folder: basename(spec.historyFolder!),
     history,
     kept,
-    calls: reports.flatMap(({ calls }) => calls ?? []),
+    calls: reports.flatMap(({ calls, requests }) => (calls === undefined ? [] : { ...calls, requests })),
     histograms: mergeHistograms(columns.map((worker) => worker.histograms)),
     machines: machineRounds(spec.plan, columns),
   };

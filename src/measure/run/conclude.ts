@@ -21,7 +21,7 @@ import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
 import { contextOf, judgeHistory, isViolation } from '../../judge/checks/shared/run-checks.js';
-import { hasLostTooManyServers, invalidity, rateReached } from '../metrics/run-validity.js';
+import { hasLostTooManyServers, invalidity, startedOnTime } from '../metrics/run-validity.js';
 import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import type { Round } from '../record/round.js';
 import type { CollectedRound } from './collect.js';
@@ -36,11 +36,13 @@ import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../
 import { formatSettingMs } from '../../base/units.js';
 import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
+import { capacityOfRamp } from '../metrics/capacity.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
   readonly judged: ReadonlyMap<string, readonly JudgedRound[]>;
   readonly free: ReadonlyMap<string, UncontendedResults>;
+  readonly warmups: ReadonlyMap<string, NonNullable<RunResult['warmup']>>;
   readonly serversOf: ReadonlyMap<string, Environment['servers']>;
   readonly clients: Environment['clients'];
   readonly lockTests: LockTests;
@@ -93,7 +95,13 @@ export async function judgeRound(
  */
 export function resultOf(
   { plan, workload, machines }: BenchmarkContext,
-  { judged, free, serversOf, lockTests }: Pick<Rounds, 'judged' | 'free' | 'serversOf' | 'lockTests'>,
+  {
+    judged,
+    free,
+    serversOf,
+    lockTests,
+    warmups,
+  }: Pick<Rounds, 'warmups' | 'judged' | 'free' | 'serversOf' | 'lockTests'>,
   strategy: StrategyPlan,
   power: RunResult['detectionPower'],
 ): RunResult[] {
@@ -109,7 +117,12 @@ export function resultOf(
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
   const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
-  const result = { ...judgedRun, thresholds };
+  const result = {
+    ...judgedRun,
+    thresholds,
+    ...(warmups.has(strategy.label) && { warmup: warmups.get(strategy.label)! }),
+    ...(plan.rampToHz !== undefined && { capacityHz: capacityOfRamp(summary)?.hz ?? null }),
+  };
   return [
     machines === null ? result : { ...result, machines: machineResults(plan, strategy, rounds, machines.members) },
   ];
@@ -149,7 +162,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     runs,
     comparisons: comparisonsOf(runs, plan.measurements),
   };
-  return writeResult(store, result, judged);
+  return writeResult(store, result, judged, rounds.free);
 }
 
 /**
@@ -179,7 +192,7 @@ function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult
 function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
   if (plan.strategies[0].calls !== undefined) return [];
   const unreached = runs
-    .filter((run) => !rateReached(run))
+    .filter((run) => !startedOnTime(run))
     .map(
       (run) =>
         `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${run.load.targetHz} ` +
@@ -240,9 +253,9 @@ function timeoutWarnings({ latencyMs }: Plan, runs: readonly RunResult[]): strin
  * Writes the result files, and returns the result with the path of their folder. If the files cannot be written to the
  * requested folder, a successful run gets exit code 3.
  */
-function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRound[]): Result {
+function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRound[], free: Rounds['free']): Result {
   store.writeJson('environment.json', result.environment);
-  store.writeJson('histograms.json', storedHistograms(rounds));
+  store.writeJson('histograms.json', storedHistograms(rounds, free));
   store.writeJson(
     'series.json',
     rounds.map(({ round }) => ({ strategy: round.strategy, round: round.round, series: round.series })),
@@ -271,14 +284,17 @@ function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRou
   return stored();
 }
 
-function storedHistograms(rounds: readonly JudgedRound[]): StoredHistograms[] {
+function storedHistograms(rounds: readonly JudgedRound[], free: Rounds['free']): StoredHistograms[] {
   const firstNs = Math.min(...rounds.map(({ round }) => round.history.windowNs[0]));
   // Leave out the measurement `late`, in which some holders release their lock too late on purpose. Its latencies do
   // not show how fast the lock is.
   const timed = rounds.filter(({ round }) => round.measurement !== 'late');
   return timed.map(({ round, histograms }) => {
     const [openNs, closeNs] = round.history.windowNs;
+    const isFirst = timed.find((one) => one.round.strategy === round.strategy)!.round === round;
+    const freeKey = isFirst ? free.get(round.strategy)?.histograms.service : undefined;
     return {
+      ...(freeKey && { freeKey: encodeHistogram(freeKey) }),
       strategy: round.strategy,
       round: round.round,
       unit: 'ns',

@@ -4,9 +4,10 @@ import { nowMs } from '../../base/clock.js';
 import type { Observer, Tick } from '../../base/observer.js';
 import { lockTestMs } from '../../judge/own-lock/lock-test.js';
 
-type Name = Measurement['name'];
+type Name = Measurement['name'] | 'warmup';
 
 const measurementTitles: Readonly<Record<Name, string>> = {
+  warmup: 'warm-up',
   free: 'free lock',
   hot: 'contended lock',
   late: 'late releases',
@@ -17,9 +18,10 @@ const measurementTitles: Readonly<Record<Name, string>> = {
  * Estimated overhead of one measurement in ms: the warm-up, and the wait for all clients to finish. Real durations
  * replace the estimate once they are known.
  */
-const usualExtraMs: Readonly<Record<Name, number>> = { free: 100, hot: 1000, late: 500, chosen: 1500 };
+const usualExtraMs: Readonly<Record<Name, number>> = { warmup: 0, free: 100, hot: 1000, late: 500, chosen: 1500 };
 /** Estimated time in ms to start one set of workers. */
-const usualStartMs = 700;
+const usualStartMs = 500;
+const usualWarmupMs = 1500;
 /**
  * Estimated fixed overhead of a run in ms: starting the servers, the control run without a lock, and writing the
  * results.
@@ -27,10 +29,20 @@ const usualStartMs = 700;
 const usualRestMs = 2000;
 
 /** Estimates how long a run takes, in ms. Null if it ends after a number of locks (`--operations`). */
-export function expectedMs({ measurements, strategies, repeat, generations, operations }: Plan): number | null {
+export function expectedMs({
+  measurements,
+  strategies,
+  repeat,
+  generations,
+  operations,
+  steadyLimitMs = 0,
+}: Plan): number | null {
   if (operations !== null) return null;
   const each = measurements.map((one) => (one.windowMs + usualExtraMs[one.name]) * one.windows * one.generations);
-  const lockMs = each.reduce((sum, ms) => sum + ms, generations * usualStartMs);
+  const lockMs = each.reduce(
+    (sum, ms) => sum + ms,
+    generations * (usualStartMs + Math.min(usualWarmupMs, steadyLimitMs)),
+  );
   const testMs = Math.max(...strategies.map(lockTestMs));
   return usualRestMs + testMs + lockMs * strategies.length * repeat;
 }
@@ -46,9 +58,16 @@ export class RunClock {
   readonly #startMs = nowMs();
   readonly #progress: ReadonlyMap<Name, Progress>;
 
-  constructor({ measurements, strategies, repeat }: Pick<Plan, 'measurements' | 'strategies' | 'repeat'>) {
+  constructor(plan: Plan) {
+    const { measurements, strategies, repeat, steadyLimitMs = 0 } = plan;
+    const warmup = {
+      name: 'warmup',
+      windowMs: Math.min(usualWarmupMs, steadyLimitMs),
+      windows: 1,
+      generations: plan.generations,
+    } as const;
     this.#progress = new Map(
-      measurements.map(({ name, windowMs, windows, generations }) => [
+      [warmup, ...measurements].map(({ name, windowMs, windows, generations }) => [
         name,
         { windowMs, count: windows * generations * strategies.length * repeat, done: 0, tookMs: 0 },
       ]),

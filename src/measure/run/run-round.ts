@@ -25,6 +25,8 @@ import type { RoundSpec } from './round-spec.js';
 import { contenderFaults } from './contender-faults.js';
 import { Watcher } from './live/watcher.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
+import { slotMsOf } from '../record/request-log.js';
+import { withRequests } from '../record/request-series.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
@@ -63,26 +65,28 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const clientOptions = await workerPool.ready();
     // Import the threshold code only for runs with a rising request rate, so that other runs start faster.
     const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
+    const ramp = ramps && new ramps.RampLimits(spec.plan, spec.strategy);
     await schedule.prepare();
     const { series, course, ...measured } = await measure(
       spec,
       shared,
       workerPool,
-      new Watcher(shared, spec, ramps && new ramps.RampLimits(spec.plan, spec.strategy)),
+      new Watcher(shared, spec, ramp),
       schedule,
     );
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
     // writes.
     const { lost } = (await resource?.stop()) ?? { lost: [] };
     for (const text of remarks(measured.reports)) addIncident(text);
+    const logs = measured.reports.flatMap(({ requests }) => requests);
     return {
       spec,
       shared,
       measured: { ...measured, lost: [...measured.lost, ...lost] },
       incidents,
       clientOptions,
-      series,
-      ...(course === undefined ? {} : { course }),
+      series: withRequests(series, logs, slotMsOf(plan)),
+      ...(course && { course: { ...course, limits: ramp?.finalLimits(series, logs) ?? [] } }),
     };
   } finally {
     stopListening();

@@ -1,3 +1,4 @@
+import { isAbsolute, relative } from 'node:path';
 import {
   latencyNames,
   type Counters,
@@ -5,6 +6,7 @@ import {
   type Harm,
   type Plan,
   type RepeatResult,
+  type Requests,
   type Resources,
   type RunResult,
   type StrategyPlan,
@@ -12,8 +14,8 @@ import {
 } from '../../contract/index.js';
 import { standstillEvidence } from '../../judge/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../judge/checks/shared/run-checks.js';
-import { callsLoadOf } from '../calls/figures.js';
-import type { CallsTally } from '../calls/session.js';
+import { callsLoadOf, type LoggedTally } from '../calls/figures.js';
+import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import type { UncontendedResults, WindowResult } from './window.js';
@@ -31,7 +33,7 @@ export interface JudgedRound {
   readonly machines: readonly MachineRound[];
   readonly verdicts: readonly Verdict[];
   /** Missing for a lock. */
-  readonly calls?: { readonly tallies: readonly CallsTally[]; readonly whyUnlearned: string | null };
+  readonly calls?: { readonly tallies: readonly LoggedTally[]; readonly whyUnlearned: string | null };
   readonly harm: number;
   readonly refusedOperations: number;
 }
@@ -72,6 +74,10 @@ export function summarise(
   return {
     strategy: strategy.label,
     design: strategy.name,
+    ...(strategy.file !== null && {
+      file: typedPath(strategy.revision?.file ?? strategy.file),
+      env: strategy.env ?? [],
+    }),
     options: strategy.options,
     backend: strategy.backend,
     client: strategy.client,
@@ -105,6 +111,7 @@ export function summarise(
     operations: plan.operations,
     durationMs,
     ...combined,
+    requests: totalRequests(rounds),
     ...(hasNoRate({ grants: combined.grants, repeats, faults }) ? { throughputHz: null, handoffHz: null } : {}),
     unknown: known(counters.unknown),
     tries: counters.tries,
@@ -166,9 +173,34 @@ export function summarise(
         rounds.flatMap(({ calls }) => calls!.tallies),
         durationMs,
         rounds[0].calls.whyUnlearned,
+        {
+          points: shown.round.series,
+          tallies: shown.calls!.tallies,
+          slotMs: slotMsOf(planFor(plan, shown.round.measurement, strategy)),
+        },
       ),
     }),
     thresholds: [],
+  };
+}
+
+const typedPath = (file: string): string => (isAbsolute(file) ? relative('', file).replace(/^(?!\.\.\/)/, './') : file);
+
+function totalRequests(rounds: readonly JudgedRound[]): Requests {
+  const all = rounds.map(({ round: { requests, measured } }): Requests => {
+    if (requests?.asked === measured.attempts) return requests;
+    // A worker has died without its report, but its counters are in shared memory.
+    const { attempts, grants, busy, tooLate, unreachable, unknown, errors } = measured;
+    const failed = tooLate + unreachable + unknown + errors;
+    return { asked: attempts, succeeded: grants, gaveUp: busy, failed, open: attempts - grants - busy - failed };
+  });
+  const total = (what: keyof Requests): number => all.reduce((count, one) => count + one[what], 0);
+  return {
+    asked: total('asked'),
+    succeeded: total('succeeded'),
+    gaveUp: total('gaveUp'),
+    failed: total('failed'),
+    open: total('open'),
   };
 }
 
@@ -274,15 +306,23 @@ function repeatResult(one: JudgedRound): RepeatResult {
   };
 }
 
+/** In a round below this length in ms, one retry delay can leave a client without any lock. */
+const leastFairMs = 2000;
+
 /**
- * Fairness is calculated for each measurement separately. An average over all measurements would hide that a client got
- * no lock in one of them.
+ * Fairness is calculated for each round, because an average would hide that a client got no lock in one of them. Short
+ * rounds count as one.
  */
 function fairness(rounds: readonly JudgedRound[]): RunResult['fairness'] {
-  const indices = rounds.flatMap(({ round }) => jainIndex(round.grantsOf) ?? []);
+  const each = rounds.map(({ round }) => round.grantsOf);
+  const areShort =
+    rounds.length > 1 &&
+    rounds.every(({ round }) => windowMs(round) < leastFairMs && round.grantsOf.length === each[0].length);
+  const shares = areShort ? [each[0].map((_, client) => sum(rounds, ({ round }) => round.grantsOf[client]))] : each;
+  const indices = shares.flatMap((grants) => jainIndex(grants) ?? []);
   return {
     jain: indices.length > 0 ? median(indices) : null,
-    starved: indices.length === 0 ? null : Math.max(0, ...rounds.map(({ round }) => starvedCount(round.grantsOf))),
+    starved: indices.length === 0 ? null : Math.max(0, ...shares.map((grants) => starvedCount(grants))),
     grantsOf: rounds.flatMap(({ round }) => round.grantsOf),
     waitUsOf: rounds.flatMap(({ round }) => round.waitUsOf ?? round.grantsOf.map(() => null)),
   };

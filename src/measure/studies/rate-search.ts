@@ -1,10 +1,10 @@
 /**
- * Implements `--rate max`, which finds the highest request rate at which a lock meets its thresholds.
+ * Implements `--rate max`, which finds the highest request rate that a lock carries, and at which it meets its thresholds.
  * The search doubles the rate until the lock fails, and then continues as a binary search. If several locks need a test
  * at the same rate, one run measures all of them.
  */
 import { exitCodes, mostSeriousExitCode, type Plan, type Result, type RunResult } from '../../contract/index.js';
-import { invalidity } from '../metrics/run-validity.js';
+import { invalidity, overloadOfRun } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
 
 /** Initial request rate, per second. At this rate, a run of ten seconds has enough samples for the 99th percentile. */
@@ -41,7 +41,10 @@ export function rateRangeOf(runs: readonly StudyRun[], strategy: string): RateRa
     )
     .sort((a, b) => a.rateHz - b.rateHz);
   const isMissed = ({ run, result }: RatedRun): boolean =>
-    result.partial || invalidity(run).length > 0 || run.thresholds.some(({ ok, observed }) => !ok && observed !== null);
+    result.partial ||
+    invalidity(run).length > 0 ||
+    overloadOfRun(run) !== null ||
+    run.thresholds.some(({ ok, observed }) => !ok && observed !== null);
   const isUndecided = (one: RatedRun): boolean => !isMissed(one) && one.run.thresholds.some(({ ok }) => !ok);
   return {
     met: rated.findLast((one) => !isMissed(one) && !isUndecided(one)) ?? null,

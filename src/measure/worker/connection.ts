@@ -28,6 +28,7 @@ import { TraceRecorder } from './trace-recorder.js';
 import type { WorkerReport, WorkerTask } from './protocol.js';
 import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
+import type { CallMix } from '../calls/mix.js';
 
 const connectTimeoutMs = 1000;
 /** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
@@ -60,6 +61,7 @@ export interface Connection {
   close(): Promise<void>;
   /** Missing for a lock. */
   tallyCalls?(): CallsTally;
+  readonly mix?: CallMix;
 }
 
 /**
@@ -150,6 +152,7 @@ async function connectCalls(task: WorkerTask): Promise<Connection> {
     keyPrefix: plan.keyPrefix,
     callers: Array.from({ length: plan.contenders }, (_, at) => (plan.contenders - 1 - at) * plan.workers + index),
     random: randomOf(task, 'calls'),
+    isEven: plan.load === 'rate',
     isMeasured: (ns) => ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs],
   });
   return {
@@ -161,6 +164,7 @@ async function connectCalls(task: WorkerTask): Promise<Connection> {
     meter: () => () => ({ commands: null, roundTrips: null, nodeFailures: [], backlog: session.backlog() }),
     settle: () => Promise.resolve(0),
     close: () => session.close(),
+    mix: session,
     tallyCalls: () => session.tally(),
   };
 }

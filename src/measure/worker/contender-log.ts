@@ -12,6 +12,8 @@ import { liveIndex, type WorkerColumns } from '../record/shared.js';
 import type { WaitLog } from '../record/waits.js';
 import type { WorkerContext } from './worker-context.js';
 import type { ReleaseKind, Tally } from './tally.js';
+import { outcomeIndex, type OutcomeIndex } from '../record/request-log.js';
+import type { CallRequest } from '../calls/mix.js';
 
 /**
  * Maximum delay in ms between the lock's own expiry check and the return of the acquire call. A longer delay suggests
@@ -58,6 +60,7 @@ export class ContenderLog {
    */
   #aheadNs = 0;
   #grant: Grant | null = null;
+  #request: CallRequest | null = null;
 
   constructor(
     private readonly targets: LogTargets,
@@ -82,6 +85,7 @@ export class ContenderLog {
     // not the fault of the lock.
     this.#intendedNs = open ? intendedNs : startNs;
     const measured = (this.measured = tally.inWindow(this.#intendedNs));
+    this.#request = tally.nextRequest(measured);
     row.key = key;
     row.flags = measured ? rowFlags.measured : 0;
     row.sendDelayNs = startNs - this.#intendedNs;
@@ -98,7 +102,7 @@ export class ContenderLog {
     const endNs = nowNs();
     if (measured) columns.live[liveIndex.pending] -= 1;
     tally.count(at.tries, measured, outcome.tries);
-    this.#recordAcquire(endNs, outcome.kind === 'granted');
+    this.#recordAcquire(endNs, indexOf(outcome));
     row.acquireNs = endNs - this.#startNs;
     if (outcome.kind === 'granted') {
       const { roundMs, queued } = outcome;
@@ -119,7 +123,7 @@ export class ContenderLog {
     if (this.measured) columns.live[liveIndex.pending] -= 1;
     tally.error(error, at.errors, this.measured);
     // Record the duration although the request failed, because the client has waited for the lock.
-    this.#recordAcquire(endNs, false);
+    this.#recordAcquire(endNs, outcomeIndex.failed);
     this.#stage = 'outside';
     this.freeNs = endNs;
   }
@@ -193,7 +197,7 @@ export class ContenderLog {
         return;
       case 'acquiring':
         row.acquireNs = endNs - this.#startNs;
-        this.#recordAcquire(endNs, false);
+        this.#recordAcquire(endNs, outcomeIndex.open);
         this.#recordUnknown(endNs);
         return;
       case 'inside':
@@ -216,10 +220,12 @@ export class ContenderLog {
     }
   }
 
-  #recordAcquire(endNs: number, granted: boolean): void {
+  #recordAcquire(endNs: number, outcome: OutcomeIndex): void {
     const { tally, waits } = this.targets;
+    const { call, hasGivenUp } = this.#request!;
+    tally.requests.add(call, this.#intendedNs, endNs, hasGivenUp ? outcomeIndex.gaveUp : outcome, this.measured);
     tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
-    waits.attempt(this.id, this.row.key, this.#startNs, endNs, granted);
+    waits.attempt(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);
   }
 
   #recordEntry(grant: Grant, enterNs: number): void {
@@ -252,6 +258,12 @@ export class ContenderLog {
     this.#stage = 'outside';
     this.targets.writer.add(row);
   }
+}
+
+function indexOf(outcome: AcquireOutcome): OutcomeIndex {
+  if (outcome.kind === 'granted') return outcomeIndex.succeeded;
+  if (outcome.kind === 'cancelled') return outcomeIndex.open;
+  return outcome.kind === 'refused' && outcome.why === 'busy' ? outcomeIndex.gaveUp : outcomeIndex.failed;
 }
 
 const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreachable } as const;

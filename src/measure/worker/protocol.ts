@@ -14,6 +14,7 @@ import type { CallsTally } from '../calls/session.js';
 import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';
 import type { ResourceAddress } from '../workloads/resource/frames.js';
+import type { LoggedRequests } from '../record/request-log.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -104,6 +105,7 @@ export type FromWorker =
   | { readonly kind: 'stepped'; readonly id: number; readonly movedMs: number };
 
 export interface WorkerReport {
+  readonly requests: readonly LoggedRequests[];
   readonly errors: Readonly<Record<string, number>>;
   readonly backlog: Backlog;
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */

@@ -4,19 +4,31 @@ import { nowNs } from '../../base/clock.js';
 import { at } from '../record/counters.js';
 import { recordNs } from '../record/histogram.js';
 import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
+import { outcomeIndex, RequestLog, slotMsOf } from '../record/request-log.js';
+import type { CallMix, CallRequest } from '../calls/mix.js';
 
 /** Result of a release. `error` means that the lock strategy threw an error. */
 export type ReleaseKind = ReleaseOutcome['kind'] | 'error';
 
+const lockRequest: CallRequest = { call: 0, hasGivenUp: false };
+
 export class Tally {
+  readonly requests: RequestLog;
   readonly errors: Record<string, number> = {};
   readonly errorSamples = new Map<string, string>();
 
   constructor(
-    private readonly plan: Pick<Plan, 'contenders' | 'operations'>,
+    private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults'>,
     private readonly columns: WorkerColumns,
     private readonly control: Control,
-  ) {}
+    private readonly mix: CallMix | null = null,
+  ) {
+    this.requests = new RequestLog(slotMsOf(plan), control.window, mix?.names);
+  }
+
+  nextRequest(measured: boolean): CallRequest {
+    return this.mix === null ? lockRequest : this.mix.next(measured);
+  }
 
   inWindow(ns: number): boolean {
     const { window } = this.control;
@@ -86,6 +98,7 @@ export class Tally {
       counters[at.attempts] += 1;
       counters[at.cancelled] += 1;
     }
+    this.requests.add(this.nextRequest(true).call, intendedNs, nowNs(), outcomeIndex.open, true);
     const { wait, response, sendDelay } = this.columns.histograms;
     for (const histogram of [wait, response, sendDelay]) recordNs(histogram, nowNs() - intendedNs);
   }

@@ -97,6 +97,7 @@ export class WorkerRound {
         cancel: this.#cancel,
       },
       () => this.#contenders.reduce((ns, contender) => Math.min(ns, contender.openNs), nowNs()),
+      connection.mix,
     );
     this.#context = context;
     if (shape.open) this.#pacer = await Pacer.open(plan.contenders, this.#ending, (error) => this.#lost(error));
@@ -189,6 +190,7 @@ export class WorkerRound {
     return {
       ...this.#takeUsage!(),
       stillWaiting: this.#stillWaiting,
+      requests: context.tally.requests.list(),
       errors: context.tally.errors,
       expectedUpdates: context.expectedUpdates,
       waits: context.waits.list(),

@@ -27,6 +27,7 @@ import { Tally } from './tally.js';
 import type { Triggers } from './triggers.js';
 import { MemoryResource } from '../workloads/resource/memory.js';
 import { connectResource } from '../workloads/resource/client.js';
+import type { CallMix } from '../calls/mix.js';
 
 export interface WorkerContext {
   readonly plan: Plan;
@@ -62,6 +63,7 @@ export async function openWorkerContext(
   task: WorkerTask,
   parts: Parts,
   lowestOpenNs: () => number,
+  mix: CallMix | null = null,
 ): Promise<WorkerContext> {
   const { plan, shared, index } = task;
   const { ttlMs, waitMs } = plan;
@@ -85,7 +87,7 @@ export async function openWorkerContext(
     cells: new ConflictDetector(shared, plan.holder === 'guarded'),
     columns,
     control,
-    tally: new Tally(plan, columns, control),
+    tally: new Tally(plan, columns, control, mix),
     waits: new WaitLog(),
     writer: task.historyFile === null ? noHistory : await HistoryWriter.open(task.historyFile, index, lowestOpenNs),
     maxExtensions: typeof task.strategy.options['maxExtensions'] === 'number' ? Infinity : plan.maxExtensions,

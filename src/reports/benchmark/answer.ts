@@ -21,6 +21,8 @@ import {
   whyDespiteExclusion,
 } from './verdicts.js';
 import { isUnanswered } from '../../measure/record/counters.js';
+import { faultTexts, lostRequestsText } from './requests.js';
+import { comparesOnlySpeed } from './survival.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;
@@ -39,6 +41,7 @@ export function answerOf(result: Result): readonly string[] {
     ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
     ...runs.flatMap((run) => diagnosisOf(run)),
     ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
+    ...runs.flatMap((run) => [...lostRequestsText(run), ...faultTexts(run)].map((text) => `${run.strategy}: ${text}.`)),
     ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
@@ -51,6 +54,7 @@ export function answerOf(result: Result): readonly string[] {
     ...processAnswer(runs),
     ...hotKeyAnswer(result),
     ...cleanAnswer(runs),
+    ...(comparesOnlySpeed(runs) ? ['No fault was tried, so the fastest lock need not be the right one.'] : []),
   ];
 }
 

@@ -1,12 +1,14 @@
 /** The report about a load test of an app's calls: the gravest problem first, and then where the time went. */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
-import type { CallFigures, CallParts, CallsLoad, KeyFigures, RunResult } from '../../contract/index.js';
+import type { CallFigures, CallParts, CallsLoad, KeyFigures, LatencySummary, RunResult } from '../../contract/index.js';
 import { isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { diagnosisOf } from './diagnosis.js';
+import { faultTexts, lostRequestsText } from './requests.js';
+import { callCapacities } from '../../measure/metrics/capacity.js';
 
 /** Waiting is named as a problem from this share of the time of the calls, and from this time for each call. */
 const notableShare = 0.2;
@@ -15,6 +17,7 @@ const notableUs = 2000;
 const hotRatio = 0.5;
 /** Waiting in PostgreSQL is named from this share of the connections in use, and from half a connection on average. */
 const blockedShare = 0.3;
+const mostNamedErrors = 3;
 
 const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom: string, words: string]>> = {
   lockWait: ['waits', 'for lock', 'waiting for a lock'],
@@ -82,7 +85,7 @@ function waitTexts(load: CallsLoad): readonly string[] {
     (meanUs(load, 'lockWait') * waitRatio) / askedRatio >= 0.5e6 / mostHz!;
   const isHot = hot !== undefined && (isWaitedFor(hot) || waitsForPool || refused >= hot.askedRatio / 4);
   const hotText = isHot
-    ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of the calls asked for it, and it was held for ${percent(hot.busyRatio)} of the time. One key can carry at most ${formatNumber(hot.mostHz, 2)} calls per second`
+    ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of the calls asked for it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. One key can carry at most ${formatNumber(hot.mostHz, 2)} calls per second`
     : [];
   const blocked = isHot && hot.server === 'postgres' ? [] : blockedTexts(load);
   const causes = [hotText, blocked].flat();
@@ -103,32 +106,33 @@ function waitTexts(load: CallsLoad): readonly string[] {
   ];
 }
 
-function failureTexts(load: CallsLoad): readonly string[] {
-  const ofAll = (count: number): string => `${formatCount(count)} of ${formatCount(countOf(load))} calls`;
-  const [errors, unfinished, refused] = (['errors', 'unfinished', 'refused'] as const).map((what) =>
-    total(load, (call) => call[what]),
-  );
-  const [most] = load.calls.toSorted((a, b) => b.errors - a.errors);
-  return [
-    ...(unfinished === 0 ? [] : [`${ofAll(unfinished!)} had not ended some seconds after the run`]),
-    ...(errors === 0
-      ? []
-      : [`${ofAll(errors!)} threw an error, such as "${most!.firstError!.slice(0, 200)}" in ${most!.name}`]),
-    ...(refused === 0 ? [] : [`${ofAll(refused!)} ended without the lock that they had asked for`]),
-  ];
+function errorTexts({ calls }: CallsLoad): readonly string[] {
+  return calls
+    .filter(({ errors }) => errors > 0)
+    .sort((a, b) => b.errors - a.errors)
+    .slice(0, mostNamedErrors)
+    .map(
+      ({ name, errors, requests, timeUs, firstError }) =>
+        `${formatCount(errors)} of ${formatCount(requests?.asked ?? timeUs.count)} calls of ${name} ended with an error, such as "${firstError!.slice(0, 200)}"`,
+    );
 }
+
+/** Returns the highest statistic for which all of these times have enough samples. */
+function highestKnown(all: readonly LatencySummary[]): 'p99' | 'p90' | 'max' {
+  return (['p99', 'p90'] as const).find((name) => all.every((one) => one.count === 0 || one[name] !== null)) ?? 'max';
+}
+
+const highWords = { p99: '99 of 100 at most', p90: '9 of 10 at most', max: 'the slowest' } as const;
 
 function speedText(run: RunResult, load: CallsLoad): string {
   const { throughputHz, waitUs, grants, grantsInWindow } = run;
   const { rampToHz } = run.load;
   const areLong = rampToHz === undefined && rateReached(run) && grantsInWindow < 0.9 * grants;
-  const late = areLong
-    ? `. ${formatCount(grants - grantsInWindow)} more ended after the run, so a longer run gives a higher rate`
-    : '';
+  const late = areLong ? `. ${formatCount(grants - grantsInWindow)} more ended after the run` : '';
   const parts = partNames
     .filter((part) => shareOf(load, part) >= 0.05)
     .sort((a, b) => shareOf(load, b) - shareOf(load, a));
-  const high = waitUs.p99 === null ? '' : `, and 99 of 100 at most ${formatUs(waitUs.p99)}`;
+  const high = `, and ${highWords[highestKnown([waitUs])]} ${formatUs(waitUs[highestKnown([waitUs])])}`;
   const time = waitUs.p50 === null ? '' : `. Half of the calls took at most ${formatUs(waitUs.p50)}${high}`;
   const split = inWords(parts.map((part) => `${percent(shareOf(load, part))} ${partTitles[part][2]}`));
   return `${formatNumber(throughputHz)} calls per second ended without an error${rampToHz === undefined ? '' : ', on average'}${late}${time}. They spent ${split}`;
@@ -148,12 +152,14 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
     ...texts(isViolation).map((text) => `check fails after the load: ${text}`),
     ...overrunTexts(load),
     ...unreleasedTexts(load),
+    ...faultTexts(run),
     ...waitTexts(load),
-    ...failureTexts(load),
+    ...lostRequestsText(run),
+    ...errorTexts(load),
     ...texts(isInvalid),
   ];
   const prefixed = (text: string, at: number): string =>
-    `${at === 0 ? `${strategy}: ${text}` : text.replace(/^(the|calls) /, (word) => word[0]!.toUpperCase() + word.slice(1))}.`;
+    `${at === 0 ? `${strategy}: ${text}` : text.replace(/^(the|calls|of) /, (word) => word[0]!.toUpperCase() + word.slice(1))}.`;
   const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');
   return [
     ...problems.map(prefixed),
@@ -178,7 +184,11 @@ const column = <T>(
   cells: rows.map((row) => numberCell(of(row), (value) => (value === null ? noFigure : format(value)))),
 });
 
-export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly Table[] {
+export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunResult): readonly Table[] {
+  const timeOf = ({ responseUs, timeUs }: CallFigures): LatencySummary => responseUs ?? timeUs;
+  const high = calls.some((call) => timeOf(call).p99 !== null) ? 'p99' : 'p90';
+  const held = highestKnown(locks.map(({ holdUs }) => holdUs));
+  const limits = run.load.rampToHz === undefined ? [] : callCapacities(run);
   const count = (value: number | null): string => formatCount(value!);
   const ratio = (value: number | null): string => percent(value!);
   const tables: Table[] = [
@@ -187,19 +197,35 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly 
       label: 'call',
       rows: calls.map(({ name }) => ({ label: name })),
       columns: [
-        column(calls, ['', 'calls'], ({ timeUs }) => timeUs.count, count, 1),
-        column(calls, ['', 'p50'], ({ timeUs }) => timeUs.p50, formatUs, 2),
-        column(calls, ['', 'p99'], ({ timeUs }) => timeUs.p99, formatUs),
+        column(calls, ['', 'calls'], (call) => timeOf(call).count, count, 1),
+        column(calls, ['', 'p50'], (call) => timeOf(call).p50, formatUs, 2),
+        column(calls, ['', high], (call) => timeOf(call)[high], formatUs),
+        ...(calls.every((call) => timeOf(call).p99 !== null)
+          ? []
+          : [column(calls, ['', 'max'], (call) => timeOf(call).max, formatUs)]),
         ...partNames.map((part) =>
           column(calls, [partTitles[part][0], partTitles[part][1]], ({ partsUs }) => partsUs[part], formatUs),
         ),
         column(calls, ['', 'errors'], ({ errors }) => errors, count, 3),
+        ...(limits.length === 0
+          ? []
+          : [
+              column(
+                calls,
+                ['', 'limit'],
+                ({ name }) => limits.find((one) => one.name === name)?.hz ?? null,
+                (hz) => formatNumber(hz, 2),
+              ),
+            ]),
       ],
       remarks: [
         'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',
-        'This table counts from the real start of a call. The sentences count from its planned start, with the wait for a free client (--contenders).',
+        'The parts count from the real start of a call, and the percentiles from its planned start.',
+        ...(limits.length === 0
+          ? []
+          : ['limit: the highest rate of all calls together at which this call is carried.']),
         ...(calls.some(({ unfinished }) => unfinished > 0)
-          ? ['The table includes all calls that had not ended, also those that began outside the measurement.']
+          ? ['The parts include all calls that had not ended, also those that began outside the measurement.']
           : []),
       ],
     },
@@ -210,7 +236,7 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad): readonly 
       columns: [
         column(locks, ['', 'taken'], ({ holdUs }) => holdUs.count, count),
         column(locks, ['held', 'p50'], ({ holdUs }) => holdUs.p50, formatUs),
-        column(locks, ['held', 'p99'], ({ holdUs }) => holdUs.p99, formatUs),
+        ...(held === 'max' ? [] : [column(locks, ['held', held], ({ holdUs }) => holdUs[held], formatUs)]),
         column(locks, ['held', 'longest'], ({ holdUs }) => holdUs.max, formatUs),
         column(
           locks,

@@ -6,7 +6,8 @@ import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs } from '../../base/units.js';
-import { rateReached } from '../../measure/metrics/run-validity.js';
+import { backlogGrows, capacityOfRamp, keyLimitOf, type Overload } from '../../measure/metrics/capacity.js';
+import { overloadOfRun, pileUp, rateReached } from '../../measure/metrics/run-validity.js';
 import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
 import { nounOf } from './contestant.js';
 import { rateHzAt, startMs } from '../shared/timeline.js';
@@ -16,6 +17,24 @@ import { inWords } from '../shared/text.js';
 const growthFactor = 3;
 /** A time interval counts as too slow if its throughput is below this share of the requested rate. */
 const keptUpShare = 0.95;
+/** A run that reaches this share of what its hottest key allows would be hardly faster on another machine. */
+const nearLimitShare = 0.7;
+
+export const overloadTexts: Readonly<Record<Overload, string>> = {
+  key: 'the hottest key is never free',
+  backlog: 'the backlog keeps growing',
+  lost: 'more than 1 of 100 requests do not succeed',
+};
+
+const keyLimitText = (run: RunResult): string =>
+  `The limit is ${run.keys === 1 ? 'the one key' : 'the hottest key'}, which allows at most ${formatNumber(keyLimitOf(run))} per second${run.keys === 1 ? '' : ' in all'}${run.calls === undefined ? ', with any lock on any machine' : ''}`;
+
+function backlogText(run: RunResult): string {
+  const call = run.calls?.calls.find(({ series = [] }) => backlogGrows(series));
+  const backlog = (call?.series ?? run.series).at(-1)?.planned?.backlog;
+  if (!pileUp(run) || backlog === undefined) return '';
+  return ` The backlog${call === undefined ? '' : ` of ${call.name}`} kept growing, to ${formatCount(backlog)} at the end.`;
+}
 
 /**
  * Describes server outages, and whether the run kept up with a fixed or rising `--rate`.
@@ -58,7 +77,11 @@ function isBehind({ series, load }: RunResult, at: number): boolean {
 
 function rateText(run: RunResult, hasCause: boolean): readonly string[] {
   const { load, series, throughputHz, resources, faults } = run;
-  if (rateReached(run) || run.grants === 0) return [];
+  if (run.grants === 0) return [];
+  if (rateReached(run))
+    return overloadOfRun(run) === 'key' && faults.length === 0
+      ? [`cannot carry ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${keyLimitText(run)}`]
+      : [];
   const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   if (silencesOf(run).length > 0 || faults.some(({ effective }) => effective))
     return [
@@ -67,11 +90,16 @@ function rateText(run: RunResult, hasCause: boolean): readonly string[] {
   const behind = [...series.keys()].filter((at) => isBehind(run, at));
   const isPartly = behind.length > 0 && behind.length < series.length / 2;
   const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
-  const cause = causeOf(run, resources.limitedBy, hasCause);
+  const cause = causeOf(
+    run,
+    resources.limitedBy,
+    hasCause,
+    overloadOfRun(run) === 'key' ? Infinity : (throughputHz ?? 0),
+  );
   const result = cause.isOfLock
     ? `cannot carry ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
     : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
-  return [`${result}.${when} ${cause.text}`];
+  return [`${result}.${when}${backlogText(run)} ${cause.text}`];
 }
 
 interface Cause {
@@ -80,11 +108,10 @@ interface Cause {
   readonly text: string;
 }
 
-function causeOf(
-  { keys, keyChoice, contenders, calls }: RunResult,
-  limitedBy: Resources['limitedBy'],
-  hasCause: boolean,
-): Cause {
+function causeOf(run: RunResult, limitedBy: Resources['limitedBy'], hasCause: boolean, reachedHz: number): Cause {
+  const { keys, keyChoice, contenders, calls } = run;
+  const isSpread = keys > 1 && keys >= contenders && (keyChoice === 'own' || keyChoice === 'uniform');
+  if (reachedHz >= nearLimitShare * keyLimitOf(run) && !isSpread) return { isOfLock: true, text: keyLimitText(run) };
   if (limitedBy === 'server') return { isOfLock: true, text: 'The limit is the server, which used a whole core' };
   if (limitedBy === 'generator' && calls !== undefined)
     return {
@@ -104,7 +131,7 @@ function causeOf(
     };
   if (calls !== undefined)
     return { isOfLock: true, text: 'The servers and workers had free time, so the limit is what the calls wait for' };
-  if (keys > 1 && keys >= contenders && (keyChoice === 'own' || keyChoice === 'uniform'))
+  if (isSpread)
     return {
       isOfLock: false,
       text: `The limit is the number of clients, because all ${contenders} were busy. Use more --contenders`,
@@ -142,20 +169,27 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
     growth === null
       ? `${run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
       : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
-  const kept = [...series.keys()].findLast((at) => !isBehind(run, at)) ?? -1;
-  const behind = series.slice(kept + 1);
-  if (behind.length < 2) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
-  const reachedHz = median(behind.map((_, at) => rateHzAt(series, kept + 1 + at)));
-  const causes = behind.map(({ limitedBy = 'unknown' }) => limitedBy);
+  const capacity = last.planned === undefined ? earlierCapacity(run) : capacityOfRamp(run);
+  if (capacity === null) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
+  const { at, hz, why, name } = capacity;
+  const causes = series.slice(at, at + 3).map(({ limitedBy = 'unknown' }) => limitedBy);
   const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
-  const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!, hasCause);
-  // Reports the first requested rate that clearly exceeds the achieved rate. A lag at a lower rate may only be caused
-  // by retry delays.
-  const wanted = rate((behind.find(({ wantedHz }) => keptUpShare * wantedHz! > reachedHz) ?? last).wantedHz);
-  const result = cause.isOfLock ? `cannot carry ${wanted}` : `the run fell behind at ${wanted}`;
-  return [
-    ...limits,
-    ...(growth === null ? [] : [waiting]),
-    `${result}; it reached ${formatNumber(reachedHz)}. ${cause.text}`,
-  ];
+  const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!, hasCause, series[at]!.wantedHz!);
+  const isMix = name !== undefined && run.calls!.calls.length > 1;
+  const result =
+    hz === null
+      ? `${isMix ? name : 'the load'} is not carried even at the start of the ramp: ${overloadTexts[why]}`
+      : `${isMix ? name : 'the load'} is carried up to about ${rate(hz)}${isMix ? ' in all' : ''}. Above that, ${overloadTexts[why]}`;
+  // Errors and faults have causes of their own.
+  const isLoad =
+    run.faults.length === 0 && !(why === 'lost' && series.slice(at, at + 3).some(({ planned }) => planned?.failed));
+  return [isLoad ? `${result}. ${cause.text}` : result, ...limits, ...(growth === null ? [] : [waiting])];
+}
+
+/** Returns the capacity in a ramp of an older version, whose points have only the reached rate. */
+function earlierCapacity(run: RunResult): ReturnType<typeof capacityOfRamp> {
+  const { series } = run;
+  const at = series.findLastIndex((_, point) => !isBehind(run, point)) + 1;
+  const reachedHz = series.map((_, point) => rateHzAt(series, point)).slice(at);
+  return reachedHz.length < 2 ? null : { at, hz: Math.min(median(reachedHz), keyLimitOf(run)), why: 'backlog' };
 }

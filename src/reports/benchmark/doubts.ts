@@ -28,6 +28,10 @@ export function doubtFindings(result: Result): Finding[] {
     ...runs.flatMap((run) => run.incidents.map((incident) => createFinding('warning', run, incident))),
     ...runs.filter(isOfLock).flatMap(errors),
     ...saturatedGenerators(open.filter(isOfLock)),
+    ...doubt(
+      runs.filter(({ warmup, grants }) => grants > 0 && (warmup?.unsteady ?? 0) > 0),
+      'the speed was not steady at the end of the warm-up, so the lock may be faster than shown. Use a longer --duration or --warmup',
+    ),
     ...lateStarts(open),
     ...crowdedMachines(runs),
     ...saturatedServers(open),

@@ -5,6 +5,7 @@ import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../b
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { hasPassed, runsWithoutLock, throughputOf } from './contestant.js';
+import { comparesOnlySpeed } from './survival.js';
 
 const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
 
@@ -30,7 +31,11 @@ export function overviewOf(runs: readonly RunResult[]): Table {
         runs.map(throughputOf),
       ),
       ...outageColumns(runs),
-      { title: 'held twice', head: ['held', 'twice'], cells: runs.map(heldTwiceCell) },
+      {
+        title: 'held twice',
+        head: ['held', 'twice'],
+        cells: runs.map((run) => heldTwiceCell(run, !comparesOnlySpeed(runs))),
+      },
       ...(damage === undefined ? [] : [{ title: 'damage', cells: runs.map(damageCell) }]),
     ],
     remarks: [
@@ -108,10 +113,11 @@ function contentionText(runs: readonly RunResult[]): string {
   return new Set(texts).size > 1 ? 'with contention' : (texts.at(0) ?? '');
 }
 
-function heldTwiceCell(run: RunResult): Cell {
+/** @param mayPraise False if green would suggest that all locks are equally safe. */
+function heldTwiceCell(run: RunResult, mayPraise: boolean): Cell {
   const text = heldTwice(run);
   if (hasHarmlessOverlaps(run)) return { text: 'no harm' };
   if (text === 'BROKEN') return { text, level: 'violation' };
   if (text === 'not decided') return { text, level: 'warning' };
-  return text === null ? { text: noFigure } : { text, isGood: hasPassed(run) };
+  return text === null ? { text: noFigure } : { text, isGood: mayPraise && hasPassed(run) };
 }

@@ -1,6 +1,7 @@
-import type { Result, RunResult, Story, StoredHistograms, Verdict } from '../../contract/index.js';
+import type { CallFigures, Result, RunResult, Story, StoredHistograms, Verdict } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
+import { omit } from '../../base/omit.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatCount, formatNumber, formatUs } from '../../base/units.js';
 import { heldTwice, isInvalid, isViolation, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
@@ -44,6 +45,7 @@ import { overviewOf } from './overview.js';
 import { csvTableOf } from './columns.js';
 import { refusalFindings } from './refusals.js';
 import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verdictFindings } from './verdicts.js';
+import { survivalOf } from './survival.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -81,7 +83,10 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     csvTable: csvTableOf(result),
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),
     histograms,
-    overTime: runs.filter((run) => !isEventful(run) && run.series.length > 0).map(timelineOf),
+    overTime: runs
+      .filter((run) => !isEventful(run) && run.series.length > 0)
+      .map(timelineOf)
+      .concat(runs.flatMap(timelinesOfCalls)),
     ...rampTrends(runs),
     ...(hasCalls(runs) && { hasCalls: true }),
     shares: runs.flatMap(({ strategy, calls, fairness: { grantsOf = [], waitUsOf = [] } }) =>
@@ -90,11 +95,36 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
   };
 }
 
+const mostCurves = 6;
+
+/** Returns the calls that get charts of their own, the slowest one first. */
+function callsOfMix({ calls }: RunResult): readonly CallFigures[] {
+  const all = calls?.calls.filter(({ requests, series }) => requests?.asked && series?.length) ?? [];
+  return all.length < 2 ? [] : all.sort((a, b) => b.responseUs!.mean! - a.responseUs!.mean!);
+}
+
+function timelinesOfCalls(run: RunResult): Timeline['contestants'] {
+  const whole = timelineOf(omit(run, 'joinedSeries'));
+  return callsOfMix(run).map(({ name, series }) => ({ ...whole, label: name, series: series! }));
+}
+
 const hasCalls = (runs: readonly RunResult[]): boolean => runs.some(({ calls }) => calls !== undefined);
 
 /** Returns the chart of the waiting time against the rate, if the run is a ramp. */
 function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
-  const curves = runs.flatMap(({ strategy, series, load }) => {
+  // Each call of a mix gets a curve, against the rate of all calls.
+  const lines = runs.flatMap<Pick<RunResult, 'strategy' | 'load' | 'series'>>((run) =>
+    callsOfMix(run).length === 0
+      ? run
+      : callsOfMix(run)
+          .slice(0, mostCurves)
+          .map(({ name, series }) => ({
+            strategy: name,
+            load: run.load,
+            series: series!.map((point, at) => ({ ...point, wantedHz: run.series[at]!.wantedHz! })),
+          })),
+  );
+  const curves = lines.flatMap(({ strategy, series, load }) => {
     const known = series.filter(({ p90Us, wantedHz }) => (p90Us ?? 0) > 0 && wantedHz !== undefined);
     if (load.rampToHz === undefined || known.length < 2) return [];
     const bend = known.indexOf(series[growthOf(series)?.at ?? -1]!);
@@ -158,8 +188,8 @@ function blocksOf(result: Result): readonly Block[] {
   const ofRound = runs.some(({ repeats }) => repeats.length > 1) ? ' of one round' : '';
   return [
     ...(hasCalls(runs)
-      ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls)))
-      : [overviewOf(runs), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
+      ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
+      : [overviewOf(runs), ...survivalOf(runs), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
     ...(withFaults.length === 0
       ? []
       : [

@@ -37,11 +37,16 @@ interface Axes {
 /** Draws the latency of each lock by percentile, with logarithmic axes. Returns null if no latency was recorded. */
 export function percentileChart(
   stored: readonly StoredHistograms[],
-  latency: LatencyName,
+  latency: LatencyName | 'freeKey',
   labels: readonly string[],
-): Markup | null {
+): { readonly chart: Markup; readonly hint: string } | null {
   const found = groupBy(stored, ({ strategy }) => strategy)
-    .map(([label, of]) => ({ label, points: percentileCurve(of.map(({ histograms }) => histograms[latency])) }))
+    .map(([label, of]) => ({
+      label,
+      points: percentileCurve(
+        of.flatMap(({ histograms, freeKey }) => (latency === 'freeKey' ? (freeKey ?? []) : histograms[latency])),
+      ),
+    }))
     .filter(({ points }) => points.length > 1);
   if (found.length === 0) return null;
   const mostNines = Math.max(...found.flatMap(({ points }) => points.map(({ nines }) => nines)));
@@ -50,7 +55,12 @@ export function percentileChart(
     colour: colourOf(labels.indexOf(label)),
     points: points.map(({ nines, us }): Point => [nines / mostNines, us]),
   }));
-  return forBothLayouts('Latency by percentile', (layout) => {
+  const example = [100, 10].find((count) => Math.log10(count) <= mostNines + 0.01);
+  const meaning =
+    example === undefined
+      ? ''
+      : ` At ${100 - 100 / example} %, one of ${example} requests took longer than the curve shows.`;
+  const chart = forBothLayouts('Latency by percentile', (layout) => {
     const percentiles = [
       ...(layout.name === 'wide' && mostNines < 2.5 ? [0] : []),
       0.5,
@@ -71,6 +81,7 @@ export function percentileChart(
       hasMarks: false,
     });
   });
+  return { chart, hint: `Lower is better.${meaning} Both axes are logarithmic.` };
 }
 
 /** Draws how a measured value depends on an option or on the load. */

@@ -167,11 +167,18 @@ function ratePanel(series: readonly SeriesPoint[], title: string): Panel {
 }
 
 function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
-  const perSecond = (field: 'errors' | 'failed'): readonly number[] =>
-    series.map((point, at) => (1000 * (point[field] ?? 0)) / Math.max(1, point.tMs - startMs(series, at)));
+  const perSecond = (count: (point: SeriesPoint) => number | undefined): readonly number[] =>
+    series.map((point, at) => (1000 * (count(point) ?? 0)) / Math.max(1, point.tMs - startMs(series, at)));
   const lines: readonly Line[] = [
-    { name: '', look: 'errors', values: perSecond('errors') },
-    { name: 'gave up', look: 'dotted', values: perSecond('failed') },
+    {
+      name: '',
+      look: 'errors',
+      values: perSecond(({ planned, errors }) =>
+        series.some((one) => one.planned?.failed) ? planned!.failed : errors,
+      ),
+    },
+    { name: 'gave up', look: 'dotted', values: perSecond(({ planned, failed }) => planned?.gaveUp ?? failed) },
+    { name: 'open', look: 'thin', values: perSecond(({ planned }) => planned?.open) },
   ];
   const shown = lines.filter(({ values }) => values.some((value) => value !== 0));
   return shown.length > 0 ? [linearPanel('errors per second', 44, shown)] : [];
@@ -179,14 +186,21 @@ function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
 
 /** Returns the chart of waiting times. Its axis is logarithmic, because an outage can multiply them by a thousand. */
 function waitPanel(series: readonly SeriesPoint[], title: string): readonly Panel[] {
+  // A p99 that must span most of the run would hide when something happened. The longest time is known for each point.
+  const hasFewSamples =
+    series[0]?.planned !== undefined && new Set(series.map(({ p99Us }) => p99Us)).size < series.length / 3;
   const lines = (
     [
-      ['p99', 'curve'],
+      [hasFewSamples ? 'max' : 'p99', 'curve'],
       ['p90', 'thin'],
       ['p50', 'dotted'],
     ] as const
   )
-    .map(([name, look]): Line => ({ name, look, values: series.map((point) => point[`${name}Us`] ?? null) }))
+    .map(([name, look]): Line => ({
+      name,
+      look,
+      values: series.map((point) => (name === 'max' ? point.planned!.maxUs : point[`${name}Us`]) ?? null),
+    }))
     .filter(({ values }) => values.some((us) => us !== null));
   const powers = lines.flatMap(({ values }) =>
     values.flatMap((us) => (us === null ? [] : Math.log10(Math.max(1, us)))),
@@ -228,7 +242,7 @@ function drawPanel(
   const legend = lines
     .filter(({ name }) => name !== '')
     .map(({ name, look }, at) => {
-      const end = right - 62 * at;
+      const end = right - 76 * at;
       const start = end - name.length * letterWidth - 4;
       return html`<path class="${look}" stroke="${colour}" d="${`M${start - 18},${top - 14}h17`}" /><text
           class="soft"

@@ -126,7 +126,8 @@ function payments(): Question {
     answer: 'a unique key',
     lines: [
       `${question}, let the storage refuse the second one with a unique key. Then even a broken lock does no harm: ${commandLine('--strategy none --workload payments --fencing unique')}`,
-      'The key does not put different payments of one account in order. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
+      'A key in your database cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the id of the payment, so that a retry after a crash charges once.',
+      'Neither key puts different payments of one account in order. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
       `Code for your app: ${commandLine('init lock.ts --like unique-key')}`,
     ],
   };

@@ -4,7 +4,7 @@ import { holdOption } from '../../base/hold.js';
 import { hottestShare } from '../../base/keys.js';
 import { whyAcceptable } from './answers.js';
 import type { Load } from '../../contract/index.js';
-import { assumedPauseMs, coveredJobMs, shortagesOf } from '../../scorecard/load-limits.js';
+import { assumedPauseMs, ceilingHz, coveredJobMs, shortagesOf } from '../../scorecard/load-limits.js';
 import { usualWaitMs, type LoadResult, type Tuning } from '../../scorecard/load.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { numberCell, type Block, type Cell } from '../shared/page.js';
@@ -52,8 +52,8 @@ export function impossibleTexts(load: Load): readonly string[] {
   ];
 }
 
-function roomOf({ mostHz }: LoadResult, { rateHz }: Load): number | null {
-  return mostHz === null ? null : mostHz / rateHz;
+function roomOf({ mostHz }: LoadResult, load: Load): number | null {
+  return mostHz === null ? null : Math.min(mostHz, ceilingHz(load)) / load.rateHz;
 }
 
 /**
@@ -63,7 +63,7 @@ function roomOf({ mostHz }: LoadResult, { rateHz }: Load): number | null {
 export function carryText(load: Load, row: ScorecardRow | undefined, rows: readonly ScorecardRow[]): string {
   if (row?.underLoad?.carries === true) {
     const room = roomOf(row.underLoad, load);
-    return `${row.strategy} carries ${loadText(load)}${room === null ? '' : `, and could carry ${formatNumber(room, 2)} times as many`}.${whyAcceptable(row)}`;
+    return `${row.strategy} carries ${loadText(load)}${room === null ? '' : `, and could carry ${formatNumber(room, 2)} times as many${row.underLoad.time === 'virtual' ? ' in virtual time' : ''}`}.${whyAcceptable(row)}`;
   }
   if (row !== undefined)
     return row.underLoad?.carries === false
@@ -122,7 +122,7 @@ function carriesCell(strategy: string, result: LoadResult): Cell {
     time === 'virtual'
       ? 'Tried in virtual time, where servers answer at once. The result is the same on every machine.'
       : 'Tried in real time, with clients and servers on this machine. Your servers can be faster.',
-    ...(mostHz === null ? [] : [`Without pauses, the clients reached ${formatNumber(mostHz)} jobs per second.`]),
+    ...(mostHz === null ? [] : [`It carries up to about ${formatNumber(mostHz)} jobs per second.`]),
     ...(why === '' ? [] : [`Not decided, because ${why}.`]),
   ];
   const detail = { title: `${strategy}: your load`, texts, command };

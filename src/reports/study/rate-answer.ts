@@ -1,9 +1,11 @@
 /** Writes the sentences of a report that say how many requests per second a lock can handle. */
 import type { RunResult } from '../../contract/index.js';
-import { formatCount, formatUs } from '../../base/units.js';
-import { rateReached } from '../../measure/metrics/run-validity.js';
+import { formatCount, formatNumber, formatUs } from '../../base/units.js';
+import { overloadOfRun, rateReached, startedOnTime } from '../../measure/metrics/run-validity.js';
 import { rateRangeOf, type RatedRun } from '../../measure/studies/rate-search.js';
 import type { Study } from '../../measure/studies/study.js';
+import { keyLimitOf } from '../../measure/metrics/capacity.js';
+import { overloadTexts } from '../benchmark/diagnosis.js';
 import { thresholdText } from '../benchmark/facts.js';
 import { inWords } from '../shared/text.js';
 import { curvesOf } from './curves.js';
@@ -31,7 +33,7 @@ export function loadAnswer(study: Study): readonly string[] {
     if (bend === null)
       return `${lock}: clients do not wait clearly longer, even with ${rateText(last)} requests per second (${textOf(last)}).`;
     if (!rateReached(bend))
-      return `${lock}: ${rateText(bend)} requests per second are too many. Clients reached only ${formatCount(bend.load.achievedHz)}.`;
+      return `${lock}: ${rateText(bend)} requests per second are too many. Clients reached only ${formatCount(startedOnTime(bend) ? bend.throughputHz : bend.load.achievedHz)}.`;
     return `${lock}: clients wait much longer with ${rateText(bend)} or more requests per second (${textOf(bend)}, but ${textOf(first).replace(`${percentile} `, '')} with ${rateText(first)}).`;
   });
 }
@@ -47,15 +49,16 @@ export function searchAnswer(study: Study): readonly string[] {
     const thresholds = inWords(
       (met ?? missed ?? undecided)!.run.thresholds.map(({ text }) => text.replace(`${strategy}:`, '')),
     );
+    const goal = thresholds === '' ? 'is carried' : `meets ${thresholds}`;
     if (met !== null) {
       const next = missed === null ? 'Higher rates were not measured.' : `With ${reasonOf(missed)}.`;
-      return `${strategy}: the highest rate that meets ${thresholds} is ${rateText(met.run)} requests per second. ${next}`;
+      return `${strategy}: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;
     }
     const why = undecided?.run.thresholds.find(({ ok }) => !ok)?.why;
     if (missed === null) return `${strategy}: no rate could be compared with ${thresholds}, because ${why}.`;
     const lower =
       why === undefined ? '' : ` Lower rates could not be compared with it, because ${why}. Use a longer --duration.`;
-    return `${strategy}: no measured rate meets ${thresholds}. With ${reasonOf(missed)}.${lower}`;
+    return `${strategy}: no measured rate ${goal}. With ${reasonOf(missed)}.${lower}`;
   });
 }
 
@@ -69,8 +72,12 @@ function reasonOf({ run }: RatedRun): string {
       : limitedBy === 'machine'
         ? ', while the CPU of this machine was overloaded'
         : '';
-  if (!rateReached(run)) return `${rate}, clients reached only ${formatCount(run.load.achievedHz)}${limit}`;
-  const failed = run.thresholds.find(({ ok }) => !ok);
+  const overload = overloadOfRun(run);
+  if (overload === 'key')
+    return `${rate}, the hottest key is past its limit of ${formatNumber(keyLimitOf(run))} in all`;
+  if (!startedOnTime(run)) return `${rate}, clients reached only ${formatCount(run.load.achievedHz)}${limit}`;
+  const failed = run.thresholds.find(({ ok, observed }) => !ok && observed !== null);
+  if (failed === undefined && overload !== null) return `${rate}, ${overloadTexts[overload]}${limit}`;
   return failed === undefined
     ? `${rate}, the results were not valid`
     : `${rate}, ${failed.metric} was ${thresholdText({ ...failed, ok: true })}${limit}`;

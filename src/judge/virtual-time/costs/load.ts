@@ -24,7 +24,7 @@ export function playLoad(setup: CostSetup, trial: LoadTrial): Promise<LoadFigure
 }
 
 async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> {
-  const { load, jobs, thinkMs, hasCrash = false, ttlMs, retryMs } = trial;
+  const { load, jobs, thinkMs, hasCrash = false, ttlMs, retryMs, waitMs = Infinity } = trial;
   const processes = await Promise.all(
     Array.from({ length: Math.min(load.clients, mostProcesses) }, () => stage.start()),
   );
@@ -71,6 +71,8 @@ async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> 
   return {
     reachedHz: (1000 * (until - from) * entries.length) / (at(entries, until) - at(entries, from)),
     waitUs: { p50: at(waits, 0.5), p90: at(waits, 0.9), p99: at(waits, 0.99), max: at(waits, 1) },
+    // The last job of a burst may wait for all others.
+    lateShare: waits.filter((us) => us / 1000 > waitMs + (load.burstMs ?? 0)).length / jobs,
     commandsPerJob: (stage.sent.length - sentBefore) / jobs,
   };
 }

@@ -1,28 +1,9 @@
 import { expect, it } from 'vitest';
 import { wantedHz } from '../../../base/ramp.js';
 import type { Plan } from '../../../contract/index.js';
-import { emptyHistogram } from '../../record/histogram.js';
 import { OutageWatch } from './outages.js';
-import { Series } from './series.js';
-import type { Snapshot } from './snapshot.js';
 
 const plan = { rateHz: 300, durationMs: 10_000, holdMs: 2, thinkMs: 0, faults: [] } as unknown as Plan;
-
-/** All requests have the same waiting time. */
-function snapshot(second: number): Snapshot {
-  const [response, grants] = [emptyHistogram(), 300 * second];
-  response[2000] = grants;
-  return { atMs: 1000 * second, grants, failed: 0, errors: 0, responses: grants, response, busyMs: [] };
-}
-
-it('each point has a p99, although no second has enough samples for one', () => {
-  const series = new Series(plan, snapshot(0));
-  for (let second = 1; second <= 10; second += 1) series.add(snapshot(second), 'unknown');
-  const known = (): number => series.points.filter(({ p99Us }) => p99Us !== null).length;
-  expect(known()).toBe(8);
-  series.end();
-  expect(known()).toBe(10);
-});
 
 it('a ramp grows by the same factor in each second', () => {
   const ramp = { rateHz: 100, rampToHz: 10_000, durationMs: 10_000 };

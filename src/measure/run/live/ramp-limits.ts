@@ -4,7 +4,9 @@
  */
 import { wantedHz } from '../../../base/ramp.js';
 import { judgeFigure, thresholdsFor } from '../../metrics/thresholds.js';
-import type { Plan, RampLimit, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
+import type { Plan, RampLimit, SeriesPoint, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
+import { slotMsOf, type LoggedRequests } from '../../record/request-log.js';
+import { quantilesOf, slotsByPoint } from '../../record/request-series.js';
 import { quantileUs, type Snapshot } from './snapshot.js';
 
 interface Watched {
@@ -44,6 +46,18 @@ export class RampLimits {
     return this.#watched.flatMap(({ limit }) => limit ?? []);
   }
 
+  /** Returns the limits after the run. Unlike `limits`, this counts requests at their planned start, and knows each call. */
+  finalLimits(points: readonly SeriesPoint[], logs: readonly LoggedRequests[]): readonly RampLimit[] {
+    return this.#watched.flatMap(({ threshold, ratio, limit }) => {
+      const own = logs.filter(({ call }) => call === (threshold.call ?? call));
+      const values = quantilesOf(slotsByPoint(points, own, slotMsOf(this.plan)), ratio);
+      const at = values.findLastIndex((us) => us === null || judgeFigure(threshold, us).ok) + 1;
+      if (at === values.length) return limit ?? [];
+      const atMs = points[at - 1]?.tMs ?? 0;
+      return { threshold: threshold.text, atMs, rateHz: wantedHz(this.plan, atMs, atMs)!, observed: values[at]! };
+    });
+  }
+
   get hasFailed(): boolean {
     return this.#watched.some(({ failures }) => failures >= certainFailures);
   }
@@ -52,7 +66,7 @@ export class RampLimits {
    * Checks each threshold against the latencies since its last check. Skips a threshold that has too few new samples.
    */
   look(first: Snapshot, now: Snapshot): void {
-    for (const one of this.#watched) {
+    for (const one of this.#watched.filter(({ threshold }) => threshold.call === undefined)) {
       const from = one.from ?? first;
       const observed = quantileUs(from, now, one.ratio);
       if (observed === null) continue;

@@ -1,6 +1,6 @@
 /** The counters of all workers at one moment. The difference between two snapshots describes the time between them. */
 import { sumCounters } from '../../record/counters.js';
-import { addHistogram, bucketCount, emptyHistogram, lowestInBucket, minSamplesAbove } from '../../record/histogram.js';
+import { addHistogram, bucketCount, emptyHistogram, lowestInBucket, samplesFor } from '../../record/histogram.js';
 import { liveIndex, type WorkerColumns } from '../../record/shared.js';
 
 export interface Snapshot {
@@ -37,14 +37,6 @@ export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): S
     response,
     busyMs: workers.map(({ live }) => live[liveIndex.busyMs]),
   };
-}
-
-/**
- * Returns the minimum number of samples for a quantile, such as 1000 for `ratio` 0.99. The maximum (1) needs one
- * sample.
- */
-export function samplesFor(ratio: number): number {
-  return ratio === 1 ? 1 : Math.round(minSamplesAbove / (1 - ratio));
 }
 
 /** Returns a quantile of the response times between two snapshots, in us. Null if there are too few samples. */

@@ -16,15 +16,14 @@ import {
   type SharedBuffers,
   type WorkerColumns,
 } from '../../record/shared.js';
+import { slotMsOf } from '../../record/request-log.js';
 import { workersByMachine, type RoundSpec } from '../round-spec.js';
 import { limitBetween, sampleUsage, type UsageSample } from '../usage.js';
 import { OutageWatch } from './outages.js';
 import type { RampLimits } from './ramp-limits.js';
 import { writeSecond } from './seconds-files.js';
-import { Series } from './series.js';
 import { liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './snapshot.js';
 
-const maxPoints = 120;
 const leastIntervalMs = 250;
 /** The progress display calculates latencies and errors from about this many recent seconds. */
 const recentSeconds = 5;
@@ -37,7 +36,9 @@ interface Open {
   /** Baseline snapshot from the start of the measurement. Its lock count and its latency histogram are zero. */
   readonly first: Snapshot;
   readonly startedAt: Date;
-  readonly series: Series;
+  readonly series: SeriesPoint[];
+  /** The snapshot at the end of the last point. */
+  last: Snapshot;
   /** One snapshot of the counters for each of the last few seconds, the oldest first. */
   readonly seconds: Snapshot[];
   usage: UsageSample;
@@ -60,8 +61,7 @@ export class Watcher {
     const { plan, servers, observer, strategy } = spec;
     this.#workers = buffers.workers.map(workerColumns);
     this.#control = controlOf(buffers);
-    const isSlow = plan.machines !== undefined || (plan.durationMs >= 5000 && plan.faults.length === 0);
-    this.#intervalMs = Math.max(isSlow ? 1000 : leastIntervalMs, plan.durationMs / maxPoints);
+    this.#intervalMs = slotMsOf(plan);
     const onEvent = (text: string): void => observer.event?.(`${strategy.label}: ${text}`);
     this.#outages = new OutageWatch(plan, () => servers.silent(), onEvent);
   }
@@ -90,7 +90,7 @@ export class Watcher {
     this.#outages.look(atMs, total(liveIndex.grantsInWindow), total(liveIndex.pending) > 0);
     const secondOf = (ms: number): number => Math.floor((open.startedAt.getTime() + ms) / 1000);
     const isSecondDue = secondOf(atMs) > secondOf(open.seconds.at(-1)!.atMs);
-    const isPointDue = atMs >= (Math.floor(open.series.last.atMs / this.#intervalMs) + 1) * this.#intervalMs;
+    const isPointDue = atMs >= (Math.floor(open.last.atMs / this.#intervalMs) + 1) * this.#intervalMs;
     const isTickDue = atMs >= open.shownMs + leastIntervalMs;
     if (!isSecondDue && !isPointDue && !isTickDue) return;
     const snapshot = takeSnapshot(this.#workers, atMs);
@@ -111,25 +111,25 @@ export class Watcher {
     const atMs = (Math.min(nowNs(), window[windowIndex.closeNs]) - window[windowIndex.openNs]) / 1e6;
     const snapshot = takeSnapshot(this.#workers, atMs);
     if (atMs > open.seconds.at(-1)!.atMs) this.#addSecond(open, snapshot);
-    if (atMs > open.series.last.atMs) this.#addPoint(open, snapshot);
-    open.series.end();
+    if (atMs > open.last.atMs) this.#addPoint(open, snapshot);
     const { startedAt, series } = open;
     const course = {
       startedAt: startedAt.toISOString(),
       outages: this.#outages.end(atMs),
       limits: this.ramp?.limits ?? [],
     };
-    return { series: series.points, course };
+    return { series, course };
   }
 
   #begin(atMs: number): Open {
-    const { plan, servers } = this.spec;
+    const { servers } = this.spec;
     const { response, ...counters } = takeSnapshot(this.#workers, 0);
     const first = { ...counters, grants: 0, responses: 0, response: response.fill(0) };
     return {
       first,
       startedAt: wallClockIn(-atMs),
-      series: new Series(plan, first),
+      series: [],
+      last: first,
       seconds: [first],
       usage: sampleUsage(servers.families),
       shownMs: 0,
@@ -146,12 +146,24 @@ export class Watcher {
   }
 
   #addPoint(open: Open, now: Snapshot): void {
-    const { last } = open.series;
+    const { last } = open;
     const usage = sampleUsage(this.spec.servers.families);
     const ms = now.atMs - last.atMs;
     const busy = Math.max(...now.busyMs.map((busyMs, worker) => (busyMs - last.busyMs[worker]) / ms));
-    open.series.add(now, limitBetween(open.usage, usage, ms, busy));
-    open.usage = usage;
+    const wanted = wantedHz(this.spec.plan, last.atMs, now.atMs);
+    open.series.push({
+      tMs: Math.round(now.atMs),
+      grants: now.grants - last.grants,
+      ...(wanted !== null && { wantedHz: wanted }),
+      errors: now.errors - last.errors,
+      limitedBy: limitBetween(open.usage, usage, ms, busy),
+      // The percentiles and the violations are filled in after the measurement.
+      p50Us: null,
+      p99Us: null,
+      violations: 0,
+      violationMs: null,
+    });
+    [open.usage, open.last] = [usage, now];
   }
 
   #show(open: Open, now: Snapshot): void {

@@ -1,0 +1,54 @@
+/** What has become of the requests of a run. A request is one wish for a lock with all its retries, or one call of an app. */
+
+/** Counts the requests whose planned start was in the measurement. The last four numbers add up to `asked`. */
+export interface Requests {
+  readonly asked: number;
+  readonly succeeded: number;
+  /** The lock stayed busy until the request stopped waiting. */
+  readonly gaveUp: number;
+  /** The request ended with an error, or the servers did not answer in time. */
+  readonly failed: number;
+  /** The request had not ended, or not even begun, some seconds after the run. */
+  readonly open: number;
+}
+
+/** The requests whose planned start was in one time interval. Their times count from that start. */
+export interface PlannedRequests extends Requests {
+  /** The shortest, the average and the longest time. Null if no request was planned. */
+  readonly minUs: number | null;
+  readonly meanUs: number | null;
+  readonly maxUs: number | null;
+  /** Number of requests of this and of earlier intervals that had not ended at the end of this one. */
+  readonly backlog: number;
+}
+
+export type Bottleneck = 'generator' | 'server' | 'machine' | 'lock' | 'unknown';
+
+export interface SeriesPoint {
+  /** End of the time interval that this data point describes, in ms since the start of the measurement. */
+  readonly tMs: number;
+  /** Number of requests that succeeded in this interval, whenever they had begun. */
+  readonly grants: number;
+  /** Missing in results of older versions, which count a request at its end in all fields. */
+  readonly planned?: PlannedRequests;
+  /** Target request rate per second, from the option `--rate`. Missing without this option. */
+  readonly wantedHz?: number;
+  /**
+   * Number of the `planned` requests that gave up or failed. Missing in results of older versions, which also lack `errors`,
+   * `p90Us` and `limitedBy`.
+   */
+  readonly failed?: number;
+  /** Number of failed commands plus errors that the lock threw. */
+  readonly errors?: number;
+  /** Percentiles of the `planned` requests. Intervals with too few samples are combined, and then have the same values. */
+  readonly p50Us: number | null;
+  readonly p90Us?: number | null;
+  readonly p99Us: number | null;
+  readonly limitedBy?: Bottleneck;
+  readonly violations: number;
+  /**
+   * Time of the first violation in this interval, in ms since the start of the measurement. Null if there was no
+   * violation.
+   */
+  readonly violationMs: number | null;
+}

@@ -1,0 +1,54 @@
+/** Says what each lock of a comparison is built to survive, because a slower design usually buys something. */
+import { commandLine } from '../../base/command-line.js';
+import { shellQuoted } from '../../base/shell-text.js';
+import type { RunResult } from '../../contract/index.js';
+import type { Cell, Table } from '../shared/page.js';
+import { runsWithoutLock } from './contestant.js';
+
+const no = (why: string): Cell => ({ text: `no: ${why}`, level: 'warning' });
+const hasReplicas = ({ topology }: RunResult): boolean => topology.replicas > 0;
+
+function crashedHolder({ claims }: RunResult): Cell {
+  return claims.expires ? { text: 'yes' } : no('locked for ever');
+}
+
+function lostServer(run: RunResult): Cell {
+  if (hasReplicas(run)) return { text: 'by a failover' };
+  return run.claims.toleratesDown > 0 ? { text: `yes: ${run.claims.toleratesDown} of ${run.nodes}` } : no('no locks');
+}
+
+function failover(run: RunResult): Cell {
+  const { claims, topology } = run;
+  if (hasReplicas(run)) return claims.toleratesLoss > 0 ? { text: 'yes' } : no('can grant twice');
+  return { text: claims.toleratesDown === 0 ? 'has none' : topology.kind === 'cluster' ? 'yes' : 'needs none' };
+}
+
+/** Returns whether a run compares the speed of several locks, and has tried no fault. */
+export function comparesOnlySpeed(runs: readonly RunResult[]): boolean {
+  return runs.filter((run) => !runsWithoutLock(run)).length > 1 && runs.every(({ faults }) => faults.length === 0);
+}
+
+export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
+  if (!comparesOnlySpeed(runs)) return [];
+  const locks = runs.filter((run) => !runsWithoutLock(run));
+  const questions = { 'a crashed holder': crashedHolder, 'a lost server': lostServer, 'a failover': failover };
+  // A report of several runs numbers equal names.
+  const names = new Set(locks.map(({ strategy, file }) => file ?? strategy.replace(/ \(\d+\)$/, '')));
+  const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
+  const words = `scorecard --strategy ${shellQuoted([...names].join())}${variables === undefined ? '' : ` --env ${variables.join()}`}`;
+  return [
+    {
+      kind: 'table',
+      label: 'strategy',
+      rows: locks.map(({ strategy }) => ({ label: strategy })),
+      columns: Object.entries(questions).map(([title, answer]) => ({
+        title,
+        group: 'built to survive (not tried in this run)',
+        head: ['', title],
+        // The lock file of a user declares nothing about its design.
+        cells: locks.map((run) => (run.lockTest === undefined ? answer(run) : { text: 'unknown' })),
+      })),
+      remarks: [`To try these faults: ${commandLine(words)}`],
+    },
+  ];
+}
