@@ -12,7 +12,7 @@ import { findChromium, openBrowser } from '../src/reports/html/browser.testing.j
 
 const program = fileURLToPath(new URL('../../src/bin.mjs', import.meta.url));
 const picture = fileURLToPath(new URL('../../docs/report.png', import.meta.url));
-const measured = 'single,redlock,redlock@fanout=sequential';
+const measured = 'setnx,failover,redlock';
 
 const { values } = parseArgs({ options: { folder: { type: 'string' } } });
 const executable = findChromium();
@@ -25,7 +25,7 @@ try {
   const page = join(temporary, 'report.html');
   writeFileSync(page, bench('report', folder, '--format', 'html'));
   const browser = await openBrowser(executable);
-  const tab = await browser.newPage({ viewport: { width: 1000, height: 960 }, deviceScaleFactor: 1.5 });
+  const tab = await browser.newPage({ viewport: { width: 1000, height: 1180 }, deviceScaleFactor: 1.5 });
   await tab.goto(`file://${page}`);
   await tab.screenshot({ path: picture });
   await browser.close();

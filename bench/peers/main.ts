@@ -20,7 +20,7 @@ import { runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
 import { runBenchmark } from '../../src/measure/run/benchmark.js';
 import { compareReleases, releaseMethod } from './releases.js';
-import { speedMethod, speedTable } from './speed-page.js';
+import { limitTable, speedMethod, speedTable } from './speed-page.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const raw = (name: string): string => fileURLToPath(new URL(`./${name}.js`, import.meta.url));
@@ -113,6 +113,8 @@ const { values } = parseArgs({
 
 /** `--only releases` compares two ways to release a lock: a Lua script and a native Redis command. */
 const releases = 'releases';
+/** `--only limit` shows how far Redlock with 64 clients is from what its servers can do. */
+const limit = 'limit';
 
 /** Benchmarks two ways to release a lock: a Lua script and a native command. Uses the downloaded Redis and Valkey. */
 async function releaseParts(): Promise<readonly string[]> {
@@ -160,6 +162,17 @@ async function main(): Promise<number> {
       `${title}\n\n${table.render(page, { ...terminalStyle(process.stdout, process.env), brief: true })}\n`,
     );
     parts.push(speedTable(title, result));
+  }
+  if ((words.length === 0 || words.includes(limit)) && !interruption.signal.aborted) {
+    const strategy = ['redlock@client=pipelined', 'redlock-v5@profile=default'];
+    const options = { ...loads['free'], strategy, seed, workers: '1', contenders: '64', duration: '18s' };
+    const plan = resolvePlan(options, await openCatalogue(options), 0);
+    parts.push(
+      limitTable(
+        await runBenchmark(plan, { out: join(root, 'results'), observer: progress, signal: interruption.signal }),
+      ),
+    );
+    progress.end();
   }
   if (words.length === 0 || words.includes(releases)) {
     progress.phase('comparing releases with a Lua script and with a command of new servers');

@@ -38,11 +38,33 @@ export function speedTable(title: string, result: Result): string {
   return [`## ${title}`, '', ...lines, ''].join('\n');
 }
 
+export function limitTable(result: Result): string {
+  const rows = result.runs.map((run) => {
+    const { generatorUsPerCycle: clientUs, serverUsPerCycle: serverUs } = run.resources;
+    const cells = [
+      formatRate(run.throughputHz),
+      slowdown(result, 'chosen', run),
+      formatUs(clientUs),
+      formatUs(serverUs),
+      formatRate(serverUs && (1e6 * run.nodes) / serverUs),
+    ];
+    return `| \`${run.strategy}\` | ${cells.join(' | ')} |`;
+  });
+  return `## Five servers, 64 clients with a lock each
+
+The CPU times are for one lock and its release. The last column follows from them: the rate at which each server would use a whole core of its own.
+
+| lock | free locks/s | slower | CPU of the client | CPU of all servers | the servers could do |
+| :-- | --: | --: | --: | --: | --: |
+${rows.join('\n')}
+`;
+}
+
 export function speedMethod({ environment }: Result, contenders: string): string {
   const { servers, node, cpu, cores } = environment;
   return `- **free lock**: median time to get a lock that nobody else wants. **free locks/s**: with a lock for each of the ${contenders} clients.
 - **one lock for all**: how often per second the lock went to the next client, when ${contenders} clients want the same lock. Each holds it for 2 ms and then pauses for 10 ms.
-- **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks took turns on the same servers, in six rounds with new processes.
+- **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks took turns on the same servers, in six rounds with new workers, which first warm up until their speed is steady.
 - \`profile=default\` is a library with the defaults of its Redis client. With \`pipelined\`, the client sends several commands in one write. \`raw\` and \`raw-fanout\` are a few lines of code without a library.
 - \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It also sets up the renewal and an \`AbortSignal\` for each lock.
 - Measured on ${servers[0]?.version ?? 'Redis'}, Node ${node} and ${cores} cores (${cpu}). Clients and servers share them, so only the ratios are useful on other machines.

@@ -106,7 +106,7 @@ export function rampCapacity(series: readonly SeriesPoint[], limitHz: number): R
       const part = all.slice(from, end);
       const asked = sum(part, (one) => one.asked);
       if (asked < leastRequests) continue;
-      const least = Math.max(leastGrowth, growingShare * asked, 2 * Math.sqrt(usualSeconds * series[from].wantedHz!));
+      const least = Math.max(leastGrowth, growingShare * asked, 4 * Math.sqrt(usualSeconds * series[from].wantedHz!));
       // A queue can shrink for a moment by chance. It has kept up only if it also stays short.
       const hasKeptUp =
         Math.min(excess(end - 1), excess(all.length - 1)) - excess(from - 1) < least && excess(end - 1) < asked / 3;
@@ -115,8 +115,22 @@ export function rampCapacity(series: readonly SeriesPoint[], limitHz: number): R
     return series[from].wantedHz! >= limitHz ? 'key' : undefined;
   };
   const overloads = all.map((_, from) => overloadFrom(from));
-  const at = overloads.findIndex((why, from) => why != null && from > overloads.lastIndexOf(null));
-  return at < 0 ? null : { at, hz: series[at - 1]?.wantedHz ?? null, why: overloads[at]! };
+  const from = overloads.findIndex((why, at) => why != null && at > overloads.lastIndexOf(null));
+  if (from < 0) return null;
+  // The first points of that part can still be carried. A queue needs time to grow, so no rate counts that is higher
+  // than the one that the overloaded points have reached.
+  const rest = series.slice(from);
+  const reachedHz = (1000 * sum(rest, ({ grants }) => grants)) / (rest.at(-1)!.tMs - (series[from - 1]?.tMs ?? 0));
+  const isCarried = (at: number): boolean =>
+    overloadOf(series[at].wantedHz!, Math.min(limitHz, reachedHz), true, lostShare([all[at]])) === null;
+  let at = from;
+  while (at < all.length - 1 && isCarried(at)) at += 1;
+  const hz = at === 0 ? null : series[at - 1].wantedHz!;
+  return {
+    at,
+    hz: hz && (overloads[from] === 'backlog' ? Math.min(hz, Math.max(reachedHz, hz / 2)) : hz),
+    why: overloads[from]!,
+  };
 }
 
 /** Returns the capacity of each call of a ramp that has reached it, as the rate of all calls. The lowest comes first. */

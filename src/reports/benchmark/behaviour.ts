@@ -118,6 +118,8 @@ function unevenlyShared(runs: readonly RunResult[]): Finding[] {
 function unfairness(run: RunResult): readonly string[] {
   const { contenders, grants, keys, handoffHz, throughputHz } = run;
   if (grants === 0 || contenders < 2) return [];
+  // At a given rate, a client can be without a lock only because there were too few requests for all.
+  if (run.load.targetHz !== null && grants < 5 * contenders) return [];
   const { jain, starved } = run.fairness;
   return [
     ...(starved !== null && starved > 0 ? [`${starved} of ${contenders} clients never got the lock`] : []),

@@ -199,7 +199,9 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
       columns: [
         column(calls, ['', 'calls'], (call) => timeOf(call).count, count, 1),
         column(calls, ['', 'p50'], (call) => timeOf(call).p50, formatUs, 2),
-        column(calls, ['', high], (call) => timeOf(call)[high], formatUs),
+        ...(calls.every((call) => timeOf(call)[high] === null)
+          ? []
+          : [column(calls, ['', high], (call) => timeOf(call)[high], formatUs)]),
         ...(calls.every((call) => timeOf(call).p99 !== null)
           ? []
           : [column(calls, ['', 'max'], (call) => timeOf(call).max, formatUs)]),

@@ -159,17 +159,19 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   if (last === undefined || run.grants === 0) return [];
   const rate = (hz: number | undefined): string =>
     `${formatCount(Number(hz!.toPrecision(3)))} ${nounOf(run)}s per second`;
+  const capacity = last.planned === undefined ? earlierCapacity(run) : capacityOfRamp(run);
   const limits = (course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) =>
     atMs === 0
       ? `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`
-      : `${threshold} is met up to ${rate(rateHz)}, and fails from ${momentText(run, atMs)}`,
+      : rateHz > (capacity?.hz ?? Infinity)
+        ? `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer carried`
+        : `${threshold} is met up to ${rate(rateHz)}, and fails from ${momentText(run, atMs)}`,
   );
   const growth = growthOf(series);
   const waiting =
     growth === null
       ? `${run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
       : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
-  const capacity = last.planned === undefined ? earlierCapacity(run) : capacityOfRamp(run);
   if (capacity === null) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
   const { at, hz, why, name } = capacity;
   const causes = series.slice(at, at + 3).map(({ limitedBy = 'unknown' }) => limitedBy);
@@ -183,7 +185,11 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   // Errors and faults have causes of their own.
   const isLoad =
     run.faults.length === 0 && !(why === 'lost' && series.slice(at, at + 3).some(({ planned }) => planned?.failed));
-  return [isLoad ? `${result}. ${cause.text}` : result, ...limits, ...(growth === null ? [] : [waiting])];
+  return [
+    isLoad ? `${result}. ${cause.text}` : result,
+    ...limits,
+    ...(growth === null || growth.at > at ? [] : [waiting]),
+  ];
 }
 
 /** Returns the capacity in a ramp of an older version, whose points have only the reached rate. */

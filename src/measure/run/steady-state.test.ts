@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { isSteady, sampleEveryMs } from './steady-state.js';
+
+/** Returns the time at which a worker with this speed is steady. Null if it is not within 10 s. */
+function steadyAtMs(rateHzAt: (ms: number) => number): number | null {
+  const samples = [{ atMs: 0, locks: 0 }];
+  for (let atMs = sampleEveryMs; atMs <= 10_000; atMs += sampleEveryMs) {
+    samples.push({ atMs, locks: samples.at(-1)!.locks + (rateHzAt(atMs) * sampleEveryMs) / 1000 });
+    if (isSteady(samples)) return atMs;
+  }
+  return null;
+}
+
+it.each([
+  ['is warm at once', () => 20_000, 500],
+  ['becomes faster after a second', (ms: number) => (ms <= 1000 ? 1000 : 4000), 1750],
+  ['is slow', () => 50, 2500],
+  ['keeps becoming faster', (ms: number) => 10 * ms, null],
+])('the warm-up of a lock that %s', (_, rateHzAt, ms) => expect(steadyAtMs(rateHzAt)).toBe(ms));
