@@ -73,7 +73,7 @@ export function backlogGrows(series: readonly SeriesPoint[]): boolean {
   const [before, after] = [middle, last].map((points) => Math.min(...points.map(({ backlog }) => backlog)));
   const asked = sum(middle, (one) => one.asked);
   const isGrowing =
-    before >= leastGrowth && after >= 1.25 * before && after - before >= Math.max(leastGrowth, growingShare * asked);
+    before >= leastGrowth && after >= 1.2 * before && after - before >= Math.max(leastGrowth, growingShare * asked);
   // Long calls also fill up during a short run, but they do not become slower.
   const meanUs = sum(middle, (one) => one.asked * (one.meanUs ?? 0)) / asked;
   const isSlower = meanUs > 1.5 * Math.min(...all.map(({ minUs }) => minUs ?? Infinity));
@@ -110,7 +110,8 @@ export function rampCapacity(series: readonly SeriesPoint[], limitHz: number): R
       // A queue can shrink for a moment by chance. It has kept up only if it also stays short.
       const hasKeptUp =
         Math.min(excess(end - 1), excess(all.length - 1)) - excess(from - 1) < least && excess(end - 1) < asked / 3;
-      return overloadOf(series[from].wantedHz!, limitHz, hasKeptUp, lostShare(part));
+      const isSlower = all.slice(from).some(({ meanUs, open }) => open > 0 || (meanUs ?? 0) > 1.2e6 * usualSeconds);
+      return overloadOf(series[from].wantedHz!, limitHz, hasKeptUp || !isSlower, lostShare(part));
     }
     return series[from].wantedHz! >= limitHz ? 'key' : undefined;
   };
