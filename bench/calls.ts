@@ -88,6 +88,11 @@ made with them in view, so expect misses with other apps. The other rows are unm
 Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers. The last column is a search with ten times the
 orders, which ends earlier if no order with up to six switches is left.
 
+The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, redlock and redis-semaphore.
+
+A fairer figure comes from 71 further apps that a model wrote and labelled without a look at the rules. At the first try, the search missed 6 of 34 mistakes, and blamed
+none of 37 correct apps. That trial cannot be repeated: the apps are not in this repository, and the rules have changed since.
+
 In Vendure, two calls for the same order have races of their own, which the public reports are not about and 3.8.2 still has: one order gets two payments, or a paid
 order is opened again. lockbench names these first, so the rows accept them. Vendure 3.6.3 has the repair of the coupon, but still the race of the stock.
 

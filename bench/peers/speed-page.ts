@@ -53,6 +53,7 @@ export function limitTable(result: Result): string {
   return `## Five servers, 64 clients with a lock each
 
 The CPU times are for one lock and its release. The last column follows from them: the rate at which each server would use a whole core of its own.
+In one CPU profile of the pipelined client, writes to the sockets took 33 % of the time, waiting 14 %, building commands 6 %, and each other function less than 5 %.
 
 | lock | free locks/s | slower | CPU of the client | CPU of all servers | the servers could do |
 | :-- | --: | --: | --: | --: | --: |

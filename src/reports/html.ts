@@ -34,13 +34,17 @@ export default {
     const open = blocks.filter((block) => !isFolded(block));
     const isFirst = (block: Block, at: number): boolean =>
       (at === 0 && !isLong(block)) ||
+      (block.kind === 'table' && block.isLeading === true) ||
       block.kind === 'timeline' ||
       (block.kind === 'findings' &&
         (outcome === 'failed' || block.findings.some(({ level }) => level === 'protected')));
     const first = open.filter(isFirst);
     const isTimeline = (block: Block): boolean => block.kind === 'timeline';
-    // For a ramp, the curve against the rate says more than the one over time.
-    const [charts, isRamp] = [chartsOf(page, labels), page.trends !== undefined && first.some(isTimeline)];
+    // The curve of a ramp against its rate, and a chart of several locks, say more than one lock over time.
+    const areChartsFirst = first.some(isTimeline)
+      ? page.trends !== undefined
+      : page.hasCalls !== true && (page.overTime?.length ?? 0) > 1;
+    const charts = chartsOf(page, labels);
     const others = [...open.filter((block) => !first.includes(block)), ...blocks.filter(isFolded)];
     const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
@@ -64,9 +68,9 @@ export default {
           </header>
           ${questions.length === 0 ? nothing : html`<div class="questions">${questions.map(questionOf)}</div>`}
           ${first.filter((block) => !isTimeline(block)).map((block) => blockOf(block, labels))}
-          ${isRamp ? charts : nothing} ${first.filter(isTimeline).map((block) => blockOf(block, labels))}
-          ${calmCharts(page, labels)} ${isRamp ? nothing : charts} ${others.map((block) => blockOf(block, labels))}
-          ${everyFigure(page, labels)}
+          ${areChartsFirst ? charts : nothing} ${first.filter(isTimeline).map((block) => blockOf(block, labels))}
+          ${calmCharts(page, labels)} ${areChartsFirst ? nothing : charts}
+          ${others.map((block) => blockOf(block, labels))} ${everyFigure(page, labels)}
           ${
             intro.length === 0
               ? nothing

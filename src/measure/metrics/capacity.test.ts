@@ -4,10 +4,11 @@ import { evenArrivals, randomArrivals } from '../../base/arrivals.js';
 import { wantedHz } from '../../base/ramp.js';
 import { seededRandom } from '../../base/random.js';
 import type { SeriesPoint } from '../../contract/index.js';
+import { run } from '../../reports/benchmark/testing.js';
 import { callChooser, sharesOf } from '../calls/mix.js';
 import { outcomeIndex, RequestLog } from '../record/request-log.js';
 import { seriesOfCall } from '../record/request-series.js';
-import { backlogGrows, highestCarried, keyLimitHz, overloadOf, rampCapacity } from './capacity.js';
+import { backlogGrows, capacityOfRamp, highestCarried, keyLimitHz, overloadOf, rampCapacity } from './capacity.js';
 
 interface Model {
   readonly rateHz: number;
@@ -115,6 +116,13 @@ describe('a ramp', () => {
         ),
       );
     expect(found.filter((one) => one !== null)).toEqual([]);
+  });
+
+  it('keeps a reserve if the load is uneven', () => {
+    const series = seriesOf({ rateHz: 10, rampToHz: 100, durationMs: 60_000 }, queueOf(20));
+    const even = run('single', { series, holdMs: 0 });
+    const uneven = capacityOfRamp({ ...even, load: { ...even.load, shape: 'random' } })!;
+    expect(uneven.hz! / capacityOfRamp(even)!.hz!).toBeCloseTo(0.85);
   });
 
   it('promises no more than the hottest key allows', () => {

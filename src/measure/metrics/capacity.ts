@@ -14,6 +14,9 @@ const [growingShare, leastGrowth] = [0.02, 3];
 /** A part of a ramp is judged if it has this many points and requests. */
 const [leastPoints, leastRequests] = [3, 30];
 
+/** An uneven load is promised at most this share of a limit, because it has long queues close to it. */
+const stepDown = 0.85;
+
 export type Overload = 'key' | 'backlog' | 'lost';
 
 const sum = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((total, one) => total + of(one), 0);
@@ -91,6 +94,8 @@ export interface RampCapacity {
   /** The last rate that was carried. Null if the first one was already too high. */
   readonly hz: number | null;
   readonly why: Overload;
+  /** The rate that the ramp has shown, if `hz` keeps a reserve below it. */
+  readonly shownHz?: number;
 }
 
 /** Returns the capacity that a ramp shows. Null if its last rate was still carried. */
@@ -134,6 +139,12 @@ export function rampCapacity(series: readonly SeriesPoint[], limitHz: number): R
   };
 }
 
+/** A ramp stays at each rate for a moment only, so it misses the rare long queues of an uneven load. */
+function withReserve<T extends RampCapacity>({ load, holdSpread }: RunResult, found: T): T {
+  const isEven = holdSpread === undefined && load.shape !== 'random';
+  return isEven || found.hz === null ? found : { ...found, hz: stepDown * found.hz, shownHz: found.hz };
+}
+
 /** Returns the capacity of each call of a ramp that has reached it, as the rate of all calls. The lowest comes first. */
 export function callCapacities(run: RunResult): readonly (RampCapacity & { readonly name: string })[] {
   const { calls = [], hottestKeys = [] } = run.calls ?? {};
@@ -141,21 +152,20 @@ export function callCapacities(run: RunResult): readonly (RampCapacity & { reado
     .flatMap(({ name, series = [], share = 1 }) => {
       const own = hottestKeys.filter((key) => key.calls?.includes(name));
       const found = rampCapacity(series, share * keyLimitOf({ ...run, calls: { ...run.calls!, hottestKeys: own } }));
-      return found === null ? [] : { ...found, name, hz: found.hz && found.hz / share };
+      return found === null ? [] : withReserve(run, { ...found, name, hz: found.hz && found.hz / share });
     })
     .sort((a, b) => a.at - b.at);
 }
 
 /** Returns the capacity that a run with a ramp shows. A mix is carried only as long as each of its calls is. */
 export function capacityOfRamp(run: RunResult): (RampCapacity & { readonly name?: string }) | null {
+  const ofAll = rampCapacity(run.series, keyLimitOf(run));
   return (
-    [...callCapacities(run), rampCapacity(run.series, keyLimitOf(run)) ?? []].flat().sort((a, b) => a.at - b.at)[0] ??
+    [...callCapacities(run), ...(ofAll === null ? [] : [withReserve(run, ofAll)])].sort((a, b) => a.at - b.at)[0] ??
     null
   );
 }
 
-/** Each further try of `highestCarried` uses this share of the rate before. */
-const stepDown = 0.85;
 const mostTries = 5;
 
 /** Tries ever lower rates below `boundHz`, down to `knownHz`. Returns the first one that is carried, or else `knownHz`. */

@@ -163,7 +163,7 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   const limits = (course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) =>
     atMs === 0
       ? `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`
-      : rateHz > (capacity?.hz ?? Infinity)
+      : rateHz > (capacity?.shownHz ?? capacity?.hz ?? Infinity)
         ? `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer carried`
         : `${threshold} is met up to ${rate(rateHz)}, and fails from ${momentText(run, atMs)}`,
   );
@@ -173,7 +173,8 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
       ? `${run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
       : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
   if (capacity === null) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
-  const { at, hz, why, name } = capacity;
+  const { at, hz, why, name, shownHz } = capacity;
+  const above = shownHz === undefined ? '. Above that' : ', which leaves a reserve for uneven requests. Further up';
   const causes = series.slice(at, at + 3).map(({ limitedBy = 'unknown' }) => limitedBy);
   const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
   const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!, hasCause, series[at]!.wantedHz!);
@@ -181,7 +182,7 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   const result =
     hz === null
       ? `${isMix ? name : 'the load'} is not carried even at the start of the ramp: ${overloadTexts[why]}`
-      : `${isMix ? name : 'the load'} is carried up to about ${rate(hz)}${isMix ? ' in all' : ''}. Above that, ${overloadTexts[why]}`;
+      : `${isMix ? name : 'the load'} is carried up to about ${rate(hz)}${isMix ? ' in all' : ''}${above}, ${overloadTexts[why]}`;
   // Errors and faults have causes of their own.
   const isLoad =
     run.faults.length === 0 && !(why === 'lost' && series.slice(at, at + 3).some(({ planned }) => planned?.failed));

@@ -35,10 +35,11 @@ export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
   // A report of several runs numbers equal names.
   const names = new Set(locks.map(({ strategy, file }) => file ?? strategy.replace(/ \(\d+\)$/, '')));
   const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
-  const words = `scorecard --strategy ${shellQuoted([...names].join())}${variables === undefined ? '' : ` --env ${variables.join()}`}`;
+  const words = `--strategy ${shellQuoted([...names].join())}${variables === undefined ? '' : ` --env ${variables.join()}`}`;
   return [
     {
       kind: 'table',
+      isLeading: true,
       label: 'strategy',
       rows: locks.map(({ strategy }) => ({ label: strategy })),
       columns: Object.entries(questions).map(([title, answer]) => ({
@@ -48,7 +49,10 @@ export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
         // The lock file of a user declares nothing about its design.
         cells: locks.map((run) => (run.lockTest === undefined ? answer(run) : { text: 'unknown' })),
       })),
-      remarks: [`To try these faults: ${commandLine(words)}`],
+      remarks: [
+        `To try a crash: ${commandLine(`${words} --fault crash-holder`)}`,
+        `To try the others: ${commandLine(`scorecard ${words}`)}`,
+      ],
     },
   ];
 }

@@ -127,6 +127,8 @@ export interface Table extends AnyBlock {
   readonly rows: readonly Row[];
   readonly columns: readonly Column[];
   readonly remarks: readonly string[];
+  /** True if the web page shows it above the charts, although it is not the first block. */
+  readonly isLeading?: boolean;
   /** Explains the words of the table. Only the web page shows it. */
   readonly legend?: readonly { readonly cell: Cell; readonly meaning: string }[];
 }
