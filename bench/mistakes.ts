@@ -141,9 +141,15 @@ const usual = [...rows.values()][0]?.version;
 const on = (server: typeof redis): string => (server === undefined ? `${usual}` : `${server.name} ${server.version}`);
 const agreement = ` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
 ${on(valkey)}. For that one, \`conform\`, \`ci\` and \`scorecard\` take turns.`;
+const [broken, correct] = [lockFiles('broken'), lockFiles('correct')];
+const blamed = (some: readonly LockFile[]): number =>
+  some.filter(({ name }) => Number(rows.get(name)?.row.split(' | ')[2]) > 0).length;
 const text = `# Test locks and their verdicts
 
-${right} of ${locks.length} locks get the right verdict from \`simulate\`${isQuick ? '. The servers take turns, and the other commands were not run.' : agreement}
+The search finds a mistake in ${blamed(broken)} of ${broken.length} broken locks, and blames ${blamed(correct) || 'none'} of ${correct.length} correct ones. For the other broken locks, we expect only a note, or
+their mistake needs a failover, a cluster or \`--fault\`.
+
+${right} of ${locks.length} locks get the expected verdict from \`simulate\`${isQuick ? '. The servers take turns, and the other commands were not run.' : agreement}
 Made by \`npm run bench:mistakes${isQuick ? ' -- --quick' : ''}\`, with the default search. The only options for a lock are \`--env\` and \`--nodes\`.
 
 The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels

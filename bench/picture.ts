@@ -25,7 +25,7 @@ try {
   const page = join(temporary, 'report.html');
   writeFileSync(page, bench('report', folder, '--format', 'html'));
   const browser = await openBrowser(executable);
-  const tab = await browser.newPage({ viewport: { width: 1000, height: 1440 }, deviceScaleFactor: 1.5 });
+  const tab = await browser.newPage({ viewport: { width: 1000, height: 1350 }, deviceScaleFactor: 1.5 });
   await tab.goto(`file://${page}`);
   await tab.screenshot({ path: picture });
   await browser.close();

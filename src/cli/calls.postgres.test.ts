@@ -74,13 +74,13 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     if (app === 'two-spellings') expect(correct!.message).toMatch(/Note about \w+: if A stands still for 30/);
   });
 
-  it('are written by init, and have the story of the README', { tags: ['slow'] }, async () => {
+  it('are written by init, and have the story of the manual', { tags: ['slow'] }, async () => {
     const room = makeTempFolder();
     const written = await bench(['init', 'payments.calls.mjs', '--calls'], { room }).ended;
     const words = /simulate .*/.exec(written.out)![0].split(' ');
     const { code, out, err } = await bench(words, { room }).ended;
     expect(code, out + err).toBe(5);
-    const [, shown] = /```text\n(pay is broken[^]*?)```/.exec(readFileSync(pathOf('README.md'), 'utf8'))!;
+    const [, shown] = /```text\n(pay is broken[^]*?)```/.exec(readFileSync(pathOf('docs/calls.md'), 'utf8'))!;
     for (const line of shown!.split('\n')) expect(flat(out)).toContain(flat(line));
     const [, story] = /--story (\S+)/.exec(out)!;
     const again = await bench([...words, '--story', story!, '--accept', 'race:pay'], { room }).ended;

@@ -44,7 +44,7 @@ function commandsIn(document: string): readonly string[] {
   );
   return blocks
     .flatMap((code) => code.split('\n'))
-    .flatMap((line) => /^npx lockbench ([^#]*)/.exec(line)?.[1].trim() ?? [])
+    .flatMap((line) => /^npx (?:lock)?bench ([^#]*)/.exec(line)?.[1].trim() ?? [])
     .filter((command) => !untried.test(command));
 }
 
@@ -124,8 +124,10 @@ describe('the documents', { timeout: 180_000 }, () => {
     const readme = textOf('README.md');
     writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
     writeFileSync(join(room, 'our-lock.mjs'), /```js\n([^]*?)```/.exec(readme)![1]);
-    const { code, out } = await bench(words(commandsIn('README.md')[0]), { room }).ended;
-    const shown = /```text\n([^]*?)```/.exec(readme)![1].split('\n');
+    const { code, out } = await bench(words(commandsIn('README.md').find((one) => one.startsWith('simulate'))!), {
+      room,
+    }).ended;
+    const shown = /```text\n(our-lock[^]*?)```/.exec(readme)![1].split('\n');
     const spaced = (text: string): string => text.trim().replace(/\s+/g, ' ');
     expect([code, shown.filter((line) => !spaced(out).includes(spaced(line)))], out).toEqual([5, []]);
   });
