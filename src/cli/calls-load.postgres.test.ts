@@ -75,8 +75,9 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
     const [{ calls, thresholds, requests }] = result.runs;
     const pay = calls!.calls[1].requests!;
     expect([code, thresholds.map(({ ok }) => ok)]).toEqual([4, [true, false]]);
-    expect([Math.round(pay.asked / 100), Math.round(pay.failed / 50)]).toEqual([1, 1]);
-    expect(requests).toEqual({ asked: 400, succeeded: 400 - pay.failed, gaveUp: 0, failed: pay.failed, open: 0 });
+    const { asked } = requests!;
+    expect([Math.round((4 * pay.asked) / asked), Math.round((2 * pay.failed) / pay.asked)]).toEqual([1, 1]);
+    expect(requests).toEqual({ asked, succeeded: asked - pay.failed, gaveUp: 0, failed: pay.failed, open: 0 });
     write('{ brows: 3 }');
     const refused = await bench(['--strategy', file, '--env', 'REDIS_URL']).ended;
     expect([refused.code, refused.err]).toEqual([2, expect.stringContaining('brows,')]);

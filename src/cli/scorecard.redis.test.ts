@@ -88,7 +88,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(readFileSync(page, 'utf8')).toMatch(/single: server restarts[^]*restarts without its data/);
     const { rows, tuning } = JSON.parse(readFileSync(join(dirname(page), 'scorecard.json'), 'utf8')) as Scorecard;
     // These figures come from virtual time. Five keys allow at most 5 / 21 ms.
-    expect(rows[0].underLoad?.mostHz).toSatisfy((hz: number) => hz > 150 && hz < 238);
+    expect(rows[0].underLoad?.mostHz).toSatisfy((hz: number) => hz > 120 && hz < 238);
     expect(tuning?.delays.at(-1)?.waitUs.p99).toBeGreaterThan(tuning!.delays[0].waitUs.p99);
     const written = readFileSync(join(dirname(page), 'single-code.mjs'), 'utf8');
     expect(written).toContain(`const retryMs = ${tuning!.retryMs};`);

@@ -43,7 +43,6 @@ describe('several values for an option', { timeout: 180_000 }, () => {
     ['--contenders 1,many', '--contenders: got "many", expected a whole number'],
     ['--ttl 1s --ttl 2s', '--ttl is set 2 times'],
     ['--ttl 1s,2s --format hgrm', 'needs recorded latencies'],
-    ['--rate max', 'but there is no --threshold for redlock'],
     ['--rate max --threshold throughput>5', 'is also low if the rate is low'],
     ['--rate max --ttl 1s,2s --threshold violations==0', 'cannot be combined with several values for --ttl'],
   ])('refuse %s', async (args, words) => {

@@ -145,8 +145,8 @@ describe('markdown', () => {
   it('has a table with the same number of cells in every row', () => {
     const text = rendered(markdown, result([run('single', { repeats: [round(1, 2900), round(2, 3200)] }), run('a|b')]));
     const tables = text.split('\n').filter((line) => line.startsWith('|'));
-    expect(tables).toHaveLength(8);
-    const rows = tables.slice(4);
+    expect(tables).toHaveLength(12);
+    const rows = tables.slice(8);
     expect(new Set(rows.map((line) => line.replaceAll('\\|', '').split('|').length)).size).toBe(1);
     expect(rows[0]).toMatch(/\| hand-offs\/s \| wait p50 \|.*\| remark \|$/);
     expect(rows[2]).toContain('| 2 rounds: 2,900..3,200 grants/s |');

@@ -10,9 +10,12 @@ function lines(of: Result, columns = 100, colour = false): string[] {
 
 function details(of: Result, columns = 100): string[] {
   const all = lines(of, columns);
-  const [, second] = all.flatMap((line, at) => (line.startsWith('strategy') ? [at] : []));
-  return all.slice(second - 1);
+  return all.slice(all.findLastIndex((line) => line.startsWith('strategy')) - 1);
 }
+
+/** A command stays on one line, so that it can be pasted. */
+const widthOf = (output: readonly string[]): number =>
+  Math.max(...output.filter((line) => !line.startsWith('  npx ')).map((line) => line.length));
 
 const long = 'redlock@fanout=sequential,client=node-redis';
 const wide = latency(123_400, 999_400, 12_300_000);
@@ -58,13 +61,13 @@ describe('the table', () => {
     const output = lines(
       result([widest, run(long), run('single-del', { verdicts: [undecided('mutual-exclusion', 'x')] })]),
     );
-    expect(Math.max(...output.map((line) => line.length))).toBeLessThanOrEqual(100);
+    expect(widthOf(output)).toBeLessThanOrEqual(100);
     expect(output.join('\n')).not.toContain('too narrow');
   });
 
   it.each([60, 72, 80, 90, 140])('stays within %d columns', (columns) => {
     const output = lines(result([widest, run(long), run(`./${'deep/'.repeat(40)}lock.js@a=1`)]), columns);
-    expect(Math.max(...output.map((line) => line.length))).toBeLessThanOrEqual(columns);
+    expect(widthOf(output)).toBeLessThanOrEqual(columns);
     expect(output.join('\n')).toContain('violations');
   });
 

@@ -92,9 +92,11 @@ export function replaceExit(onExit: (call: ExitCall) => void, subject?: string):
   };
 }
 
-/** Returns the names of the packages in a stack trace, the innermost one first. */
+/** Returns the packages that the user's innermost line has called, the innermost one first. */
 export function packagesIn({ stack = '' }: Error): readonly string[] {
   const lines = stack.split('\n').filter((line) => !line.includes(ownCode));
+  const own = lines.findIndex((line) => /^\s+at (?!.*(?:node:|\/node_modules\/)).*:\d+\)?$/.test(line));
+  if (own >= 0) lines.length = own;
   return [...new Set(lines.flatMap((line) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(line)?.[1] ?? []))];
 }
 

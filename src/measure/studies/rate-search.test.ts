@@ -21,6 +21,7 @@ async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'r
     const runs = own.strategies.map(({ label }) => {
       const us = rateHz > limitsHz[label] ? 80_000 : 2000;
       const measured = run(label, {
+        holdMs: 0,
         load: { shape: 'rate', targetHz: rateHz, achievedHz: rateHz },
         latencyUs: { response: latency(us / 2, rateHz < 100 ? null : us, us, rateHz * 10) },
       });

@@ -98,7 +98,7 @@ describe('the first lines of a report', () => {
     const verdicts = [{ ...failed('deadlock-freedom', 1), evidence: [stall] }];
     const text = answer('single', { verdicts, faults: [fault({ name: 'kill', startedMs })] });
     expect(text).toContain('for a long time, no client could get the lock');
-    if (words === null) expect(text).not.toContain('the fault kill');
+    if (words === null) expect(text.split('\n')[0]).not.toContain('the fault kill');
     else expect(text).toContain(words);
   });
 

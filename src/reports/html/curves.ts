@@ -144,13 +144,14 @@ function drawCurves(
   const isWide = layout.name === 'wide';
   const { left } = layout;
   const right = isWide ? layout.right - nameWidth : layout.right;
-  const [top, bottom] = [14, 250];
+  const detailHeight = curves.some(({ detail = '' }) => detail !== '') ? labelHeight : 0;
+  const top = 14;
+  const bottom = Math.max(250, isWide ? top + curves.length * (labelHeight + detailHeight) : 0);
   const { ticks, shareOf } = logAxis(
     curves.flatMap(({ points, thin = [] }) => [...points, ...thin].map(([, value]) => value)),
   );
   const x = (share: number): number => left + share * (right - left);
   const y = (value: number): number => bottom - shareOf(value) * (bottom - top);
-  const detailHeight = curves.some(({ detail = '' }) => detail !== '') ? labelHeight : 0;
   const ends = isWide
     ? spread(
         curves.map(({ points }) => y(points.at(-1)![1])),
@@ -241,6 +242,8 @@ function spread(heights: readonly number[], distance: number, bottom: number): r
   order.forEach((at, place) => {
     if (place > 0) moved[at] = Math.max(moved[at], moved[order[place - 1]] + distance);
   });
-  const excess = Math.max(0, moved[order.at(-1)!] - bottom);
-  return moved.map((height) => height - excess);
+  order.reverse().forEach((at, place) => {
+    moved[at] = Math.min(moved[at], place === 0 ? bottom : moved[order[place - 1]] - distance);
+  });
+  return moved;
 }
