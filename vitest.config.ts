@@ -1,11 +1,9 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node';
 
 const filter = process.argv.find((argument) => argument.startsWith('--tags-filter='))?.split('=')[1] ?? '';
-/** The selected group of tests: "slow", "long" or "quick" (tests without a tag). Null means all tests. */
-const group = filter === '' ? null : (/^(slow|long)/.exec(filter)?.[0] ?? 'quick');
-const isSlow = group === 'slow' || group === 'long';
-const groupOf = (tags: readonly string[]): string => ['long', 'slow'].find((tag) => tags.includes(tag)) ?? 'quick';
+const isQuick = process.argv.includes('--project=quick');
 
 /** Shortens a long message to one line. Keeps the start and the end. */
 function shortened(message = 'unknown reason'): string {
@@ -14,9 +12,12 @@ function shortened(message = 'unknown reason'): string {
 
 /** Prints the skipped, repeated and failed tests with their reasons, followed by a machine-readable summary line. */
 const closingLine: Reporter = {
+  onTestModuleEnd() {
+    if (isQuick) process.stdout.write('.');
+  },
   onTestRunEnd(modules, errors) {
     const all = modules.flatMap((module) => [...module.children.allTests()]);
-    const tests = all.filter(({ tags }) => group === null || groupOf(tags) === group);
+    const tests = all.filter(({ tags }) => filter === '' || tags.includes('long') === (filter === 'long'));
     const count = (state: string): number => tests.filter((test) => test.result().state === state).length;
     // If the setup of a suite fails, vitest only marks its tests as skipped. Counts such a suite as a failure.
     const suites = modules.flatMap((module) => [module, ...module.children.allSuites()]);
@@ -47,37 +48,19 @@ const closingLine: Reporter = {
   },
 };
 
-/** Slow test files, which must start first. By default, vitest would start them last, because they are small. */
-const longest = [
-  'faults/ways.redis',
-  'strategies/conform.redis',
-  'faults/faults.redis',
-  'cli/code-to-keep.postgres',
-  'virtual-time/simulate.virtual',
-  'cli/test-locks.virtual',
-  'virtual-time/soundness.virtual',
-  'src/package',
-  'cli/track-record.virtual',
-  'cli/compare-against.redis',
-  'workloads/resource/resource.redis',
-  'cli/cli.redis',
-  'cli/track-record.redis',
-  'cli/conform-lock-file.redis',
-  'cli/postgres.postgres',
-  'cli/own-postgres-lock.postgres',
-  'cli/swarm',
-  'libraries/python.zookeeper',
-];
-
+/** Starts the longest files first: those with all test locks and apps, and then those that run the whole program. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => {
-      const at = longest.findIndex((name) => moduleId.endsWith(`/${name}.test.js`));
-      return at === -1 ? longest.length : at;
-    };
+    const rank = ({ moduleId }: TestSpecification): number =>
+      [/\/test-[^/]+$/, /\/(faults|api)\/|(conform|package)[^/]+$/, /\/cli\/|\.virtual\./, /./].findIndex((kind) =>
+        kind.test(moduleId),
+      );
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
 }
+
+/** The last word before `.test` says what a file needs. See CONTRIBUTING.md. */
+const needs = 'redis|postgres|etcd|zookeeper|browser|system';
 
 // Tests run on the compiled code in dist/, because their worker threads and child processes load that code too.
 export default defineConfig({
@@ -93,25 +76,34 @@ export default defineConfig({
       BENCH_STORIES: '22',
     },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
-    reporters: ['default', closingLine],
-    tags: [
-      { name: 'slow', description: 'Takes seconds, or is one of many cases of the same.' },
-      { name: 'long', description: 'A further case of something that a slow test covers.' },
-    ],
+    reporters: [isQuick ? 'minimal' : 'default', closingLine],
+    tags: [{ name: 'long', description: 'A whole search, or a further case of something that CI covers.' }],
     // These timeouts only catch hanging tests. They must be generous enough for slow machines.
-    testTimeout: isSlow ? 180_000 : 90_000,
+    testTimeout: 180_000,
     hookTimeout: 90_000,
-    // Slow tests mostly wait.
-    maxWorkers: isSlow ? 4 : 2,
+    // Tests with servers wait for about a third of their time.
+    maxWorkers: Math.min(8, availableParallelism() + Number(!isQuick)),
     sequence: { sequencer: LongestFirst },
     projects: [
       // These test files share one process. Starting a process for each file would add a minute to the test run.
       {
         extends: true,
-        test: { name: 'real time', include: ['dist/**/!(*.virtual).test.js'], isolate: false },
+        test: { name: 'quick', include: [`dist/**/!(*.@(${needs}|virtual|timed)).test.js`], isolate: false },
       },
+      { extends: true, test: { name: 'servers', include: [`dist/**/*.@(${needs}).test.js`], isolate: false } },
       // Each of these files gets its own process, because fake timers would also affect leftovers of other tests.
       { extends: true, test: { name: 'virtual time', include: ['dist/**/*.virtual.test.js'], isolate: true } },
+      // These measure real time, so they run last, and one at a time.
+      {
+        extends: true,
+        test: {
+          name: 'timed',
+          include: ['dist/**/*.timed.test.js'],
+          isolate: false,
+          maxWorkers: 1,
+          sequence: { groupOrder: 1 },
+        },
+      },
     ],
   },
 });

@@ -10,7 +10,7 @@ import { documentOf, generationsOf, still } from './measure/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { studyOf } from './reports/study/testing.js';
 import { lostFields, releasedDocument } from './api/earlier/fields.testing.js';
-import { eachCase } from './base/slow.testing.js';
+import { eachCase } from './base/cases.testing.js';
 import { minSamplesAbove } from './measure/record/histogram.js';
 import { whyDisturbed } from './measure/compare/noise.testing.js';
 import { allClients } from './plan/resolve-client.js';
@@ -146,7 +146,6 @@ describe('the output', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    0,
     [
       [
         'contestants and thresholds',
@@ -185,30 +184,26 @@ describe('the output', { timeout: 180_000 }, () => {
 });
 
 describe('the output of a comparison', { timeout: 180_000 }, () => {
-  it(
-    'finds no regression in a calibration, and the stored file matches its schema, too',
-    { tags: ['slow'] },
-    async () => {
-      const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
-      const document = JSON.parse((await ended).out) as CompareDocument;
-      expect(problems('compare', document)).toEqual([]);
-      const [written] = runFolders(room)
-        .map((run) => join(run, 'compare.json'))
-        .filter(existsSync);
-      expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
-      const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
-      expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
-      const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
-      // On a busy machine, the undisturbed windows can have too few locks for a median.
-      expect(totals!.baseline.cycleP50Us === null).toBe(totals!.baseline.cycles < 2 * minSamplesAbove);
-      expect(pairs[0].baseline.loopDelayMs).toEqual(expect.any(Number));
-      const stored = join(room, 'results', 'calibration.json');
-      expect(document.verdict).not.toBe('regression');
-      expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
-      expect([existsSync(stored), document.exitCode]).toEqual(whyDisturbed(document) === null ? [true, 0] : [false, 6]);
-      if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
-    },
-  );
+  it('finds no regression in a calibration, and the stored file matches its schema, too', async () => {
+    const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
+    const document = JSON.parse((await ended).out) as CompareDocument;
+    expect(problems('compare', document)).toEqual([]);
+    const [written] = runFolders(room)
+      .map((run) => join(run, 'compare.json'))
+      .filter(existsSync);
+    expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
+    const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
+    expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
+    const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
+    // On a busy machine, the undisturbed windows can have too few locks for a median.
+    expect(totals!.baseline.cycleP50Us === null).toBe(totals!.baseline.cycles < 2 * minSamplesAbove);
+    expect(pairs[0].baseline.loopDelayMs).toEqual(expect.any(Number));
+    const stored = join(room, 'results', 'calibration.json');
+    expect(document.verdict).not.toBe('regression');
+    expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
+    expect([existsSync(stored), document.exitCode]).toEqual(whyDisturbed(document) === null ? [true, 0] : [false, 6]);
+    if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
+  });
 
   it('matches its schema if the comparison is not valid', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
@@ -222,7 +217,7 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
     expect(problems('compare', document)).toEqual([]);
   });
 
-  it('keeps the measurements after Ctrl-C, has no verdict, and matches its schema', { tags: ['slow'] }, async () => {
+  it('keeps the measurements after Ctrl-C, has no verdict, and matches its schema', { tags: ['long'] }, async () => {
     const running = bench('compare --baseline single --candidate setnx --budget 30s --format json'.split(' '));
     // A part is left out if the machine stalled during all of it, so the test waits for several parts.
     await running.says(/part ([3-9]|\d\d+) of/);

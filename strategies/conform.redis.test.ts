@@ -53,22 +53,19 @@ const contestants = [
   ),
   contestant(redlock, 'ioredis', { quorum: 'all' }),
 ];
-/** `npm test` runs only these two combinations of lock and Redis client, to save time. */
-const quick = ['redlock on ioredis', 'failover on node-redis'];
-/** `npm run test:rest` runs every other lock once, with the client that is named here. Default: ioredis. */
-const slowClients: Readonly<Record<string, ClientName>> = {
+/** CI tests each lock with one client: the one that is named here, or else ioredis. */
+const usualClients: Readonly<Record<string, ClientName>> = {
+  failover: 'node-redis',
   'single-notify': 'node-redis',
   'redlock-fair': 'pipelined',
   'failover-sentinel': 'pipelined',
 };
 
-function groupOf({ label, name, client }: Contestant): 'quick' | 'slow' | 'long' {
-  if (quick.includes(`${label} on ${client}`)) return 'quick';
-  if (quick.some((one) => one.startsWith(`${name} on `))) return 'long';
-  return client === (slowClients[name] ?? 'ioredis') ? 'slow' : 'long';
-}
+const isUsual = ({ label, name, client }: Contestant): boolean =>
+  label === name && client === (usualClients[name] ?? 'ioredis');
 
-for (const group of ['quick', 'slow', 'long'] as const) {
-  const members = contestants.filter((one) => groupOf(one) === group);
-  await testClaims(members, group === 'quick' ? [] : [group]);
-}
+await testClaims(contestants.filter(isUsual));
+await testClaims(
+  contestants.filter((one) => !isUsual(one)),
+  ['long'],
+);

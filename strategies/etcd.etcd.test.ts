@@ -12,8 +12,11 @@ import design from './etcd.js';
 
 const { strategies } = resolvePlan({ strategy: 'etcd,etcd@nodes=1' }, await openCatalogue(), 0);
 if (runsEtcd) {
-  await testClaims(strategies.slice(0, 1), ['slow']);
-  await testClaims(strategies.slice(1), ['long']);
+  await testClaims(strategies.filter(({ topology }) => topology.nodes > 1));
+  await testClaims(
+    strategies.filter(({ topology }) => topology.nodes === 1),
+    ['long'],
+  );
 }
 
 const ttlMs = 60_000;
@@ -112,22 +115,18 @@ describe.skipIf(!runsEtcd)(`the etcd strategy${skipped}`, { timeout: 90_000 }, (
     expect(leases).toHaveLength(2);
   });
 
-  it(
-    'keeps the place of a waiter for longer than its TTL, and removes it when the time limit is over',
-    { tags: ['slow'] },
-    async () => {
-      const [one, other] = [await session(), await session()];
-      const key = freshKey();
-      const { grant } = await granted(one, key);
-      const startMs = nowMs();
-      const outcome = await other.acquire(key, { ttlMs: 2_000, waitMs: 4_000, cancel: noCancel });
-      expect(outcome).toMatchObject({ kind: 'refused', why: 'busy', tries: 1 });
-      expect(nowMs() - startMs).toBeGreaterThanOrEqual(4_000);
-      await one.release(grant);
-      await Promise.all([one.quiesce(), other.quiesce()]);
-      expect(await placesFor(key)).toEqual([]);
-    },
-  );
+  it('keeps the place of a waiter for longer than its TTL, and removes it when the time limit is over', async () => {
+    const [one, other] = [await session(), await session()];
+    const key = freshKey();
+    const { grant } = await granted(one, key);
+    const startMs = nowMs();
+    const outcome = await other.acquire(key, { ttlMs: 2_000, waitMs: 4_000, cancel: noCancel });
+    expect(outcome).toMatchObject({ kind: 'refused', why: 'busy', tries: 1 });
+    expect(nowMs() - startMs).toBeGreaterThanOrEqual(4_000);
+    await one.release(grant);
+    await Promise.all([one.quiesce(), other.quiesce()]);
+    expect(await placesFor(key)).toEqual([]);
+  });
 
   it('leaves no key behind after a refused try or a cancelled wait', async () => {
     const [one, other] = [await session(), await session()];

@@ -14,7 +14,7 @@ const { strategies } = resolvePlan(
   0,
 );
 if (runsPostgres) {
-  await testClaims(strategies, ['slow']);
+  await testClaims(strategies);
 }
 
 describe.skipIf(!runsPostgres)(`postgres${skipped}`, () => {
@@ -27,7 +27,7 @@ describe.skipIf(!runsPostgres)(`postgres${skipped}`, () => {
     });
   });
 
-  it('opens postgres-lease while other clients create its table', { tags: ['slow'] }, async () => {
+  it('opens postgres-lease while other clients create its table', async () => {
     const own = await postgres();
     const settings = { connectTimeoutMs: 10_000, readyWaitMs: 10_000, clientName: 'test', scripts: [] };
     const opened = await openBackend(strategies[2], own.servers.endpoints, settings);

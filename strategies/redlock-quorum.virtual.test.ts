@@ -1,6 +1,6 @@
 import { afterEach, expect } from 'vitest';
 import { noCancel } from '../src/base/cancel.js';
-import { eachCase } from '../src/base/slow.testing.js';
+import { eachCase, long } from '../src/base/cases.testing.js';
 import { inVirtualTime } from '../src/judge/virtual-time/virtual-bench.testing.js';
 import type { VirtualClients } from '../src/judge/virtual-time/virtual-clients.testing.js';
 
@@ -43,13 +43,17 @@ inVirtualTime('redlock', (bench) => {
     clients = null;
   }
 
-  eachCase([3, 0], sizes, 'grants the lock of %i servers if and only if enough of them are free', async (nodes) => {
-    const quorums = new Map([
-      ['majority', Math.floor(nodes / 2) + 1],
-      ['all', nodes],
-      ...sizes.slice(0, nodes).map((k) => [String(k), k] as const),
-    ]);
-    for (const [quorum, needed] of quorums)
-      for (const fanout of ['parallel', 'sequential']) await expectQuorum(nodes, quorum, needed, fanout);
-  });
+  eachCase(
+    sizes.map((nodes) => (nodes > 5 ? long(nodes) : nodes)),
+    'grants the lock of %i servers if and only if enough of them are free',
+    async (nodes) => {
+      const quorums = new Map([
+        ['majority', Math.floor(nodes / 2) + 1],
+        ['all', nodes],
+        ...sizes.slice(0, nodes).map((k) => [String(k), k] as const),
+      ]);
+      for (const [quorum, needed] of quorums)
+        for (const fanout of ['parallel', 'sequential']) await expectQuorum(nodes, quorum, needed, fanout);
+    },
+  );
 });

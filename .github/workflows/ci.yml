@@ -16,18 +16,19 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 20
+      - run: sudo apt-get update && sudo apt-get install -y php-cli php-redis pgbouncer libfaketime
       - run: .ci/run
 
   long:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
           node-version: 20
-      - run: npm start -- doctor --install
-      - run: npm run test:long
+      # Only root can start the two engines of the Swarm.
+      - run: sudo env "PATH=$PATH" npm run test:long
 
   macos:
     runs-on: macos-latest
@@ -53,7 +54,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
       # Packs the package, installs it in an empty folder, and runs it there.
-      - run: node src/setup.mjs test package.test
+      - run: node src/setup.mjs test package.system.test
       - run: node src/setup.mjs test like-node
 
   locks:

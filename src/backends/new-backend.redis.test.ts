@@ -56,6 +56,6 @@ it.concurrent.each([
   ['doctor', /ok FifthDB \//],
   ['--strategy fifth --fifth nowhere', /--fifth: "nowhere" is not a valid address/],
   ['--strategy fifth --keys 1 --contenders 2 --operations 20 --format json', /"backend": "fifth".*"grants": [1-9]/],
-])('a new backend is known to lockbench %s', { tags: ['slow'] }, async (command, expected) => {
+])('a new backend is known to lockbench %s', async (command, expected) => {
   expect(await bench(command)).toMatch(expected);
 });

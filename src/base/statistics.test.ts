@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from './random.js';
 import { clusteredBootstrap, meanInterval, type Interval, proportionInterval, proportionText } from './statistics.js';
 import { changeVerdict, logOf, reach, smallestEffect, type ChangeVerdict } from '../measure/compare/judge.js';
-import { eachCase } from './slow.testing.js';
+import { eachCase } from './cases.testing.js';
 
 function normal(random: Random): number {
   return Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
@@ -66,7 +66,6 @@ describe('the interval of a mean', () => {
 
 describe('the clustered bootstrap', () => {
   eachCase(
-    [1, 1],
     [
       ['usual noise', usual],
       ['six generations of six slices', { ...usual, generations: 6, slices: 6 }],

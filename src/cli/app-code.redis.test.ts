@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { findRedis } from '../backends/redis/redis-binary.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { simulateLock } from '../api/simulate.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.js';
 
@@ -34,12 +34,11 @@ export async function acquire(key, ttlMs) {
 
 describe('the code of an app', { timeout: 180_000 }, () => {
   eachCase(
-    [1, 1],
     [
       ['process.exit(1);', /lock\.mjs:7: the lock calls process\.exit\(1\)/],
       ['for (const end = Date.now() + 5; Date.now() < end; );', /waits in a busy loop \(lock\.mjs:7\)/],
-      ['while (!ok) await null;', /lock\.mjs:7: the lock runs an endless loop/],
-      ['for (;;);', /lock\.mjs:7: the lock runs an endless loop/],
+      long(['while (!ok) await null;', /lock\.mjs:7: the lock runs an endless loop/]),
+      long(['for (;;);', /lock\.mjs:7: the lock runs an endless loop/]),
     ] as const,
     'is told with its line: %s',
     async (code, message) => {
@@ -48,15 +47,14 @@ describe('the code of an app', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    [0, 2],
     [
       ['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks'],
-      ['the leader of a process', lock('loading/leader-of-a-process'), 'only two callers in one process'],
-      [
+      long(['the leader of a process', lock('loading/leader-of-a-process'), 'only two callers in one process']),
+      long([
         'a truthy result for a busy lock',
         lockWith('return { acquired: !!ok, key, token };'),
         'acquire returned { acquired: false }',
-      ],
+      ]),
     ] as const,
     'gets a word about what may be intended: %s',
     async (_, path, cause) => {
@@ -74,7 +72,7 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     await expect(simulateLock(path, { env, loadTimeout: '1s' })).rejects.toThrow('took longer than 1 s');
   });
 
-  it('logs into a file of the results', { tags: ['slow'] }, async () => {
+  it('logs into a file of the results', async () => {
     const path = lockWith("console.error('APPLOG'); (await import('node:fs')).writeSync(1, 'PINO\\n');");
     const { ended, room } = bench(['--strategy', path, '--env', env, '--keys', '1', '--duration', '300ms']);
     const { out, err } = await ended;
@@ -118,14 +116,18 @@ describe('the recipes of docs/recipes.md', { timeout: 180_000 }, () => {
       export class LockModule {} Module({ providers: [LockService] })(LockModule);`,
     'package.json': '{ "type": "module" }',
   };
-  eachCase([0, 1], files, '%s passes', async (name, code) => {
-    const room = makeTempFolder();
-    mkdirSync(join(room, 'dist', 'locks'), { recursive: true });
-    symlinkSync(join(root, 'node_modules'), join(room, 'node_modules'));
-    for (const [path, source] of [...Object.entries(app), [name, code]]) writeFileSync(join(room, path!), source!);
-    const { isBroken, message } = await simulateLock(join(room, name), { env, stories: 30 });
-    expect(isBroken, message).toBe(false);
-  });
+  eachCase(
+    files.map((one) => (one[0] === 'nest-lock.mjs' ? one : long(one))),
+    '%s passes',
+    async (name, code) => {
+      const room = makeTempFolder();
+      mkdirSync(join(room, 'dist', 'locks'), { recursive: true });
+      symlinkSync(join(root, 'node_modules'), join(room, 'node_modules'));
+      for (const [path, source] of [...Object.entries(app), [name, code]]) writeFileSync(join(room, path!), source!);
+      const { isBroken, message } = await simulateLock(join(room, name), { env, stories: 30 });
+      expect(isBroken, message).toBe(false);
+    },
+  );
 });
 
 describe('a machine without /proc, a compiler, taskset and apt', { timeout: 180_000 }, () => {
@@ -142,7 +144,7 @@ describe('a machine without /proc, a compiler, taskset and apt', { timeout: 180_
     };
   };
 
-  it('finds a mistake in virtual time', { tags: ['slow'] }, async () => {
+  it('finds a mistake in virtual time', { tags: ['long'] }, async () => {
     const words = ['simulate', lock('broken/global-mutex'), '--stories', '22'];
     const { code, out, err } = await bench(words, {
       env: bare({

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan, Result } from '../contract/index.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { startRedis } from '../backends/redis/redis-process.testing.js';
 import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
@@ -38,21 +38,17 @@ function run(room: string, args: string, env: NodeJS.ProcessEnv = {}): Promise<E
 }
 
 describe('the lock of an app', { timeout: 180_000 }, () => {
-  it(
-    'gets the address of the server in environment variables, and can be measured again',
-    { tags: ['slow'] },
-    async () => {
-      const room = folderWith({ 'lock.mjs': app(hostAndPort), 'our-lock.mjs': ownLock });
-      const args = '--strategy ./our-lock.mjs --env REDIS_HOST,REDIS_PORT --keys 1 --isolate process --duration 500ms';
-      const { code, out, err } = await run(room, `${args} --format json`);
-      expect(code, err).toBe(0);
-      const [{ grants, lockTest }] = (JSON.parse(out) as Result).runs;
-      expect(grants).toBeGreaterThan(0);
-      expect(lockTest!.usedServers).toEqual([0]);
-      const repeated = await run(room, `--plan ${runFolders(room)[0]} --dry-run`);
-      expect((JSON.parse(repeated.out) as Plan).strategies[0].env).toEqual(['REDIS_HOST', 'REDIS_PORT']);
-    },
-  );
+  it('gets the address of the server in environment variables, and can be measured again', async () => {
+    const room = folderWith({ 'lock.mjs': app(hostAndPort), 'our-lock.mjs': ownLock });
+    const args = '--strategy ./our-lock.mjs --env REDIS_HOST,REDIS_PORT --keys 1 --isolate process --duration 500ms';
+    const { code, out, err } = await run(room, `${args} --format json`);
+    expect(code, err).toBe(0);
+    const [{ grants, lockTest }] = (JSON.parse(out) as Result).runs;
+    expect(grants).toBeGreaterThan(0);
+    expect(lockTest!.usedServers).toEqual([0]);
+    const repeated = await run(room, `--plan ${runFolders(room)[0]} --dry-run`);
+    expect((JSON.parse(repeated.out) as Plan).strategies[0].env).toEqual(['REDIS_HOST', 'REDIS_PORT']);
+  });
 
   it('is not praised if a server fails that it does not use', { tags: ['long'] }, async () => {
     const dir = makeRunFolder();
@@ -83,11 +79,7 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [0, 1],
-    [
-      ['an ES module', '{"type":"module"}'],
-      ['a CommonJS module', '{}'],
-    ],
+    [['an ES module', '{"type":"module"}'], long(['a CommonJS module', '{}'])],
     'can be TypeScript, as %s',
     async (_, manifest) => {
       const source = `enum Mode { Plain }\n${app('process.env.REDIS_URL as string')}`
@@ -108,7 +100,6 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    1,
     [
       ['a missing package', 'a.mjs', `import '@my/queue/client.js';`, 'npm install @my/queue\n'],
       ['a missing package in CommonJS', 'a.cjs', `require('my-queue');`, 'npm install my-queue\n'],

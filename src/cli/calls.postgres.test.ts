@@ -1,13 +1,12 @@
-/** Tests the calls of the apps in `test-data/calls/` that need no ORM. `npm run bench:calls` tests all of them. */
+/** Tests the command line for files with calls. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { simulateLock } from '../api/simulate.js';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -48,33 +47,7 @@ export default {
 } } };`;
 
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
-  const twins = [
-    ['two-spellings', 'race', /cause "pay back" once, and also cause "send the parcel" once/],
-    ['pool-of-pg', 'pool-exhausted', /all 10 connections of the pool of pg.* a second one at pool-of-pg\.mjs:13$/],
-    ['refused-call-releases', 'race', /"mail" twice.* still sends del lock:1 at refused-call-releases\.mjs:15,/],
-    ['ignored-row-count', 'race', /add 2 rows to bookings\. One after the other, they add 1 row$/],
-    ['stored-function', 'race', /with runs 1\. One after the other, they leave runs 2$/],
-    ['token-used-twice', 'race', /both answer status: 200/],
-    ['locks-in-opposite-order', 'deadlock', /wait for each other, until . gives up/],
-    ['wrong-parent', 'race', /to lines whose invoice_id points to a new row of invoices/],
-    ['quota-by-count', 'race', /^25 calls at once in one process add \d+ rows to projects.* they add 5 rows$/],
-    ['watch-on-shared-connection', 'race', /in one process leave the key balance:1 with "90"/],
-    ['goes-on-without-lock', 'race', /cause "mail" twice/],
-    ['data-in-redis', 'race', /leave the key points:1 with "105"/],
-    ['lock-in-memory', 'race', /cause "ticket \* for guest \*" twice/],
-  ] as const;
-  eachCase([0, 8], twins, 'have one finding in %s, and none in its twin', async (app, name, sentence) => {
-    const [broken, correct] = await Promise.all(
-      ['broken', 'correct'].map((kind) => simulateLock(pathOf(`test-data/calls/${kind}/${app}.mjs`), { stories: 24 })),
-    );
-    const mistakes = broken!.findings.filter(({ isMistake }) => isMistake);
-    expect(mistakes, broken!.message).toMatchObject([{ name, text: expect.stringMatching(sentence) as string }]);
-    expect(mistakes[0]!.story!.events!.length).toBeLessThan(15);
-    expect(correct!.isBroken, correct!.message).toBe(false);
-    if (app === 'two-spellings') expect(correct!.message).toMatch(/Note about \w+: if A stands still for 30/);
-  });
-
-  it('are written by init, and have the story of the manual', { tags: ['slow'] }, async () => {
+  it('are written by init, and have the story of the manual', async () => {
     const room = makeTempFolder();
     const written = await bench(['init', 'payments.calls.mjs', '--calls'], { room }).ended;
     const words = /simulate .*/.exec(written.out)![0].split(' ');
@@ -87,7 +60,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('Accepted about pay: two calls')]);
   });
 
-  it('get their tables from --sql, and are judged although each of them throws', { tags: ['slow'] }, async () => {
+  it('get their tables from --sql, and are judged although each of them throws', async () => {
     const room = makeTempFolder();
     writeFileSync(
       join(room, 'schema.sql'),
@@ -108,13 +81,13 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
       6,
       /not decided, because other always throws "column "m" does not exist"/,
     ],
-  ] as const)('name a call that always fails in %s', { tags: ['slow'] }, async ([call, exitCode, sentence]) => {
+  ] as const)('name a call that always fails in %s', async ([call, exitCode, sentence]) => {
     const app = lockOnPool.replace('calls: {', `calls: { async other() { ${call} },`);
     const { code, out, err } = await run(app, '--story', 'add:1,other:1');
     expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
   });
 
-  it('name the last line of a call that dies, and the effect that stays', { tags: ['slow'] }, async () => {
+  it('name the last line of a call that dies, and the effect that stays', async () => {
     const app = lockOnPool
       .replace('add()', 'add({ effect })')
       .replace("counts');\n", "counts');\nawait effect('mail'); await new Promise((go) => setTimeout(go, 50));\n");
@@ -122,14 +95,14 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect(flat(out), err).toMatch(/dies at app\.mjs:8, .* with n 1, although they cause "mail" twice/);
   });
 
-  it('keep their own lines while they wait in a full pool', { tags: ['slow'] }, async () => {
+  it('keep their own lines while they wait in a full pool', async () => {
     const { code, out, err } = await run(lockOnPool, '--story', 'add:1x25');
     expect(code, out + err).toBe(5);
     const lines = [...out.matchAll(/(select|update) counts →.*\(:(\d+)\)/g)].map(([, verb, line]) => `${verb} ${line}`);
     expect(new Set(lines), out).toEqual(new Set(['select 7', 'update 8']));
   });
 
-  it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['slow'] }, async () => {
+  it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['long'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
     const story = 'pay:1,pay:1,pause-holder@A.3';
     const outcome = 'if A stands still for 30.0s at app.mjs:18, two calls cause "charge the card" twice';
@@ -146,7 +119,6 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
 
 describe('calls on Redis', () => {
   eachCase(
-    [0, 6],
     [
       ['changes nothing', appWith("await redis.get('a')"), 6, /not decided, because no call changes a row or a key/],
       ['hangs', appWith('await new Promise(() => {})'), 6, /not decided, because work never ends/],
@@ -173,7 +145,7 @@ describe('calls on Redis', () => {
         0,
         /Not compared.*the key misses/,
       ],
-      ['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/],
+      long(['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/]),
     ] as const,
     'judges a call that %s',
     async (_, app, exitCode, sentence) => {
@@ -186,7 +158,7 @@ describe('calls on Redis', () => {
     ['a session', "redis.sadd('user', 'session')", 5, /leave what logIn writes to the key user\. One after the other/],
     ['a counter', "redis.incr('user')", 0, /Not compared.*the key user/],
     ['a cache', "redis.get('user') ?? await redis.set('user', 'name')", 0, /no mistake/],
-  ] as const)('judge %s that outlives a ban', { tags: ['slow'] }, async ([, write, exitCode, sentence]) => {
+  ] as const)('judge %s that outlives a ban', async ([, write, exitCode, sentence]) => {
     const app = `import Redis from 'ioredis';
 const redis = new Redis(process.env.REDIS_URL);
 export default { calls: {
@@ -201,7 +173,6 @@ export default { calls: {
     `if (!(await redis.set('lock', 1, 'PX', 5000, 'NX'))) return 'busy'; ${work}; await redis.del('lock'); return 'done';`;
   const window = "await redis.incr('window'); await redis.expire('window', 1); await redis.get('window')";
   eachCase(
-    0,
     [
       [
         'a lost update',
@@ -228,25 +199,25 @@ export default { calls: {
     },
   );
 
-  it('are not blamed if a call dies before it has changed any data', { tags: ['slow'] }, async () => {
+  it('are not blamed if a call dies before it has changed any data', async () => {
     const app = appWith(locked("await redis.incr('n')")).replace('calls: {', "calls: { read: () => redis.get('n'),");
     const words = ['--env', 'REDIS_URL', '--fault', 'crash-holder', '--story', 'work:1,read:1,crash-holder@A.1'];
     const { code, out, err } = await run(app, ...words);
     expect(code, out + err).toBe(0);
   });
 
-  it('are refused with a check whose name is misspelt', { tags: ['slow'] }, async () => {
+  it('are refused with a check whose name is misspelt', async () => {
     const { code, err } = await run(appWith('', '', 'checks() {}'), '--env', 'REDIS_URL');
     expect([code, flat(err)]).toEqual([2, expect.stringContaining('does not use checks. Name it check')]);
   });
 
-  it('are not called again by a stored story if they were not refused', { tags: ['slow'] }, async () => {
+  it('are not called again by a stored story if they were not refused', async () => {
     const app = appWith("await redis.setnx('count', 0); await redis.incr('count'); await effect('mail');");
     const { code, out, err } = await run(app, '--env', 'REDIS_URL', '--story', 'work:1,work:1,switch@A.1,retry');
     expect(code, out + err).toBe(0);
   });
 
-  it('reach no other server', { tags: ['slow'] }, async () => {
+  it('reach no other server', async () => {
     let connections = 0;
     const server = createServer((socket) => ((connections += 1), socket.destroy()));
     await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -37,7 +37,7 @@ function ciUntilMeasured(config: unknown): Promise<Ended & { readonly room: stri
 }
 
 describe('bench ci', { timeout: 180_000 }, () => {
-  it('runs every step, and the worst result decides the exit code', { tags: ['slow'] }, async () => {
+  it('runs every step, and the worst result decides the exit code', async () => {
     const config = {
       run: [
         { ...good, name: 'met', report: ['junit=out/met.xml', 'json=out/met.json'] },
@@ -58,7 +58,7 @@ describe('bench ci', { timeout: 180_000 }, () => {
 
   it(
     'catches a release that deletes the lock of others, with the example of docs/ci.md',
-    { tags: ['slow'] },
+    { tags: ['long'] },
     async () => {
       const [, example] = /```json\n([^]*?)```/.exec(readFileSync(document, 'utf8'))!;
       const { run } = JSON.parse(example) as { run: object[] };
@@ -113,7 +113,7 @@ describe('bench ci', { timeout: 180_000 }, () => {
     );
   });
 
-  it('skips the remaining steps after Ctrl-C', { tags: ['slow'] }, async () => {
+  it('skips the remaining steps after Ctrl-C', async () => {
     const running = ci({ run: [{ ...good, name: 'long', duration: '20s' }, good] });
     await running.says('measuring');
     running.kill('SIGINT');

@@ -17,7 +17,7 @@ const json = ({ out }: Ended): Result => JSON.parse(out) as Result;
 const texts = (...thresholds: readonly string[]): string[] => thresholds.flatMap((text) => ['--threshold', text]);
 
 describe('a threshold', { timeout: 180_000 }, () => {
-  it('that is missed causes exit code 4', { tags: ['slow'] }, async () => {
+  it('that is missed causes exit code 4', async () => {
     const args = ['--strategy', 'single,none', '--keys', '1000', ...short, '--format', 'json'];
     const kept = await run([...args, ...texts('acquire.p50<1m', 'none:attempts>1')]).ended;
     expect(json(kept).runs.map(({ thresholds }) => thresholds.map(({ text, ok }) => [text, ok]))).toEqual([
@@ -45,7 +45,7 @@ describe('a threshold', { timeout: 180_000 }, () => {
     expect(readdirSync(room)).toEqual([]);
   });
 
-  it('ends the run with --abort-on-fail when a contestant misses it', { tags: ['slow'] }, async () => {
+  it('ends the run with --abort-on-fail when a contestant misses it', async () => {
     const args = ['--strategy', 'single,setnx', '--repeat', '3', '--abort-on-fail', '--format', 'json', ...short];
     const { code, err, out } = await run([...args, ...texts('acquire.max<1us')]).ended;
     expect(code).toBe(4);
@@ -70,7 +70,7 @@ describe('a threshold', { timeout: 180_000 }, () => {
 });
 
 describe('--report', { timeout: 180_000 }, () => {
-  it('writes all other files if one of them cannot be written', { tags: ['slow'] }, async () => {
+  it('writes all other files if one of them cannot be written', async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'file'), '');
     const files = [
@@ -120,23 +120,19 @@ describe('--report', { timeout: 180_000 }, () => {
 });
 
 describe('in GitHub Actions', { timeout: 180_000 }, () => {
-  it(
-    'the report goes to the summary of the job, and annotations go to standard error',
-    { tags: ['slow'] },
-    async () => {
-      const room = makeTempFolder();
-      mkdirSync(join(room, 'gh'));
-      const summary = join(room, 'gh', 'summary.md');
-      writeFileSync(summary, 'before\n');
-      const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
-      const args = ['--strategy', 'single', ...short, '--format', 'json', ...texts('acquire.mean<1us')];
-      // A report that cannot be written must not hide the exit code of the missed threshold.
-      const ended = await bench([...args, '--report', 'csv=/dev/null/nowhere/no.csv'], { room, env }).ended;
-      expect(ended.code).toBe(4);
-      expect(json(ended).runs).toHaveLength(1);
-      expect(ended.err).toMatch(/^::error title=single%3A acquire\.mean<1us::/m);
-      expect(readFileSync(summary, 'utf8')).toMatch(/^before\n## lockbench/);
-      expect(existsSync(join(runFolders(room)[0], 'summary.json'))).toBe(true);
-    },
-  );
+  it('the report goes to the summary of the job, and annotations go to standard error', async () => {
+    const room = makeTempFolder();
+    mkdirSync(join(room, 'gh'));
+    const summary = join(room, 'gh', 'summary.md');
+    writeFileSync(summary, 'before\n');
+    const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
+    const args = ['--strategy', 'single', ...short, '--format', 'json', ...texts('acquire.mean<1us')];
+    // A report that cannot be written must not hide the exit code of the missed threshold.
+    const ended = await bench([...args, '--report', 'csv=/dev/null/nowhere/no.csv'], { room, env }).ended;
+    expect(ended.code).toBe(4);
+    expect(json(ended).runs).toHaveLength(1);
+    expect(ended.err).toMatch(/^::error title=single%3A acquire\.mean<1us::/m);
+    expect(readFileSync(summary, 'utf8')).toMatch(/^before\n## lockbench/);
+    expect(existsSync(join(runFolders(room)[0], 'summary.json'))).toBe(true);
+  });
 });

@@ -18,7 +18,7 @@ import {
   type Ended,
 } from './testing.js';
 import { smallDiskBytes, withSmallDisk } from '../base/small-disk.testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { commandOf } from '../base/processes.testing.js';
 
 afterAll(removeTempFolders);
@@ -70,7 +70,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(out.split('\n')).toContain('redlock');
   });
 
-  it('compares several contestants, and prints the result as JSON', { tags: ['slow'] }, async () => {
+  it('compares several contestants, and prints the result as JSON', async () => {
     const ended = await run(
       '--strategy',
       'single,redlock@quorum=all',
@@ -116,7 +116,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(failed).toEqual(expect.arrayContaining(['mutual-exclusion', 'mutual-exclusion-recheck', 'lost-updates']));
   });
 
-  it('explains that a holder deleted the lock of another, despite a missed threshold', { tags: ['slow'] }, async () => {
+  it('explains that a holder deleted the lock of another, despite a missed threshold', async () => {
     const { code, out } = await run(
       '--strategy',
       'single-del',
@@ -152,29 +152,21 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(one.verdicts.filter(({ verdict }) => verdict === 'fail')).toEqual([]);
   });
 
-  eachCase(
-    [1, 0],
-    [
-      ['SIGINT', 130],
-      ['SIGTERM', 143],
-    ] as const,
-    'keeps the results after %s',
-    async (signal, code) => {
-      const running = bench(['--duration', '30s', '--warmup', '100ms', '--format', 'json']);
-      await running.says('measuring');
-      await delay(3000);
-      running.kill(signal);
-      const ended = await running.ended;
-      expect(ended.code).toBe(code);
-      const result = json(ended);
-      expect(result.partial).toBe(true);
-      expect(result.runs[0].freeKey!.grants).toBeGreaterThan(0);
-      expect(result.runs[0].durationMs).toBeLessThan(20_000);
-      expect(result.warnings.join()).toContain('the part in which clients compete for the same lock was not measured');
-      expect(result.runs[0].resources.limitedBy).toBe('unknown');
-      await waitUntilAllEnded(running.room);
-    },
-  );
+  eachCase([['SIGINT', 130], long(['SIGTERM', 143])] as const, 'keeps the results after %s', async (signal, code) => {
+    const running = bench(['--duration', '30s', '--warmup', '100ms', '--format', 'json']);
+    await running.says('measuring');
+    await delay(3000);
+    running.kill(signal);
+    const ended = await running.ended;
+    expect(ended.code).toBe(code);
+    const result = json(ended);
+    expect(result.partial).toBe(true);
+    expect(result.runs[0].freeKey!.grants).toBeGreaterThan(0);
+    expect(result.runs[0].durationMs).toBeLessThan(20_000);
+    expect(result.warnings.join()).toContain('the part in which clients compete for the same lock was not measured');
+    expect(result.runs[0].resources.limitedBy).toBe('unknown');
+    await waitUntilAllEnded(running.room);
+  });
 
   it('exits with 130 if it is interrupted before the measurement starts', async () => {
     const running = bench(['--duration', '30s']);
@@ -184,7 +176,7 @@ describe('bench', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(running.room);
   });
 
-  it('gives no advice if Ctrl-C also ends a server that is just starting', { tags: ['slow'] }, async () => {
+  it('gives no advice if Ctrl-C also ends a server that is just starting', async () => {
     const room = makeTempFolder();
     const server = join(room, 'redis-server');
     writeFileSync(server, '#!/bin/sh\nexec sleep 60\n', { mode: 0o755 });
@@ -210,25 +202,21 @@ describe('bench', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(running.room);
   });
 
-  it(
-    'starts operations at a given rate, and measures latency from their intended starts',
-    { tags: ['slow'] },
-    async () => {
-      const args = '--strategy single --rate 200 --keys 50 --contenders 8 --format json'.split(' ');
-      // A stall of 15 ms at the end of so short a run is enough to miss the rate.
-      const ended = await repeatIfMissed(
-        () => run(...args, ...short),
-        (one) => (json(one).runs.every(rateReached) ? null : 'the run did not reach its rate'),
-      );
-      expect(ended.code, ended.err).toBe(0);
-      const [one] = json(ended).runs;
-      expect(one.load).toMatchObject({ shape: 'rate', targetHz: 200 });
-      expect(one.latencyUs.response.count).toBeGreaterThanOrEqual(115);
-      expect(one.latencyUs.sendDelay.count).toBe(one.attempts);
-    },
-  );
+  it('starts operations at a given rate, and measures latency from their intended starts', async () => {
+    const args = '--strategy single --rate 200 --keys 50 --contenders 8 --format json'.split(' ');
+    // A stall of 15 ms at the end of so short a run is enough to miss the rate.
+    const ended = await repeatIfMissed(
+      () => run(...args, ...short),
+      (one) => (json(one).runs.every(rateReached) ? null : 'the run did not reach its rate'),
+    );
+    expect(ended.code, ended.err).toBe(0);
+    const [one] = json(ended).runs;
+    expect(one.load).toMatchObject({ shape: 'rate', targetHz: 200 });
+    expect(one.latencyUs.response.count).toBeGreaterThanOrEqual(115);
+    expect(one.latencyUs.sendDelay.count).toBe(one.attempts);
+  });
 
-  it('reports an invalid run if the rate was not reached, despite a missed threshold', { tags: ['slow'] }, async () => {
+  it('reports an invalid run if the rate was not reached, despite a missed threshold', async () => {
     const ended = await run(
       '--strategy',
       'single',
@@ -247,7 +235,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(json(ended).warnings.join(' ')).toContain('times per second');
   });
 
-  it('extends leases while they are held', { tags: ['slow'] }, async () => {
+  it('extends leases while they are held', async () => {
     const ended = await run(
       '--strategy',
       'redlock',
@@ -272,30 +260,26 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(json(ended).runs[0].latencyUs.extend.count).toBeGreaterThan(2);
   });
 
-  it(
-    'repeats, checks and prints a stored run without a server, and exits with 3 if standard output is full',
-    { tags: ['slow'] },
-    async () => {
-      const first = bench(['--strategy', 'single', '--seed', '42', ...short]);
-      expect((await first.ended).code).toBe(0);
-      const [folder] = runFolders(first.room);
-      const again = await run('--plan', join(folder, 'plan.json'), '--dry-run');
-      expect(JSON.parse(again.out) as Plan).toEqual(JSON.parse(readFileSync(join(folder, 'plan.json'), 'utf8')));
-      const bare = { room: first.room, env: { PATH: '', HOME: first.room } };
-      const checked = await bench(['check', folder], bare).ended;
-      expect(checked.code).toBe(0);
-      expect(checked.out).toMatch(/single +Checks without a result: deadlock-freedom\. \d+ checks passed/);
-      for (const format of ['table', 'json', 'markdown', 'csv']) {
-        const printed = await bench(['report', folder, '--format', format], bare).ended;
-        expect([printed.code, printed.out.includes('single')]).toEqual([0, true]);
-      }
-      const script = `"${process.execPath}" "$0" report "$1" --format json > /dev/full`;
-      const unwritten = spawnSync('sh', ['-c', script, program, folder], { encoding: 'utf8' });
-      expect([unwritten.status, unwritten.stderr]).toEqual([3, expect.stringContaining('could not be written')]);
-    },
-  );
+  it('repeats, checks and prints a stored run without a server, and exits with 3 if standard output is full', async () => {
+    const first = bench(['--strategy', 'single', '--seed', '42', ...short]);
+    expect((await first.ended).code).toBe(0);
+    const [folder] = runFolders(first.room);
+    const again = await run('--plan', join(folder, 'plan.json'), '--dry-run');
+    expect(JSON.parse(again.out) as Plan).toEqual(JSON.parse(readFileSync(join(folder, 'plan.json'), 'utf8')));
+    const bare = { room: first.room, env: { PATH: '', HOME: first.room } };
+    const checked = await bench(['check', folder], bare).ended;
+    expect(checked.code).toBe(0);
+    expect(checked.out).toMatch(/single +Checks without a result: deadlock-freedom\. \d+ checks passed/);
+    for (const format of ['table', 'json', 'markdown', 'csv']) {
+      const printed = await bench(['report', folder, '--format', format], bare).ended;
+      expect([printed.code, printed.out.includes('single')]).toEqual([0, true]);
+    }
+    const script = `"${process.execPath}" "$0" report "$1" --format json > /dev/full`;
+    const unwritten = spawnSync('sh', ['-c', script, program, folder], { encoding: 'utf8' });
+    expect([unwritten.status, unwritten.stderr]).toEqual([3, expect.stringContaining('could not be written')]);
+  });
 
-  it('reports that a stored run is damaged or incomplete', { tags: ['slow'] }, async () => {
+  it('reports that a stored run is damaged or incomplete', async () => {
     const plan = ['--strategy', 'none,single', '--duration', '2s', '--warmup', '100ms', '--workers', '1'];
     const running = bench(plan);
     await running.says('measuring');
@@ -341,7 +325,6 @@ describe('bench', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [0, 3],
     [
       [
         "import single from 'X'; export default { ...single, judge: () => 'yes', name: 'odd' };",
@@ -355,11 +338,11 @@ describe('bench', { timeout: 180_000 }, () => {
         "import single from 'X'; export default { ...single, open() { throw new Error('boom'); }, name: 'odd' };",
         'open() of the strategy odd failed: Error: boom',
       ],
-      [
+      long([
         "import single from 'X'; export default { ...single, open: () => new Promise(() => {}), name: 'odd' };",
         'open() of the strategy odd did not return within',
-      ],
-      ['await new Promise(() => {}); export default {};', 'loading the file took longer than'],
+      ]),
+      long(['await new Promise(() => {}); export default {};', 'loading the file took longer than']),
     ],
     'reports that a strategy is broken: %s',
     async (source, words) => {
@@ -376,7 +359,7 @@ describe('bench', { timeout: 180_000 }, () => {
     },
   );
 
-  it('shows what a strategy throws, and keeps its log messages out of the report', { tags: ['slow'] }, async () => {
+  it('shows what a strategy throws, and keeps its log messages out of the report', async () => {
     const room = makeTempFolder();
     const single = new URL('../../strategies/single.js', import.meta.url).href;
     const source = `import single from '${single}'; console.log('hello');
@@ -392,7 +375,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(json(ended).runs[0].incidents.join(' ')).toContain('the strategy threw Error: boom');
   });
 
-  it('moves all files of a run to another folder if the disk is full', { tags: ['slow'] }, (test) =>
+  it('moves all files of a run to another folder if the disk is full', (test) =>
     withSmallDisk(test, async (small) => {
       const run = (strategy: string, env: NodeJS.ProcessEnv = {}): Promise<Ended> =>
         bench(['--strategy', strategy, '--out', small, '--duration', '3s', '--keys', '20'], { env }).ended;
@@ -408,8 +391,7 @@ describe('bench', { timeout: 180_000 }, () => {
       expect(nowhere.err).toMatch(/there is no space left|ENOSPC: no space left on device/);
       expect(nowhere.err).not.toMatch(/^\s+at /m);
       expect(nowhere.code).toBe(3);
-    }),
-  );
+    }));
 
   it('names the limit if a process may not open enough files', async () => {
     const args = ['--strategy', 'redlock', '--nodes', '25', '--duration', '1s'];

@@ -97,7 +97,7 @@ async function newDatabase(design: Design) {
   };
 }
 
-describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipped}`, { tags: ['slow'] }, () => {
+describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipped}`, () => {
   beforeAll(async () => {
     folder = makeTempFolder();
     symlinkSync(modules, join(folder, 'node_modules'));

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, expect, it } from 'vitest';
 import { postgres, runsPostgres } from '../backends/postgres/postgres.testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { serverUrl } from '../backends/registry.js';
 
@@ -42,13 +42,12 @@ const compile = 'tsc --strict --noEmit --skipLibCheck --module nodenext --types 
 const passes = /pass [1-9]\d*\n. fail 0/;
 
 eachCase(
-  [0, 1],
   [
-    ['single', 'ioredis'],
-    ['redlock', 'ioredis'],
-    ...(runsPostgres ? ([['postgres-lease', 'pg']] as const) : []),
-    ['single', 'redis'],
-    ['redlock', 'redis'],
+    long(['single', 'ioredis']),
+    long(['redlock', 'ioredis']),
+    ...(runsPostgres ? ([['postgres-lease', 'pg']] as const) : []).map((one) => long(one)),
+    long(['single', 'redis']),
+    long(['redlock', 'redis']),
   ],
   'lockbench finds no mistake in %s with %s',
   async (design, client) => {
@@ -66,7 +65,7 @@ const old = await withLock('job', 60_000, async (lease) => lease);
 console.log(await withLock('job', 60_000, async (lease) => [await write(old), await write(lease)].join()));
 await close();`;
 
-it.skipIf(!runsPostgres)('a second payment and a late write are refused', { tags: ['slow'] }, async () => {
+it.skipIf(!runsPostgres)('a second payment and a late write are refused', async () => {
   const [once, lease] = await Promise.all(['unique-key', 'postgres-lease'].map((design) => projectWith(design, 'pg')));
   writeFileSync(join(lease!, 'late.ts'), lateWrite);
   const { servers, close } = await postgres();
@@ -80,14 +79,14 @@ it.skipIf(!runsPostgres)('a second payment and a late write are refused', { tags
   }
 });
 
-it('imports ioredis 4 by its default export', { tags: ['slow'] }, async () => {
+it('imports ioredis 4 by its default export', async () => {
   const room = makeTempFolder();
   writeFileSync(join(room, 'package.json'), JSON.stringify({ dependencies: { ioredis: '^4.28.5' } }));
   await bench(['init', 'lock.ts', '--like', 'single'], { room }).ended;
   expect(readFileSync(join(room, 'lock.ts'), 'utf8')).toContain("import Redis from 'ioredis'");
 });
 
-it('keeps a test that exists', { tags: ['slow'] }, async () => {
+it('keeps a test that exists', async () => {
   const room = makeTempFolder();
   writeFileSync(join(room, 'lock.test.ts'), 'ours');
   const { code, err } = await bench(['init', 'lock.ts', '--like', 'single'], { room }).ended;

@@ -84,7 +84,7 @@ async function startProxy(target: number) {
   return proxy;
 }
 
-describe('the written Redis locks', { tags: ['slow'] }, () => {
+describe('the written Redis locks', () => {
   beforeAll(async () => {
     room = makeTempFolder();
     mkdirSync(join(room, 'node_modules'));

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, utimesSync } from 'node:
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';
 import { App, changes, checksums, firstSentence, type ChangeName } from '../plan/revisions/app.testing.js';
 import type { AgainstDocument } from '../measure/compare/against-document.js';
@@ -48,8 +48,7 @@ function storedIn(folder: string): AgainstDocument {
 
 describe('compare --against', { timeout: 360_000 }, () => {
   eachCase(
-    [0, 0],
-    ['a retry after 200 ms', 'a connection for each lock'] as const,
+    [long('a retry after 200 ms'), long('a connection for each lock')] as const,
     'names the cause of %s',
     async (name) => {
       const { code, out, err } = await compare(appWith(name));
@@ -59,7 +58,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     },
   );
 
-  it('installs the packages of the revision, and marks the line for GitHub', { tags: ['slow'] }, async () => {
+  it('installs the packages of the revision, and marks the line for GitHub', async () => {
     const app = appWith('a round trip in a package');
     const summary = join(app.folder, 'results.md');
     const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary, GITHUB_WORKSPACE: app.folder };
@@ -75,7 +74,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(firstSentence(again.out)).toBe(firstSentence(out));
   });
 
-  it('passes one more random number in virtual and in real time', { tags: ['slow'] }, async () => {
+  it('passes one more random number in virtual and in real time', { tags: ['long'] }, async () => {
     const options = ['--keys', '1', '--budget', '9s', '--threshold', 'cost.roundTrips<2', '--format', 'json'];
     const { code, out, err } = await compare(appWith('one more random number'), ...options);
     expect(code, out + err).toBe(0);
@@ -85,7 +84,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(document.exact.thresholds).toMatchObject([{ observed: 1, ok: true }]);
   });
 
-  it('names the whole budget if it is too short, and claims nothing about real time', { tags: ['slow'] }, async () => {
+  it('names the whole budget if it is too short, and claims nothing about real time', { tags: ['long'] }, async () => {
     const { code, out, err } = await compare(appWith('one more random number'), '--budget', '4s');
     expect(code, out + err).toBe(0);
     expect(firstSentence(out)).toContain('no slower than on main in virtual time');
@@ -94,7 +93,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     );
   });
 
-  it('says at once that the versions are identical, and still judges thresholds', { tags: ['slow'] }, async () => {
+  it('says at once that the versions are identical, and still judges thresholds', async () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
     expect(same.code, same.out + same.err).toBe(0);
@@ -155,16 +154,15 @@ describe('compare --against', { timeout: 360_000 }, () => {
 
   const atStart = (app: App): void => app.replace('const free', "redis.del('the-lock').catch(() => {});\n$&");
   eachCase(
-    [0, 1],
     [
-      ['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/],
-      [
+      long(['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/]),
+      long([
         'a comment',
         (app: App) => app.replace('const free', '// The lines move down.\n$&'),
         0,
         /and has no new mistake\.$/,
-      ],
-      ['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/],
+      ]),
+      long(['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/]),
     ] as const,
     'beside an old release by plain DEL, judges %s',
     async (_, change, exitCode, sentence) => {
@@ -193,7 +191,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expectSchema(storedIn(clone.folder));
   });
 
-  it('does not pass until a workspace package is built in the copy', { tags: ['slow'] }, async () => {
+  it('does not pass until a workspace package is built in the copy', { tags: ['long'] }, async () => {
     const app = appWith();
     app.write({
       'src/package.json': '{ "name": "@shop/lock", "type": "module", "exports": "./dist/lock.mjs" }',
@@ -214,7 +212,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(built.code, built.out + built.err).toBe(4);
   });
 
-  it('has no baseline for a program only if main lacks its files', { tags: ['slow'] }, async () => {
+  it('has no baseline for a program only if main lacks its files', { tags: ['long'] }, async () => {
     const app = appWith();
     app.write({ 'new lock.py': '', 'new.json': '', 'dist/lock': '' });
     const whyNone = async (program: string): Promise<unknown> => {
@@ -240,7 +238,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(out, err).toContain('report.html');
   });
 
-  it('tests a lock that main does not have yet', { tags: ['slow'] }, async () => {
+  it('tests a lock that main does not have yet', { tags: ['long'] }, async () => {
     const app = appWith();
     app.git('rm', '--cached', 'our-lock.mjs');
     app.git('commit', '--message', 'No lock file');
@@ -249,7 +247,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(out).toContain('Nothing was compared, because main does not have ./our-lock.mjs yet.');
   });
 
-  it('refuses wrong arguments', { tags: ['slow'] }, async () => {
+  it('refuses wrong arguments', async () => {
     const { folder: room } = appWith();
     for (const [words, message] of [
       ['compare ./our-lock.mjs --against mian', /has no git revision mian[^]*Did you mean main\?/],

@@ -90,7 +90,7 @@ function conform(source: string, ...args: readonly string[]): Promise<Ended> {
 }
 
 describe('bench conform with a lock file', () => {
-  it('finds no mistake in a correct lock, and names its limits', { tags: ['slow'] }, async () => {
+  it('finds no mistake in a correct lock, and names its limits', { tags: ['long'] }, async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\nmine: tried /);
@@ -99,7 +99,7 @@ describe('bench conform with a lock file', () => {
     expect(err).toMatch(/running 3 test cases \(about /);
   });
 
-  it('begins with the mistake of a broken lock, and does not run the other tests', { tags: ['slow'] }, async () => {
+  it('begins with the mistake of a broken lock, and does not run the other tests', async () => {
     const { code, out, err } = await conform(lockFile('(await redis.setnx(key, token)) === 1'), '--format', 'json');
     expect(code, out + err).toBe(5);
     const { results } = JSON.parse(out) as ConformDocument;

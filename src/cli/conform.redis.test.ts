@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ConformDocument } from '../judge/conform/results.js';
 import { bench, makeTempFolder, processesLeftIn } from './testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 
 const oneCase = ['--case', 'second-release-does-not-affect-others'];
 
@@ -21,7 +21,7 @@ describe('bench conform', () => {
     expect(results[0].cases).toMatchObject([{ case: oneCase[1], verdict: 'pass', fails: false, missingClaims: [] }]);
   });
 
-  it('exits with 0 if a behaviour fails that the design does not promise', { tags: ['slow'] }, async () => {
+  it('exits with 0 if a behaviour fails that the design does not promise', async () => {
     const args = ['conform', '--strategy', 'single-del', '--client', 'ioredis', ...oneCase];
     const { code, out } = await bench(args).ended;
     expect(code).toBe(0);
@@ -30,7 +30,7 @@ describe('bench conform', () => {
     );
   });
 
-  it('exits with 5 if a promised behaviour fails', { tags: ['slow'] }, async () => {
+  it('exits with 5 if a promised behaviour fails', async () => {
     const room = makeTempFolder();
     const claims = '{ exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 }';
     const code = `export default { name: 'mine', help: 'grants nothing', backend: 'redis', topology: 'single', options: {},
@@ -65,12 +65,7 @@ describe('bench conform', () => {
   });
 
   eachCase(
-    [0, 2],
-    [
-      ['SIGINT', 130],
-      ['SIGKILL', null],
-      ['SIGTERM', 143],
-    ] as const,
+    [['SIGINT', 130], ['SIGKILL', null], long(['SIGTERM', 143])] as const,
     'leaves neither servers nor processes behind after %s',
     async (signal, expected) => {
       const running = bench(['conform', '--strategy', 'redlock,failover']);
@@ -82,7 +77,7 @@ describe('bench conform', () => {
   );
 });
 
-it('a fair lock passes the test of its order, even if one of the processes is slow', { tags: ['slow'] }, async () => {
+it('a fair lock passes the test of its order, even if one of the processes is slow', async () => {
   const room = makeTempFolder();
   const source = `import fair from '${new URL('../../strategies/single-fair.js', import.meta.url).href}';
     export default { ...fair, name: 'slow', async open(...given) {

@@ -81,7 +81,6 @@ describe('the documents', { timeout: 180_000 }, () => {
 
   it.each(documents.flatMap((document) => commandsIn(document).map((command) => [document, command])))(
     '%s: %s',
-    { tags: ['slow'] },
     async (_, command) => {
       const args = await parseArguments(words(command), Object.keys(prepare));
       // In this process, because starting the program for each command takes a minute in total.
@@ -93,7 +92,6 @@ describe('the documents', { timeout: 180_000 }, () => {
 
   it.each(commandsIn('docs/faults.md').filter((command) => command.includes('call=using')))(
     'docs/faults.md shows why a job ran twice: %s',
-    { tags: ['slow'] },
     async (command) => {
       const { code, out, err } = await benchUntilHit([...words(command), '--quiet', '--duration', '3s']);
       expect(code, err).toBe(5);
@@ -109,7 +107,7 @@ describe('the documents', { timeout: 180_000 }, () => {
   it('name only source files that exist', () => {
     const overviews = ['src', 'strategies', 'bench', 'test-data'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-        .filter((path) => path.endsWith('README.md'))
+        .filter((path) => path.endsWith('README.md') && !path.includes('node_modules'))
         .map((path) => join(folder, path)),
     );
     const named = [...documents, ...overviews].flatMap((document) =>
@@ -119,7 +117,7 @@ describe('the documents', { timeout: 180_000 }, () => {
     expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 
-  it('README.md shows a story in which its first example breaks', { tags: ['slow'] }, async () => {
+  it('README.md shows a story in which its first example breaks', async () => {
     const room = makeTempFolder();
     const readme = textOf('README.md');
     writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
@@ -137,7 +135,7 @@ describe('the documents', { timeout: 180_000 }, () => {
     expect(headings.toSorted()).toEqual([...Object.keys(mistakeRules), ...noteNames].toSorted());
   });
 
-  it('the strategy of docs/full-strategy.md works', { tags: ['slow'] }, async () => {
+  it('the strategy of docs/full-strategy.md works', async () => {
     const cases = 'refuses-a-held-lock,lost-answer-leaves-no-key';
     const command = `conform --strategy ./my-strategy.mjs --client ioredis --case ${cases} --format json`;
     const { code, out, err } = await bench(words(command), { room: process.cwd() }).ended;

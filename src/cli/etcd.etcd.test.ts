@@ -4,7 +4,7 @@ import { delay } from '../base/clock.js';
 import { etcd, keyPrefix, runsEtcd, skipped } from '../backends/etcd/etcd.testing.js';
 import { expectHonestMetrics } from '../reports/metrics.testing.js';
 import { bench, processesIn, processesLeftIn, removeTempFolders } from './testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
 
 const short = ['--warmup', '100ms', '--ttl', '1s', '--format', 'json'];
@@ -12,7 +12,7 @@ const short = ['--warmup', '100ms', '--ttl', '1s', '--format', 'json'];
 afterAll(removeTempFolders);
 
 describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () => {
-  it('measures locks, and reports their durability', { tags: ['slow'] }, async () => {
+  it('measures locks, and reports their durability', async () => {
     const { code, out, err } = await bench(['--strategy', 'etcd', '--duration', '3s', ...short]).ended;
     expect(code, err).toBe(0);
     const [run] = (JSON.parse(out) as Result).runs;
@@ -29,8 +29,12 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
   });
 
   eachCase(
-    [0, 1],
-    ['kill:leader@200ms+500ms', 'freeze:leader@200ms+500ms', 'restart:leader@200ms', 'kill:majority@200ms+500ms'],
+    [
+      long('kill:leader@200ms+500ms'),
+      long('freeze:leader@200ms+500ms'),
+      long('restart:leader@200ms'),
+      long('kill:majority@200ms+500ms'),
+    ],
     'continues after the fault %s',
     async (fault) => {
       const args = ['--strategy', 'etcd', '--fault', fault, '--duration', '4s', ...short];
@@ -68,7 +72,7 @@ describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () =
     },
   );
 
-  it('runs on external servers, and leaves no keys there', { tags: ['slow'] }, async () => {
+  it('runs on external servers, and leaves no keys there', async () => {
     const own = await etcd(3);
     try {
       const nodes = own.servers.endpoints.map(({ port }) => `localhost:${port}`).join(',');

@@ -9,7 +9,7 @@ import { startRedis } from '../backends/redis/redis-process.testing.js';
 import type { ServerProcess } from '../servers/server-process.js';
 import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
 import { bench, removeTempFolders, type Running } from './testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 
 const dir = makeRunFolder();
 let server: ServerProcess;
@@ -42,7 +42,7 @@ async function waitForLock(): Promise<void> {
 }
 
 describe('runs on an external Redis', { timeout: 180_000 }, () => {
-  it('use different keys, and warn if two of them run at the same time', { tags: ['slow'] }, async () => {
+  it('use different keys, and warn if two of them run at the same time', async () => {
     const long = run('--strategy single --warmup 100ms --duration 3s');
     await long.says('measuring');
     const short = run('--strategy single --warmup 100ms --duration 500ms');
@@ -54,10 +54,9 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [0, 1],
     [
       ['OOM command not allowed', ['CONFIG', 'SET', 'maxmemory', '1000'], ['CONFIG', 'SET', 'maxmemory', '0']],
-      ["READONLY You can't write", ['REPLICAOF', '127.0.0.1', '1'], ['REPLICAOF', 'NO', 'ONE']],
+      long(["READONLY You can't write", ['REPLICAOF', '127.0.0.1', '1'], ['REPLICAOF', 'NO', 'ONE']]),
     ] as const,
     'are not valid if the server begins to refuse writes: %s',
     async (message, [name, ...args], heal) => {
@@ -75,13 +74,15 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    [1, 0],
     [
       ['removes all keys', ['EVAL', "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('DEL', key) end", 0]],
-      ['empties the server', ['FLUSHALL']],
-      ['hides that the server was emptied', ['EVAL', "redis.call('FLUSHALL') redis.call('CONFIG', 'RESETSTAT')", 0]],
-      ['swaps databases', ['SWAPDB', 0, 3]],
-      ['makes the server a replica', ['REPLICAOF', '127.0.0.1', 1]],
+      long(['empties the server', ['FLUSHALL']]),
+      long([
+        'hides that the server was emptied',
+        ['EVAL', "redis.call('FLUSHALL') redis.call('CONFIG', 'RESETSTAT')", 0],
+      ]),
+      long(['swaps databases', ['SWAPDB', 0, 3]]),
+      long(['makes the server a replica', ['REPLICAOF', '127.0.0.1', 1]]),
     ] as const,
     'are not valid, and report no violation of the lock, if somebody %s',
     async (_, [name, ...args]) => {
@@ -106,11 +107,10 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    0,
     [
       ['-@scripting', 'is not allowed to run the command SCRIPT LOAD', '+@scripting'],
       // lockbench does not check this permission before the run, so the run fails with the error message of the server.
-      ['-set', "'set' command", 'NOPERM'],
+      long(['-set', "'set' command", 'NOPERM']),
     ],
     'name the permission that a user with %s lacks',
     async (rule, problem, remedy) => {
@@ -125,17 +125,13 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
     },
   );
 
-  it(
-    'are refused for a library that writes global keys, unless --allow-global-keys is given',
-    { tags: ['slow'] },
-    async () => {
-      // A number of locks ends the run, because a busy machine may grant none in a short time.
-      const args = '--strategy simple-redis-mutex --keys 1 --warmup 0 --operations 5';
-      const refused = await run(args).ended;
-      expect(refused.err).toContain('@simple-redis-mutex:fencing-tokens');
-      expect(refused.code).toBe(2);
-      const { code, out } = await run(`${args} --allow-global-keys`).ended;
-      expect(code, out).toBe(0);
-    },
-  );
+  it('are refused for a library that writes global keys, unless --allow-global-keys is given', async () => {
+    // A number of locks ends the run, because a busy machine may grant none in a short time.
+    const args = '--strategy simple-redis-mutex --keys 1 --warmup 0 --operations 5';
+    const refused = await run(args).ended;
+    expect(refused.err).toContain('@simple-redis-mutex:fencing-tokens');
+    expect(refused.code).toBe(2);
+    const { code, out } = await run(`${args} --allow-global-keys`).ended;
+    expect(code, out).toBe(0);
+  });
 });

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { delay } from '../base/clock.js';
 import { bench, processesIn, removeTempFolders, runFolders, type Running } from './testing.js';
 import { runningProcesses } from '../base/processes.testing.js';
@@ -43,8 +43,7 @@ describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
   const processes = ['--duration', '60s', '--isolate', 'process', '--workload', 'counter'];
 
   eachCase(
-    [0, 1],
-    ['freeze:2@300ms', 'kill:2@300ms', 'cut:2@300ms', 'pause-holder+5s', 'clock-drift@300ms'],
+    ['freeze:2@300ms', long('kill:2@300ms'), long('cut:2@300ms'), long('pause-holder+5s'), long('clock-drift@300ms')],
     'keeps its results after Ctrl-C, and leaves no process behind even after SIGKILL: %s',
     async (fault) => {
       const [stopped, killed] = await Promise.all([
@@ -85,7 +84,7 @@ describe('a run whose main process was paused', { timeout: 180_000 }, () => {
 
   it(
     'is not valid if the pause begins while it prints its progress, and lasts to the end',
-    { tags: ['slow'] },
+    { tags: ['long'] },
     async () => {
       const pausesOnce = `const write = process.stderr.write.bind(process.stderr);
       let leftMs = 4000;
@@ -99,7 +98,7 @@ describe('a run whose main process was paused', { timeout: 180_000 }, () => {
     },
   );
 
-  it('continues to its end, but is not valid', { tags: ['slow'] }, async () => {
+  it('continues to its end, but is not valid', async () => {
     const running = await startAndWaitForFault('cut:2@300ms', '--duration', '2s');
     running.kill('SIGSTOP');
     await delay(3000);

@@ -13,7 +13,7 @@ const short = ['--duration', '200ms', '--warmup', '50ms', '--contenders', '1'];
 // eslint-disable-next-line no-control-regex
 const controls = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202e]/;
 
-it('a lock file can have any name', { timeout: 180_000, tags: ['slow'] }, async () => {
+it('a lock file can have any name', { timeout: 180_000 }, async () => {
   const room = makeTempFolder();
   const name = '=1+1 it\'s "$HOME" Schlüssel \u202e🔒 \u001b[31m<b>|a\nb';
   copyFileSync(example, join(room, `${name}.mjs`));

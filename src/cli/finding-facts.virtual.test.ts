@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -20,7 +20,6 @@ export default {
 };`;
 
 eachCase(
-  0,
   [
     [
       'its own extension, and not the command of another client',
@@ -70,7 +69,6 @@ eachCase(
 );
 
 eachCase(
-  0,
   [
     [
       'a read before and after the write',

@@ -31,7 +31,7 @@ function runStep(script: string, env: NodeJS.ProcessEnv, room = makeTempFolder()
 }
 
 describe('the GitHub action', () => {
-  it('runs in the folder of the job, and returns the exit code', { tags: ['slow'] }, async () => {
+  it('runs in the folder of the job, and returns the exit code', async () => {
     const room = makeTempFolder();
     const run = { strategy: 'single', keys: 1, duration: '300ms', warmup: '50ms', threshold: 'grants<1' };
     writeFileSync(join(room, 'mine.json'), JSON.stringify({ run }));

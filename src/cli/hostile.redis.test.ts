@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { delay } from '../base/clock.js';
 import { bench, makeTempFolder, processesIn, processesLeftIn, removeTempFolders } from './testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 
 const single = new URL('../../strategies/single.js', import.meta.url).href;
 const acquiring = (instead: string): string => `import single from '${single}';
@@ -56,24 +56,23 @@ afterAll(removeTempFolders);
 
 describe('a strategy file', { timeout: 180_000 }, () => {
   eachCase(
-    [1, 6],
     [
       ['ends at import', 'run'],
       ['ends at import', 'ci'],
       ['ends in judge()', 'compare'],
       ['ends in judge()', 'conform'],
       ['ends in acquire()', 'run'],
-      ['ends in acquire()', 'conform'],
-      ['blocks for ever in acquire()', 'run'],
-      ['ends from a timer', 'run'],
-      ['ends from a timer', 'run in processes'],
-      ['ends from a timer', 'compare'],
-      ['ends from a timer', 'conform'],
-      ['ends in acquire()', 'run in processes'],
-      ['ends in acquire()', 'compare'],
-      ['blocks for ever in acquire()', 'run in processes'],
-      ['blocks for ever in acquire()', 'compare'],
-      ['blocks for ever in acquire()', 'conform'],
+      long(['ends in acquire()', 'conform']),
+      long(['blocks for ever in acquire()', 'run']),
+      long(['ends from a timer', 'run']),
+      long(['ends from a timer', 'run in processes']),
+      long(['ends from a timer', 'compare']),
+      long(['ends from a timer', 'conform']),
+      long(['ends in acquire()', 'run in processes']),
+      long(['ends in acquire()', 'compare']),
+      long(['blocks for ever in acquire()', 'run in processes']),
+      long(['blocks for ever in acquire()', 'compare']),
+      long(['blocks for ever in acquire()', 'conform']),
     ] as const,
     'that %s makes %s fail',
     async (when, command) => {
@@ -100,7 +99,7 @@ describe('a strategy file that blocks for ever at import', { timeout: 90_000 }, 
     expect(await processesLeftIn(running.room)).toEqual([]);
   });
 
-  it('is refused after a time limit', { tags: ['slow'] }, async () => {
+  it('is refused after a time limit', async () => {
     const { code, err } = await bench(['--strategy', './hostile.mjs', '--load-timeout', '1s'], {
       room: roomWith('for (;;);'),
     }).ended;

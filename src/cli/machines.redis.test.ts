@@ -11,7 +11,7 @@ import { startRedis } from '../backends/redis/redis-process.testing.js';
 import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
 import type { ServerProcess } from '../servers/server-process.js';
 import { invitations, joinedList, type Invitation } from '../measure/machines/machine-protocol.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { bench, removeTempFolders, type Running } from './testing.js';
 
 const dir = makeRunFolder();
@@ -54,7 +54,7 @@ async function waitForLock(): Promise<void> {
 const resultOf = ({ out }: { readonly out: string }): Result => JSON.parse(out) as Result;
 
 describe('a run with several machines', { timeout: 180_000 }, () => {
-  it('has one verdict, and shows each machine', { tags: ['slow'] }, async () => {
+  it('has one verdict, and shows each machine', async () => {
     const machines = [startWorker(), startWorker()];
     const ended = await run('--strategy single,none --machines 2 --duration 600ms --warmup 100ms').ended;
     expect(ended.code, ended.err).toBe(5);
@@ -72,11 +72,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [0, 1],
-    [
-      ['SIGTERM', 'lockbench worker was stopped there', '2s'],
-      ['SIGKILL', 'it sent nothing for 5 s', '10s'],
-    ],
+    [['SIGTERM', 'lockbench worker was stopped there', '2s'], long(['SIGKILL', 'it sent nothing for 5 s', '10s'])],
     'is not valid if a machine is lost by %s, and keeps what the others measured',
     async (signal, reason, duration) => {
       const machines = [startWorker(), startWorker()];
@@ -123,7 +119,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     expect((await machine.ended).code).toBe(0);
   });
 
-  it('waits for a server under test that starts later, as containers do', { tags: ['slow'] }, async () => {
+  it('waits for a server under test that starts later, as containers do', { tags: ['long'] }, async () => {
     const { port } = tested.endpoint;
     await tested.stop();
     startWorker();
@@ -153,7 +149,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     expect([ended.code, ended.err]).toEqual([2, expect.stringContaining('which this run tests')]);
   });
 
-  it('runs files on a machine only if its own command line allows them', { tags: ['slow'] }, async () => {
+  it('runs files on a machine only if its own command line allows them', async () => {
     const file = fileURLToPath(new URL('../../../docs/our-lock.mjs', import.meta.url));
     startWorker();
     const refused = await run(`--strategy ${file} --machines 1 --duration 300ms`).ended;

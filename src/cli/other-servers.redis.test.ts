@@ -4,7 +4,7 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';
 import { bench, makeTempFolder, program, removeTempFolders } from './testing.js';
 
@@ -51,16 +51,15 @@ const shortRun = '--strategy ./lock.mjs --env REDIS_URL --keys 1 --duration 300m
 
 describe('a lock that connects to another Redis, although --env is set', () => {
   eachCase(
-    [1, 3],
     [
       [shortRun, 'redis'],
       ['conform --strategy ./lock.mjs --env REDIS_URL', 'redis'],
       ['scorecard ./lock.mjs --env REDIS_URL', 'redis'],
       ['ci', 'redis'],
-      [shortRun, 'rediss'],
-      [`${shortRun} --contenders 1,2`, 'redis'],
-      ['compare --baseline single --candidate ./lock.mjs --env REDIS_URL', 'redis'],
-      ['simulate ./lock.mjs --env REDIS_URL', 'redis'],
+      long([shortRun, 'rediss']),
+      long([`${shortRun} --contenders 1,2`, 'redis']),
+      long(['compare --baseline single --candidate ./lock.mjs --env REDIS_URL', 'redis']),
+      long(['simulate ./lock.mjs --env REDIS_URL', 'redis']),
     ],
     'is refused before the first byte: %s (%s)',
     async (args, scheme) => {
@@ -72,7 +71,7 @@ describe('a lock that connects to another Redis, although --env is set', () => {
     },
   );
 
-  it('is also refused if it connects only during the measurement', { tags: ['slow'] }, async () => {
+  it('is also refused if it connects only during the measurement', async () => {
     const room = project('', `if (calls === 20) new Redis('redis://${address}').on('error', () => {});`);
     const args = 'compare --baseline single --candidate ./lock.mjs --env REDIS_URL';
     const { code, err } = await bench(args.split(' '), { room }).ended;
@@ -80,7 +79,7 @@ describe('a lock that connects to another Redis, although --env is set', () => {
     expect(err).toContain(`connects to the Redis at ${address}`);
   });
 
-  it('may connect with --allow-other-servers', { tags: ['slow'] }, async () => {
+  it('may connect with --allow-other-servers', async () => {
     const running = bench([...shortRun.split(' '), '--allow-other-servers'], { room: overridden() });
     await running.says(`connects to ${address}`);
     await expect.poll(() => received, { timeout: 60_000 }).toBeGreaterThan(0);
@@ -99,7 +98,7 @@ describe('a lock that connects to another kind of server', () => {
     expect(err.split(`connects to ${address}`)).toHaveLength(2);
   });
 
-  eachCase([0, 1], [['n'], ['y']], 'runs in a terminal only if the user agrees: %s', async (answer) => {
+  eachCase([['n'], long(['y'])], 'runs in a terminal only if the user agrees: %s', async (answer) => {
     expect(spawnSync('script', ['--version']).status, 'this test needs the program script').toBe(0);
     const command = `'${process.execPath}' '${program}' ${shortRun}`;
     const terminal = spawn('script', ['-qec', command, '/dev/null'], { cwd: otherProtocol() });
@@ -119,7 +118,7 @@ describe('a lock that connects to another kind of server', () => {
     expect(err).not.toContain('--strategy');
   });
 
-  it('connects without a terminal, but only after a message', { tags: ['slow'] }, async () => {
+  it('connects without a terminal, but only after a message', async () => {
     const running = bench([...shortRun.split(' '), '--quiet'], { room: otherProtocol() });
     await running.says(`connects to ${address}`);
     expect(received).toBe(0);

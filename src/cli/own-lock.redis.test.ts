@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { bench, makeTempFolder, processesIn, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -94,11 +94,10 @@ describe('a lock module', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [1, 0],
     [
       ['seconds instead of milliseconds', "'PX'", "'EX'", '[wrong-unit]'],
-      ['no expiry', ", 'PX', ttlMs", '', 'left the key without an expiry'],
-      ['a lock although it is busy', "=== 'OK'", "!== ''", 'two clients worked at the same time'],
+      long(['no expiry', ", 'PX', ttlMs", '', 'left the key without an expiry']),
+      long(['a lock although it is busy', "=== 'OK'", "!== ''", 'two clients worked at the same time']),
     ],
     'names its mistake first: %s',
     async (_, from, to, message) => {
@@ -109,7 +108,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     },
   );
 
-  it('runs a program in any language', { tags: ['slow'] }, async () => {
+  it('runs a program in any language', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'our-lock.cjs'), program);
     const args = ['--strategy', `exec:${process.execPath} our-lock.cjs`, '--keys', '1', '--duration', '1s'];
@@ -121,10 +120,9 @@ describe('a lock module', { timeout: 180_000 }, () => {
 
 describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () => {
   eachCase(
-    [1, 0],
     [
       [['--strategy', './own.mjs'], 'looking for mistakes', 'before anything was measured'],
-      [['conform', '--strategy', './own.mjs'], 'running', 'The run was interrupted'],
+      long([['conform', '--strategy', './own.mjs'], 'running', 'The run was interrupted']),
     ] as const,
     'ends %j without an error',
     async (args, started, words) => {

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsPgbouncer, startPgbouncer } from '../backends/postgres/pgbouncer.testing.js';
 import { postgres, runsPostgres, skipped } from '../backends/postgres/postgres.testing.js';
-import { eachCase } from '../base/slow.testing.js';
-import type { Plan, Result, Simulation } from '../contract/index.js';
-import { locksFolder, realTimeLocks } from './locks.testing.js';
+import { eachCase } from '../base/cases.testing.js';
+import type { Plan, Result } from '../contract/index.js';
+import { locksFolder } from './locks.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -17,11 +17,9 @@ const room = makeTempFolder();
 cpSync(locksFolder, room, { recursive: true });
 const run = (...words: string[]): Promise<Ended> => bench(words, { room, env: { BENCH_STORIES: '11' } }).ended;
 const oneJob = 'ttl=1000,p1@0+400,p2@rival,p3@rival';
-const deadHolder = 'ttl=1000,p2@0+50:dies,p1@100+200';
 
 describe('the server of a lock', () => {
   eachCase(
-    1,
     [
       ['postgres', './postgres/advisory.mjs'],
       ['postgres', 'exec:true', '--env', 'PGHOST'],
@@ -36,7 +34,7 @@ describe('the server of a lock', () => {
     },
   );
 
-  it('must fit its protocol', { tags: ['slow'] }, async () => {
+  it('must fit its protocol', async () => {
     const { code, err } = await run('--strategy', './postgres/advisory.mjs', '--backend', 'redis');
     expect([code, err]).toEqual([2, expect.stringContaining('Use --backend postgres')]);
   });
@@ -59,7 +57,7 @@ export default (setup) => {
   expect(readFileSync(join(room, 'starts'), 'utf8').split(' ').length).toBeGreaterThan(6);
 });
 
-it('a search in real time says that it never saw the renewal of a long lease', { tags: ['slow'] }, async () => {
+it('a search in real time says that it never saw the renewal of a long lease', { tags: ['long'] }, async () => {
   const { out, err } = await run(
     'simulate',
     './correct/renewal-gives-up-10s.mjs',
@@ -72,7 +70,7 @@ it('a search in real time says that it never saw the renewal of a long lease', {
   expect(out.replaceAll('\n', ' '), err).toContain('no mistake. The search never saw a renewal');
 });
 
-it('a late release is found on a server that lockbench does not know', { tags: ['slow'] }, async () => {
+it('a late release is found on a server that lockbench does not know', { tags: ['long'] }, async () => {
   const endsMs = new Map<string, number>();
   const server = createServer(({ method, url = '' }, response) => {
     const isTaken = method === 'PUT' && (endsMs.get(url) ?? 0) < Date.now();
@@ -96,35 +94,7 @@ export default () => ({ acquire: async (key) => (await send('PUT', key)) && { ke
 });
 
 describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
-  eachCase(
-    [0, 3],
-    [
-      ['outside-transaction.mjs', oneJob],
-      ['failed-unlock-stays-in-pool.mjs', `${oneJob},error@p1.3`],
-      ['failed-unlock-stays-in-pool-repaired.mjs', `${oneJob},error@p1.3`],
-      ['row-never-expires.mjs', deadHolder],
-      ['advisory-on-pool.mjs', 'ttl=1000,p1@0+800,p1@300+200'],
-      ['unlock-on-pool.mjs', 'ttl=1000,p1@0+200:lock2,p1@80+800,p2@rival,slow-answer@p1.1+300'],
-      ['row-without-owner.mjs', 'ttl=1000,p1@0+1250,p2@rival,p3@rival'],
-      ['row-for-30s.mjs', deadHolder],
-      ['outside-transaction-repaired.mjs', `${oneJob},outage@p1.3+1000`],
-      ['twins.py getdel', `${oneJob},late-command@p1.4+850`],
-      ['twins.py nottl', deadHolder],
-    ],
-    'gets its verdict: %s in %s',
-    async (name, story) => {
-      const [lock, expected, ...options] = realTimeLocks.find(([one]) => one.endsWith(name))!;
-      const path = lock.startsWith('exec:') ? lock : `./${lock}`;
-      const { out, err } = await run('simulate', path, ...options, '--real-time', '--story', story, '--format', 'json');
-      const { findings } = JSON.parse(out || '{}') as Partial<Simulation>;
-      expect(
-        findings?.filter(({ isMistake }) => isMistake).map((one) => one.name),
-        err,
-      ).toEqual(expected === null ? [] : [expected]);
-    },
-  );
-
-  it('is written by init, creates its table, and is measured', { tags: ['slow'] }, async () => {
+  it('is written by init, creates its table, and is measured', { tags: ['long'] }, async () => {
     await run('init', 'new.mjs', '--backend', 'postgres');
     const { code, out, err } = await run(
       '--strategy',
@@ -143,7 +113,7 @@ describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { tim
     expect(result!.commandsPerGrant).toBeGreaterThan(1.5);
   });
 
-  it('gets its table from a dump, and is told what was skipped', { tags: ['slow'] }, async () => {
+  it('gets its table from a dump, and is told what was skipped', { tags: ['long'] }, async () => {
     const table = readFileSync(join(room, 'postgres/tables.sql'), 'utf8');
     writeFileSync(join(room, 'dump.sql'), `CREATE SCHEMA public;\n${table}`);
     const lock = ['./postgres/row-without-owner.mjs', '--env', 'DATABASE_URL', '--sql', 'dump.sql'];

@@ -6,7 +6,7 @@ import { delay } from '../base/clock.js';
 import { runsPostgres, postgres, skipped } from '../backends/postgres/postgres.testing.js';
 import { expectHonestMetrics } from '../reports/metrics.testing.js';
 import { bench, processesIn, removeTempFolders } from './testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
 
 const short = ['--duration', '700ms', '--warmup', '100ms', '--ttl', '300ms', '--format', 'json'];
@@ -14,37 +14,32 @@ const short = ['--duration', '700ms', '--warmup', '100ms', '--ttl', '300ms', '--
 afterAll(removeTempFolders);
 
 describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
-  it(
-    'measures locks on PostgreSQL and on Redis in one run, and reports the durability of both',
-    { tags: ['slow'] },
-    async () => {
-      const args = ['--strategy', 'single,postgres', '--persistence', 'always', ...short];
-      const { code, out, err } = await bench(args).ended;
-      expect(code, err).toBe(0);
-      const { runs, environment } = JSON.parse(out) as Result;
-      expect(runs).toMatchObject([
-        { backend: 'redis', client: 'ioredis', persistence: 'always', durability: 'fsync' },
-        {
-          backend: 'postgres',
-          client: null,
-          persistence: 'always',
-          durability: 'none',
-          clientOptions: { library: 'pg' },
-        },
-      ]);
-      expect(environment.clients).toMatchObject({ pg: expect.stringMatching(/^8\./) });
-      for (const run of runs) {
-        expect(run.grants).toBeGreaterThan(2);
-        expect(run.commandsPerGrant).toBeGreaterThan(1);
-        expectHonestMetrics(run, []);
-        expect(run.resources.serverUsPerCycle).toBeGreaterThan(0);
-      }
-    },
-  );
+  it('measures locks on PostgreSQL and on Redis in one run, and reports the durability of both', async () => {
+    const args = ['--strategy', 'single,postgres', '--persistence', 'always', ...short];
+    const { code, out, err } = await bench(args).ended;
+    expect(code, err).toBe(0);
+    const { runs, environment } = JSON.parse(out) as Result;
+    expect(runs).toMatchObject([
+      { backend: 'redis', client: 'ioredis', persistence: 'always', durability: 'fsync' },
+      {
+        backend: 'postgres',
+        client: null,
+        persistence: 'always',
+        durability: 'none',
+        clientOptions: { library: 'pg' },
+      },
+    ]);
+    expect(environment.clients).toMatchObject({ pg: expect.stringMatching(/^8\./) });
+    for (const run of runs) {
+      expect(run.grants).toBeGreaterThan(2);
+      expect(run.commandsPerGrant).toBeGreaterThan(1);
+      expectHonestMetrics(run, []);
+      expect(run.resources.serverUsPerCycle).toBeGreaterThan(0);
+    }
+  });
 
   eachCase(
-    [0, 1],
-    ['kill@100ms+200ms', 'freeze@100ms+200ms', 'cut:1/all@100ms+200ms', 'crash-holder@granted'],
+    [long('kill@100ms+200ms'), long('freeze@100ms+200ms'), long('cut:1/all@100ms+200ms'), long('crash-holder@granted')],
     'continues after the fault %s',
     async (fault) => {
       const args = ['--strategy', 'postgres', '--fault', fault, '--duration', '1500ms', ...short.slice(2)];
@@ -67,7 +62,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     ).toEqual([null, null, null]);
   });
 
-  it('runs on an external server, and leaves no locks there', { tags: ['slow'] }, async () => {
+  it('runs on an external server, and leaves no locks there', async () => {
     const own = await postgres();
     try {
       const { port } = own.servers.endpoints[0];

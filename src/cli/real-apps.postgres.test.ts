@@ -41,7 +41,7 @@ const resultOf = ({ out, err }: Ended): Simulation => (out === '' ? expect.fail(
 const loadTest = '--strategy ./a.calls.mjs --workers 1 --warmup 0 --duration 500ms';
 const oneStory = '--story work:1,work:1,switch@A.1';
 
-describe.skipIf(!runsPostgres)('an app', { tags: ['slow'] }, () => {
+describe.skipIf(!runsPostgres)('an app', () => {
   const migrating = {
     'a.calls.mjs': app("execSync('npm run migrate || true')", add),
     'package.json': '{ "scripts": { "migrate": "node migrate.mjs" } }',

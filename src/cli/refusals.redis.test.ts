@@ -3,7 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 import { commandOf } from '../base/processes.testing.js';
 import { adviceHere } from '../servers/advice.testing.js';
@@ -18,7 +18,6 @@ describe('bench refuses', { timeout: 90_000 }, () => {
   writeFileSync(syntaxError, 'export default {');
 
   eachCase(
-    12,
     [
       [['--strategy', 'redlok'], 2, 'Did you mean redlock'],
       [['--nodes', '0'], 2, '--nodes: got "0"'],
@@ -107,7 +106,6 @@ describe('bench refuses', { timeout: 90_000 }, () => {
 
 describe('bench shows', { timeout: 90_000 }, () => {
   eachCase(
-    1,
     [
       [['--strategy', 'single']],
       [['--strategy', 'single', '--keys', '1,2']],
@@ -121,7 +119,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
     },
   );
 
-  it('that a lease is shorter than the work of its holder', { tags: ['slow'] }, async () => {
+  it('that a lease is shorter than the work of its holder', async () => {
     const load = ['--ttl', '200ms', '--hold', '5s', '--keys', '1', '--format', 'json'];
     const { code, out, err } = await run('--strategy', 'single', ...load, ...short);
     expect(code, err).toBe(0);

@@ -106,9 +106,10 @@ describe.each(Object.entries(files))('%s', { timeout: 90_000 }, (_, { name, text
     else await expect(readAs(save(text))).rejects.toThrow(message);
   });
 
-  it.skipIf(name === 'calibration.json')('is refused if its letters are not stored as UTF-8', () =>
-    expect(readAs(latin1(text))).rejects.toThrow(/line \d+ has characters that are not stored as UTF-8/),
-  );
+  // A calibration has no text of the user.
+  if (name !== 'calibration.json')
+    it('is refused if its letters are not stored as UTF-8', () =>
+      expect(readAs(latin1(text))).rejects.toThrow(/line \d+ has characters that are not stored as UTF-8/));
 });
 
 it('lock files can have all forms that Node reads, and the message names the others', { timeout: 90_000 }, () => {

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import type { Scorecard } from '../scorecard/scorecard.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
@@ -76,7 +76,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('answers for a load, with settings, and names its page', { tags: ['slow'] }, async () => {
+  it('answers for a load, with settings, and names its page', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const load = '--clients 10 --hold 10ms..30ms --load random --rate 100 --keys 5 --latency 1ms'.split(' ');
     const { code, err, out } = await bench(['scorecard', '--strategy', 'single', ...load, '--quiet'], { room }).ended;
@@ -104,7 +104,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('--full continues after the finished tests', { tags: ['slow'] }, async () => {
+  it('--full continues after the finished tests', async () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
     const first = bench(args, { room });
@@ -125,11 +125,10 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [0, 0],
     [
-      ['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends'],
-      ['simple-redis-mutex:pause-acquire', 5, '[granted-late]'],
-      ['single-fair:pause-acquire', 0, 'no mistake'],
+      long(['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends']),
+      long(['simple-redis-mutex:pause-acquire', 5, '[granted-late]']),
+      long(['single-fair:pause-acquire', 0, 'no mistake']),
     ] as const,
     '%s gets its result for the right reason',
     async (cell, exitCode, text) => {
@@ -138,7 +137,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     },
   );
 
-  it('repeats one cell and explains it', { tags: ['slow'] }, async () => {
+  it('repeats one cell and explains it', async () => {
     const { code, out } = await benchUntilHit(['scorecard', '--explain', 'single:server-restarts', '--quiet']);
     expect(code).toBe(5);
     expect(out).toContain('restart-empty');

@@ -28,11 +28,11 @@ it('the categories of JSON reports, and the faults of stories, are accepted too'
   expect(new Set(kinds)).toEqual(new Set(inTables));
 });
 
-it('only the chosen fault is played', { tags: ['slow'] }, async () => {
+it('only the chosen fault is played', async () => {
   const { coverage } = await simulateLock(plain, { fault: 'late-command', stories: 30 });
   expect(Object.keys(coverage.played).filter((name) => name in usualFaults)).toEqual(['late-command']);
 });
 
-it('a fault that cannot hit the lock does not pass, and says what it needs', { tags: ['slow'] }, async () => {
+it('a fault that cannot hit the lock does not pass, and says what it needs', async () => {
   await expect(simulateLock(plain, { fault: 'partition' })).rejects.toThrow(/not decided.*--nodes 3/);
 });

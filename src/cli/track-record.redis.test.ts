@@ -1,6 +1,6 @@
 /** Runs the commands of docs/track-record.md. The check that the document names must detect each known error. */
 import { afterAll, describe, expect } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';
 import type { ConformDocument } from '../judge/conform/results.js';
 import { failedIn } from '../faults/testing.js';
@@ -18,15 +18,11 @@ function failedChecks(document: Result | ConformDocument): readonly string[] {
 const short = ['--warmup', '0', '--wait', '500ms'];
 
 const checkOf = (section: string): string => /Detected\s+by\s+`(.+?)`/.exec(section)![1];
-/** The command for this check is slow. In CI, the mutant `token-reused` makes the check fail instead. */
-const slowestCheck = 'recovers-when-nobody-gets-a-quorum';
-const errors = trackRecord();
-const checks = errors.map(([, section]) => checkOf(section));
-const firsts = errors.filter((_, at) => checks.indexOf(checks[at]) === at && checks[at] !== slowestCheck);
-const others = errors.filter((one) => !firsts.includes(one));
+/** The tests of the faults and the mutants make each of these checks fail in CI. */
+const errors = trackRecord().map((one) => (checkOf(one[1]) === 'fencing-order' ? one : long(one)));
 
 describe('the track record', { timeout: 180_000 }, () => {
-  eachCase([0, firsts.length], [...firsts, ...others], '%s', async (_, section) => {
+  eachCase(errors, '%s', async (_, section) => {
     const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx lockbench (.+)/.exec(section) ?? [];
     const words = [...command.split(' '), ...(command.startsWith('conform') ? [] : short)];
     const { out, err } = await benchUntilHit([...words, '--format', 'json', '--quiet']);

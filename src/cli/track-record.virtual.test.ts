@@ -1,6 +1,6 @@
 /** Plays the stories of docs/track-record.md. Each must show the known error. */
 import { describe, expect } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { simulateLock } from '../api/simulate.js';
 import { trackRecord } from './testing.js';
 
@@ -17,12 +17,11 @@ const mistakes: Readonly<Record<string, RegExp>> = {
   'refuses-if-half-the-servers-refuse': /never-granted/,
 };
 
-/** CI runs only the first case. It is the lock that is granted too late, which no other simulation in CI covers. */
-const rankOf = (section: string): number => Number(section.includes('`granted-in-time`'));
-const errors = trackRecord().toSorted(([, a], [, b]) => rankOf(b) - rankOf(a));
+/** No other simulation in CI has a lock that is granted too late. */
+const errors = trackRecord().map((one) => (one[1].includes('`granted-in-time`') ? one : long(one)));
 
 describe('the track record in virtual time', { timeout: 180_000 }, () => {
-  eachCase([0, 1], errors, '%s', async (_, section) => {
+  eachCase(errors, '%s', async (_, section) => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
     const { found, findings, message } = await simulateLock(lock!, {

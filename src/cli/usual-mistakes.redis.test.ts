@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase } from '../base/cases.testing.js';
 import { splitReport } from './report-files.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
@@ -40,7 +40,6 @@ export default { acquire: () => pool.query('SELECT 1'), release: () => {} };`;
   let files = 0;
 
   eachCase(
-    1,
     [
       ['fails while it loads', 'Add --env LOCKS_URL,', parsesUrl],
       ['has another variable', 'Add --env LOCKS_URL,', parsesUrl, '--env', 'LOCKS_ULR'],
@@ -90,7 +89,7 @@ describe('--report', () => {
     ['json-v1=a.json', 'json-v1', 'a.json'],
   ])('reads %s', (text, format, path) => expect(splitReport(text)).toMatchObject({ format, path }));
 
-  it('writes the format that the name of the file shows', { tags: ['slow'] }, async () => {
+  it('writes the format that the name of the file shows', async () => {
     const { code, err } = await run('simulate', 'single', '--story', 'ttl=1000,p1@0+50', '--report', 'story.html');
     expect(code, err).toBe(0);
     expect(readFileSync(join(room, 'story.html'), 'utf8')).toMatch(/^<!doctype html>/i);
@@ -99,7 +98,6 @@ describe('--report', () => {
   mkdirSync(join(room, 'stored'));
   for (const name of ['plan', 'summary']) writeFileSync(join(room, 'stored', `${name}.json`), '{}');
   eachCase(
-    2,
     [
       ['--report html story.html', 'Did you mean --report html=story.html?'],
       ['--format story.html', 'use --report story.html'],

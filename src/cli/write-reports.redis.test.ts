@@ -5,7 +5,7 @@ import type { CompareDocument } from '../measure/compare/document.js';
 import type { ConformDocument } from '../judge/conform/results.js';
 import { parseXml } from '../reports/shared/testing.js';
 import { smallDiskBytes, withSmallDisk } from '../base/small-disk.testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase } from '../base/cases.testing.js';
 import { result, run } from '../reports/benchmark/testing.js';
 import { runPage } from '../reports/benchmark/page.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
@@ -92,7 +92,6 @@ describe('bench conform', { timeout: 180_000 }, () => {
 
 describe('--report with a wrong value', { timeout: 90_000 }, () => {
   eachCase(
-    1,
     [
       [compare, 'hlog=out.hlog', 'the report format hlog needs recorded latencies'],
       [['calibrate'], 'csv', 'expected FORMAT=PATH'],

@@ -14,13 +14,8 @@ export function missing({ needs }: Case): string {
 /** Faults that are also tested with the client library ioredis, because ioredis reconnects in its own way. */
 const alsoOnLibraries: readonly string[] = ['freeze', 'reset', 'restart'];
 
-/**
- * Returns the vitest tags of a test case.
- * @param client Index of the client library in the list that `clientsUnder` returns.
- */
-export function tagsOf({ quick, long }: Case, client: number): string[] {
-  if (long === true || client > 0) return ['long'];
-  return quick === true ? [] : ['slow'];
+export function tagsOf({ long }: Case, client: ClientName | null): string[] {
+  return long === true || client === 'ioredis' ? ['long'] : [];
 }
 
 /**
@@ -72,7 +67,6 @@ const onRedisCluster: RawOptions = {
 const breaksOne = (fault: string): readonly Case[] => [
   {
     says: 'breaks Redlock if one of the three nodes of a lock loses it',
-    ...(fault === 'restart-empty' ? { quick: true } : {}),
     plan: {
       strategy: 'redlock',
       // The network partition (`cut`) can delay a release, which leaves a stale lock on a server. The second fault
@@ -121,7 +115,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
       also: ([{ faults }]) => expect(faults[0].what).toContain(' stored the lock'),
     },
   ],
-  freeze: [{ ...minority('does not stop Redlock if a minority of nodes is hit', 'freeze:2@50ms'), quick: true }],
+  freeze: [minority('does not stop Redlock if a minority of nodes is hit', 'freeze:2@50ms')],
   'cut-replies': [
     { ...minority('does not break Redlock if a minority of nodes is hit', 'cut-replies:2/all@100ms'), also: () => {} },
   ],
@@ -230,7 +224,6 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'lets a naive holder work together with the next one',
-      quick: true,
       plan: { strategy: 'redlock', fault: 'pause-holder@granted', holder: 'naive' },
       fails: ['overstay'],
     },
@@ -324,7 +317,6 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'terminate-backend': [
     {
       says: 'releases the lock while its holder is inside, and the holder is told',
-      quick: true,
       // A `naive` holder ignores the end of its lease. Otherwise it might stop before the next client gets the lock,
       // and the two clients would not overlap.
       plan: { strategy: 'postgres', fault: 'terminate-backend@100ms', holder: 'naive' },
@@ -363,7 +355,6 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'promote-lagging': [
     {
       says: 'breaks a lock that the promoted replica does not know, but not a lock that all replicas know',
-      quick: true,
       plan: { strategy: 'failover,failover@waitReplicas=all', fault: 'promote-lagging@100ms' },
       fails: [exclusion, null],
     },

@@ -17,9 +17,9 @@ describe.each(faults.filter(({ hits }) => hits === 'servers').map(({ name }) => 
   { timeout: 90_000 },
   (name) => {
     for (const one of expectedCases[name]) {
-      for (const [at, client] of clientsUnder(name, one).entries()) {
+      for (const client of clientsUnder(name, one)) {
         const on = client === null ? '' : ` (${client})`;
-        it.skipIf(missing(one) !== '')(`${one.says}${on}${missing(one)}`, { tags: tagsOf(one, at) }, () =>
+        it.skipIf(missing(one) !== '')(`${one.says}${on}${missing(one)}`, { tags: tagsOf(one, client) }, () =>
           expectCase(name, one, client),
         );
       }

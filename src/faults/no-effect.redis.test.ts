@@ -19,12 +19,12 @@ function expectNothingProven({ runs, exitCode }: Result, name: string, why: stri
   expect(fault.whyNoEffect).toContain(why);
 }
 
-it('a partition has no effect on a replica that no client uses', { tags: ['slow'] }, async () => {
+it('a partition has no effect on a replica that no client uses', async () => {
   const result = await runPlan({ strategy: 'failover', fault: 'cut:node-2/all@50ms', duration: '600ms' });
   expectNothingProven(result, 'cut', 'no data was sent');
 });
 
-it('a clock jump has no effect if the clock shim does not work', { tags: ['slow'] }, async () => {
+it('a clock jump has no effect if the clock shim does not work', async () => {
   const { CC } = process.env;
   process.env.CC = 'gcc -Dgettimeofday=left_alone';
   try {
@@ -39,7 +39,7 @@ it('a clock jump has no effect if the clock shim does not work', { tags: ['slow'
   }
 });
 
-it('a pause has no effect if its event does not happen', { tags: ['slow'] }, async () => {
+it('a pause has no effect if its event does not happen', async () => {
   const result = await runPlan({ strategy: 'single', fault: 'pause-holder@granted#100000', duration: '600ms' });
   expectNothingProven(result, 'pause-holder', 'the event "granted" happened fewer than 100000 times');
 });

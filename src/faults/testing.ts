@@ -57,8 +57,6 @@ export interface Case {
   /** The name of the check that should fail, for each strategy in `plan`. Null means that no check should fail. */
   readonly fails: readonly (string | null)[];
   readonly needs?: 'postgres' | 'zookeeper';
-  /** Whether the case is fast enough for `npm test`. Other cases run in `npm run test:rest`. */
-  readonly quick?: true;
   /** Whether the case runs only in `npm run test:long`. Each fault needs at least one case without this flag. */
   readonly long?: true;
   readonly also?: (runs: readonly RunResult[]) => void;

@@ -13,8 +13,8 @@ describe.each(faults.filter(({ hits }) => hits !== 'servers').map(({ name }) => 
   { timeout: 90_000 },
   (name) => {
     for (const one of expectedCases[name])
-      for (const [at, client] of clientsUnder(name, one).entries())
-        it.skipIf(missing(one) !== '')(`${one.says} (${client})${missing(one)}`, { tags: tagsOf(one, at) }, () =>
+      for (const client of clientsUnder(name, one))
+        it.skipIf(missing(one) !== '')(`${one.says} (${client})${missing(one)}`, { tags: tagsOf(one, client) }, () =>
           expectCase(name, one, client),
         );
   },

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, BrowserContextOptions, Locator, Page as Tab } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { latencyNames, type Result, type StoredHistograms } from '../contract/index.js';
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
@@ -143,7 +143,7 @@ async function readCurves(tab: Tab, percentile: string): Promise<Readonly<Record
   );
 }
 
-describe('the HTML report in a browser', { tags: ['slow'], timeout: 180_000 }, () => {
+describe('the HTML report in a browser', { timeout: 180_000 }, () => {
   beforeEach(({ skip }) => {
     skip(executable === null, 'no Chromium was found. Install it, or set LOCKBENCH_CHROMIUM to its path');
   });
@@ -221,9 +221,9 @@ describe('the HTML report in a browser', { tags: ['slow'], timeout: 180_000 }, (
   const screens = [
     ['a light screen', {}],
     ['a phone', phone],
-    ['a dark screen', { colorScheme: 'dark' }],
+    long(['a dark screen', { colorScheme: 'dark' }]),
   ] as const;
-  eachCase([0, 2], screens, 'is accessible on %s, and fits', async (_, options) => {
+  eachCase(screens, 'is accessible on %s, and fits', async (_, options) => {
     for (const of of [plain, broken, study]) {
       const tab = await open(of, options);
       // Folded parts are checked too.

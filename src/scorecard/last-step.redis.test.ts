@@ -23,7 +23,7 @@ const row = (strategy: string): ScorecardRow => ({
   cells: [],
 });
 
-it('the last step rejects a lock whose code fails, and tests the next one', { tags: ['slow'] }, async () => {
+it('the last step rejects a lock whose code fails, and tests the next one', { tags: ['long'] }, async () => {
   const out = makeTempFolder();
   const file = join(out, 'no-lock.mjs');
   writeFileSync(file, 'export default { withLock: (name, ttlMs, job) => job() };');

@@ -92,23 +92,19 @@ it('a connection that breaks after half of a pipeline is a lost connection', asy
   expect(servers.failureOf((second as PromiseRejectedResult).reason)).toMatchObject({ code: 'RESET' });
 });
 
-it(
-  'a run goes on if a library does not handle a failed command, and reports it',
-  { tags: ['slow'] },
-  async ({ skip }) => {
-    if (installedPackage('simple-redis-mutex') === null) skip('the package is not installed');
-    const args = [
-      '--strategy',
-      'simple-redis-mutex',
-      '--fault',
-      'kill@100ms+200ms',
-      '--duration',
-      '2s',
-      '--ttl',
-      '300ms',
-    ];
-    const { code, out, err } = await benchUntilHit([...args, '--warmup', '100ms', '--format', 'json']);
-    expect(code, err).toBe(0);
-    expect((JSON.parse(out) as Result).runs[0].incidents.join()).toContain('the library does not handle this error');
-  },
-);
+it('a run goes on if a library does not handle a failed command, and reports it', async ({ skip }) => {
+  if (installedPackage('simple-redis-mutex') === null) skip('the package is not installed');
+  const args = [
+    '--strategy',
+    'simple-redis-mutex',
+    '--fault',
+    'kill@100ms+200ms',
+    '--duration',
+    '2s',
+    '--ttl',
+    '300ms',
+  ];
+  const { code, out, err } = await benchUntilHit([...args, '--warmup', '100ms', '--format', 'json']);
+  expect(code, err).toBe(0);
+  expect((JSON.parse(out) as Result).runs[0].incidents.join()).toContain('the library does not handle this error');
+});

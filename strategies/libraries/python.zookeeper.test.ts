@@ -10,7 +10,7 @@ import { zookeeperServers } from '../../src/backends/zookeeper/zookeeper-servers
 import { removeTempFolders } from '../../src/cli/testing.js';
 import { openClient } from '../../src/judge/conform/client.js';
 import type { Result } from '../../src/contract/index.js';
-import { eachCase } from '../../src/base/slow.testing.js';
+import { eachCase, long } from '../../src/base/cases.testing.js';
 import { commandMetrics, expectHonestMetrics } from '../../src/reports/metrics.testing.js';
 import kazoo from './kazoo.js';
 import { benchUntilHit } from '../../src/faults/missed.testing.js';
@@ -21,13 +21,12 @@ const isMissing = findPythonPackages() === null || 'missing' in findZookeeper();
 
 describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () => {
   eachCase(
-    [0, 2],
     [
       ['redis-py', []],
       ['kazoo,zookeeper', []],
-      ['redis-py,kazoo', ['--fault', 'crash-holder']],
-      ['redis-py,kazoo', ['--fault', 'pause-holder']],
-      ['kazoo', ['--fault', 'isolate-follower'], '4s'],
+      long(['redis-py,kazoo', ['--fault', 'crash-holder']]),
+      long(['redis-py,kazoo', ['--fault', 'pause-holder']]),
+      long(['kazoo', ['--fault', 'isolate-follower'], '4s']),
     ],
     '%s %j',
     async (strategy, more, duration: string = '2s') => {
@@ -45,7 +44,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
     },
   );
 
-  it('kazoo has the session timeout of the servers if they refuse a longer one', { tags: ['slow'] }, async () => {
+  it('kazoo has the session timeout of the servers if they refuse a longer one', async () => {
     const longestMs = 2_000;
     const own = await changedServers(zookeeperServers, { kind: 'cluster', nodes: 1, replicas: 0 }, (program) => ({
       ...program,
@@ -69,8 +68,8 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
   });
 });
 
-describe('the function using of redlock', { timeout: 180_000, tags: ['slow'] }, () => {
-  it('explains why a job ran twice', async () => {
+describe('the function using of redlock', { timeout: 180_000 }, () => {
+  it('explains why a job ran twice', { tags: ['long'] }, async () => {
     const args = ['--strategy', 'sesamecare-redlock@call=using', '--nodes', '1', '--holder', 'naive', '--ttl', '1s'];
     const { code, out } = await benchUntilHit([...args, '--duration', '3s', '--fault', 'pause-holder']);
     expect(code).toBe(5);

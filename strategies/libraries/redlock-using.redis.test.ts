@@ -11,7 +11,7 @@ interface Lock {
 const file = new URL('../../../test-data/locks/broken/redlock-using.mjs', import.meta.url);
 const ttlMs = 1000;
 
-it('using() of redlock 5 does not extend the lease of a client that has waited', { tags: ['slow'] }, async () => {
+it('using() of redlock 5 does not extend the lease of a client that has waited', async () => {
   const { servers, close } = await privateServers('redis', { kind: 'quorum', nodes: 3, replicas: 0 });
   const urls = servers.endpoints.map(({ host, port }) => `redis://${host}:${port}`);
   const open = ((await import(file.href)) as { default(setup: object): Lock }).default;

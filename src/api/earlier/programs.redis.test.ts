@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer, type TestServer } from '../../backends/redis/client/testing.js';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase, long } from '../../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from '../../cli/testing.js';
 import type { Result } from '../../contract/index.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
@@ -71,7 +71,6 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    1,
     [
       ['my-lock', 'fair-lock'],
       ['bare-lock', 'fenced-lock'],
@@ -104,7 +103,7 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
     },
   );
 
-  it('find all fields in the files of a run', { tags: ['slow'] }, async () => {
+  it('find all fields in the files of a run', async () => {
     const words =
       '--strategy single --keys 1 --workers 1 --duration 600ms --warmup 100ms --ttl 200ms --fault restart-empty@100ms';
     const { ended, room } = bench([...words.split(' '), '--format', 'json-v1']);
@@ -135,7 +134,6 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    1,
     [
       ['external-plan', '--strategy single,etcd --redis 127.0.0.1:7399 --etcd 127.0.0.1:7398 --nodes 1 --keys 1'],
       ['compare-plan', 'compare --baseline single --candidate redis-semaphore'],
@@ -161,22 +159,18 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
     },
   );
 
-  it(
-    'can test the locks with bench conform, and with the earlier names of the test cases',
-    { tags: ['slow'] },
-    async () => {
-      const words = 'conform --strategy ./fair-lock.mjs --client ioredis --format json --case';
-      const names = ['waiters-are-let-in-in-order', 'odd-names'];
-      const room = installPrograms('1661b1c');
-      const { code, out, err } = await bench([...words.split(' '), names.join(',')], { room }).ended;
-      expect(code, err).toBe(0);
-      expect(JSON.parse(out)).toMatchObject({ results: [{ cases: [{ verdict: 'pass' }, { verdict: 'pass' }] }] });
-    },
-  );
+  it('can test the locks with bench conform, and with the earlier names of the test cases', async () => {
+    const words = 'conform --strategy ./fair-lock.mjs --client ioredis --format json --case';
+    const names = ['waiters-are-let-in-in-order', 'odd-names'];
+    const room = installPrograms('1661b1c');
+    const { code, out, err } = await bench([...words.split(' '), names.join(',')], { room }).ended;
+    expect(code, err).toBe(0);
+    expect(JSON.parse(out)).toMatchObject({ results: [{ cases: [{ verdict: 'pass' }, { verdict: 'pass' }] }] });
+  });
 });
 
 describe('programs for the version 72363dd', { timeout: 180_000 }, () => {
-  eachCase(0, ['acquire-lock', 'with-lock'], 'can measure their own locks: %s', async (name) => {
+  eachCase(['acquire-lock', long('with-lock')], 'can measure their own locks: %s', async (name) => {
     const file = `./${name}.mjs`;
     expect(await outputOf('72363dd', 'run.mjs', String(server.endpoint.port), file)).toEqual({
       files: [file],
@@ -191,13 +185,12 @@ describe('programs for the version 72363dd', { timeout: 180_000 }, () => {
 describe('programs for the version d6527bca', { timeout: 180_000 }, () => {
   const documentOf = (name: string): unknown => releasedDocument(`d6527bca/documents/${name}.json`);
 
-  it('can call simulate(), also with the number of a story', { tags: ['slow'] }, async () => {
+  it('can call simulate(), also with the number of a story', async () => {
     // The program has its own assertions.
     expect(await runProgram('d6527bca', 'simulate.mjs')).toBe('');
   });
 
   eachCase(
-    0,
     [
       ['conform', '--strategy single --case refuses-a-held-lock', 0],
       ['simulate', './setnx-then-expire.mjs --story 41', 5],

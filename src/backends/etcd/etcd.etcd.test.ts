@@ -76,7 +76,7 @@ describe.skipIf(!runsEtcd)(`servers of etcd${skipped}`, { timeout: 90_000 }, () 
     expect(await servers.unreachable()).toEqual([]);
   });
 
-  it('answer after an election, and count as unreachable if none succeeds', { tags: ['slow'] }, async () => {
+  it('answer after an election, and count as unreachable if none succeeds', async () => {
     const { servers } = own;
     const admin = await openEtcdAdmin(servers.endpoints[0], 60_000);
     const others = servers.controls.slice(1);

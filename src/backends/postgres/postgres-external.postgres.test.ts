@@ -63,21 +63,17 @@ describe.skipIf(!runsPgbouncer)(`PostgreSQL behind PgBouncer${skipped}`, { timeo
   it.each([
     ['statement', 'postgres-lease', true],
     ['session', 'postgres', false],
-  ])(
-    'is measured without failures with %s pooling and the lock %s',
-    { tags: ['slow'] },
-    async (mode, strategy, sharesSessions) => {
-      await start(`pool_mode = ${mode}`);
-      const { code, out, err } = await run(strategy);
-      expect(code, err).toBe(0);
-      const [measured] = (JSON.parse(out) as Result).runs;
-      expect(measured.grants).toBeGreaterThan(2);
-      expect(measured).toMatchObject({ nodeFailures: [], clientOptions: { sharesSessions } });
-      expect(await own.servers.unreachable()).toEqual([]);
-    },
-  );
+  ])('is measured without failures with %s pooling and the lock %s', async (mode, strategy, sharesSessions) => {
+    await start(`pool_mode = ${mode}`);
+    const { code, out, err } = await run(strategy);
+    expect(code, err).toBe(0);
+    const [measured] = (JSON.parse(out) as Result).runs;
+    expect(measured.grants).toBeGreaterThan(2);
+    expect(measured).toMatchObject({ nodeFailures: [], clientOptions: { sharesSessions } });
+    expect(await own.servers.unreachable()).toEqual([]);
+  });
 
-  it('is refused if a fault would end sessions that other clients use', { tags: ['slow'] }, async () => {
+  it('is refused if a fault would end sessions that other clients use', async () => {
     await start('pool_mode = transaction');
     const fault = ['--fault', 'pause-disconnected@checked', '--workload', 'counter'];
     const { code, err } = await run('postgres-lease', ...fault);

@@ -39,7 +39,7 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       await ask(text, on('postgres'));
   });
 
-  describe.skipIf(!existsSync(pgDump))('from pg_dump', { tags: ['slow'] }, () => {
+  describe.skipIf(!existsSync(pgDump))('from pg_dump', () => {
     const dump = (database: string, ...options: string[]): Buffer => {
       const { host, port, username = 'postgres', password = '' } = on(database);
       const words = ['-h', host, '-p', String(port), '-U', username, ...options, database];

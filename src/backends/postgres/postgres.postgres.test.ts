@@ -24,7 +24,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
     expect(own.servers.servers[0].version).toMatch(/^PostgreSQL \d+/);
   });
 
-  it('has child processes, which are frozen and resumed together with it', { tags: ['slow'] }, async () => {
+  it('has child processes, which are frozen and resumed together with it', async () => {
     const [control] = own.servers.controls;
     expect(own.servers.families[0].length).toBeGreaterThan(3);
     await control.freeze();
@@ -68,7 +68,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
     another.end();
   });
 
-  it('reports an unexpected exit', { tags: ['slow'] }, async () => {
+  it('reports an unexpected exit', async () => {
     const other = await postgres();
     try {
       const incidents: string[] = [];
@@ -81,7 +81,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
     }
   });
 
-  it('leaves no process and no folder behind', { tags: ['slow'] }, async () => {
+  it('leaves no process and no folder behind', async () => {
     const other = await postgres({ persistence: 'always' });
     const [family, folder] = [other.servers.families[0], workingFolders().get(other.servers.pids[0]!)!];
     expect(other.servers.servers[0].settings).toMatchObject({ fsync: 'on', durability: 'fsync' });

@@ -114,7 +114,7 @@ describe('a server without commands for administrators', { timeout: 60_000 }, ()
     expect((await use(pair, [a!, b!])).endpoints).toEqual([a, b]);
   });
 
-  it('is accepted as a replica only if it copies the primary', { tags: ['slow'] }, async () => {
+  it('is accepted as a replica only if it copies the primary', async () => {
     const [primary, other] = [await start(forAdministrators), await start(forAdministrators)];
     const replica = await start(forAdministrators, '--replicaof', primary.host, String(primary.port));
     while (!String(await call(replica, 'INFO', 'replication')).includes('master_link_status:up')) await delay(5);
@@ -123,7 +123,7 @@ describe('a server without commands for administrators', { timeout: 60_000 }, ()
     await expect(use(replicated, [third!, second!])).rejects.toThrow('is not a replica of');
   });
 
-  it('is measured, and the result says what could not be checked', { tags: ['slow'] }, async () => {
+  it('is measured, and the result says what could not be checked', async () => {
     const user = await restricted(await start([...forAdministrators, 'SCAN']), '-info', '-ping');
     const { code, out, err } = await run(user, '--strategy single');
     expect(code, err).toBe(0);
@@ -133,31 +133,35 @@ describe('a server without commands for administrators', { timeout: 60_000 }, ()
     expect(warnings).toEqual([expect.stringMatching(/did not check whether the locks left keys behind: .*SCAN/i)]);
   });
 
-  it('is blamed instead of a library that needs one of these commands', { tags: ['slow'] }, async () => {
+  it('is blamed instead of a library that needs one of these commands', async () => {
     const options = '--strategy redlock-universal --nodes 1 --client node-redis --wait 100ms';
     const { code, out } = await run(await start(['SCRIPT']), options);
     expect([code, out]).toEqual([6, expect.stringContaining('master 1 refused a command of the lock: ERR unknown')]);
   });
 });
 
-describe('a Redis Cluster with one shard', { timeout: 60_000, tags: ['slow'] }, () => {
-  it('is used like a single server, or as a cluster, but only if it has all hash slots', async () => {
-    const cluster = ['--cluster-enabled', 'yes', '--cluster-announce-ip', '127.0.0.1'];
-    const endpoint = await start(['ROLE'], ...cluster, '--cluster-config-file', 'one-shard.conf');
-    await expect(use(single, [endpoint])).rejects.toThrow('a Redis Cluster that does not work: CLUSTERDOWN');
-    await call(endpoint, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
-    while (!String(await call(endpoint, 'CLUSTER', 'INFO')).includes('cluster_state:ok')) await delay(20);
+describe('a Redis Cluster with one shard', { timeout: 60_000 }, () => {
+  it(
+    'is used like a single server, or as a cluster, but only if it has all hash slots',
+    { tags: ['long'] },
+    async () => {
+      const cluster = ['--cluster-enabled', 'yes', '--cluster-announce-ip', '127.0.0.1'];
+      const endpoint = await start(['ROLE'], ...cluster, '--cluster-config-file', 'one-shard.conf');
+      await expect(use(single, [endpoint])).rejects.toThrow('a Redis Cluster that does not work: CLUSTERDOWN');
+      await call(endpoint, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
+      while (!String(await call(endpoint, 'CLUSTER', 'INFO')).includes('cluster_state:ok')) await delay(20);
 
-    const refused = await run(endpoint, '--strategy single-fenced');
-    const prefix = /--key-prefix '(.*)'/.exec(refused.err)?.[1];
-    expect([refused.code, prefix]).toEqual([2, 'lockbench:{slot}:']);
-    for (const options of [
-      `--strategy single-fenced --key-prefix ${prefix}`,
-      '--strategy redlock-v5 --topology redis-cluster',
-    ]) {
-      const { code, err } = await run(endpoint, options);
-      expect(code, err).toBe(0);
-    }
-    expect(await call(endpoint, 'DBSIZE')).toBe(0);
-  });
+      const refused = await run(endpoint, '--strategy single-fenced');
+      const prefix = /--key-prefix '(.*)'/.exec(refused.err)?.[1];
+      expect([refused.code, prefix]).toEqual([2, 'lockbench:{slot}:']);
+      for (const options of [
+        `--strategy single-fenced --key-prefix ${prefix}`,
+        '--strategy redlock-v5 --topology redis-cluster',
+      ]) {
+        const { code, err } = await run(endpoint, options);
+        expect(code, err).toBe(0);
+      }
+      expect(await call(endpoint, 'DBSIZE')).toBe(0);
+    },
+  );
 });

@@ -31,7 +31,7 @@ async function allowOnRoot(port: number, allowed: number): Promise<void> {
   expect(readHead(frames[1]!).error).toBe(0);
 }
 
-describe.skipIf(!runsZookeeper)(`a stock ZooKeeper${skipped}`, { timeout: 120_000, tags: ['slow'] }, () => {
+describe.skipIf(!runsZookeeper)(`a stock ZooKeeper${skipped}`, { timeout: 120_000 }, () => {
   let own: PrivateServers;
   beforeAll(async () => {
     own = await changedServers(zookeeperServers, { kind: 'cluster', nodes: 1, replicas: 0 }, (program) => ({

@@ -53,7 +53,7 @@ describe.skipIf(!runsZookeeper)(`one ZooKeeper${skipped}`, () => {
     expect(facts.settings).toMatchObject({ tickTime: '200', minSessionTimeout: '400', maxSessionTimeout: '60000' });
   });
 
-  it('restarts on the same port, with its data unless its folder was deleted', { tags: ['slow'] }, async () => {
+  it('restarts on the same port, with its data unless its folder was deleted', async () => {
     const [control] = own.servers.controls;
     const session = await sessionOn([control]);
     await session.create('/kept', 'persistent', limitMs);
@@ -133,28 +133,24 @@ describe.skipIf(!runsZookeeper)(`one ZooKeeper${skipped}`, () => {
 });
 
 describe.skipIf(!runsZookeeper)(`three ZooKeepers${skipped}`, () => {
-  it(
-    'elect a new leader after a kill, and restart without waiting for a majority',
-    { tags: ['slow'], timeout: 180_000 },
-    async () => {
-      const { servers, close } = await zookeeper(3, { persistence: 'always' });
-      try {
-        expect(servers.servers.map(({ mode }) => mode).sort()).toEqual(['follower', 'follower', 'leader']);
-        expect(servers.servers[0].settings['durability']).toBe('quorum fsync');
-        const leader = (await servers.leader())!;
-        await servers.controls[leader].kill();
-        await eventually(async () => ![null, leader].includes(await servers.leader()));
-        const [next] = servers.controls.filter((_, i) => i !== leader);
-        await next.kill();
-        await next.start('kept');
-        await servers.controls[leader].start('empty');
-        await eventually(async () => (await servers.leader()) !== null);
-        expect(await servers.unreachable()).toEqual([]);
-      } finally {
-        await close();
-      }
-    },
-  );
+  it('elect a new leader after a kill, and restart without waiting for a majority', { timeout: 180_000 }, async () => {
+    const { servers, close } = await zookeeper(3, { persistence: 'always' });
+    try {
+      expect(servers.servers.map(({ mode }) => mode).sort()).toEqual(['follower', 'follower', 'leader']);
+      expect(servers.servers[0].settings['durability']).toBe('quorum fsync');
+      const leader = (await servers.leader())!;
+      await servers.controls[leader].kill();
+      await eventually(async () => ![null, leader].includes(await servers.leader()));
+      const [next] = servers.controls.filter((_, i) => i !== leader);
+      await next.kill();
+      await next.start('kept');
+      await servers.controls[leader].start('empty');
+      await eventually(async () => (await servers.leader()) !== null);
+      expect(await servers.unreachable()).toEqual([]);
+    } finally {
+      await close();
+    }
+  });
 });
 
 describe('the search for ZooKeeper', () => {

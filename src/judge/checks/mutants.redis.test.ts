@@ -10,7 +10,7 @@ import { whyAllMissed } from '../../faults/missed.testing.js';
 
 expectNothingLeftBehind();
 
-it('finds the keys that a broken lock leaves after lost replies', { tags: ['slow'], timeout: 180_000 }, async () => {
+it('finds the keys that a broken lock leaves after lost replies', { timeout: 180_000 }, async () => {
   const file = fileURLToPath(new URL('../../../test-data/mutants/release-where-ok.js', import.meta.url));
   const { runs } = await repeatIfMissed(
     () =>

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase } from '../../base/cases.testing.js';
 import { conditionSets } from '../virtual-time/conditions.testing.js';
 import { inVirtualTime } from '../virtual-time/virtual-bench.testing.js';
 
@@ -43,7 +43,6 @@ const fileOf = (mutant: string): string =>
 
 inVirtualTime('a broken lock', (bench) => {
   eachCase(
-    4,
     cases.map((one) => [one.mutant, one.check, one.conditions, one.sound] as const),
     '%s is detected by %s: %s',
     async (mutant, check, conditions, sound) => {

@@ -77,19 +77,16 @@ const mutants = new Map<string, readonly string[]>([
   ['worker-local', ['refuses-a-held-lock', 'excludes-clients-in-other-processes']],
 ]);
 
-describe.each([
-  [[...mutants].slice(0, 2), []],
-  [[...mutants].slice(2), ['slow']],
-] as const)('broken locks', (some, tags) => {
+describe('broken locks', () => {
   let found: Awaited<ReturnType<typeof findings>>;
-  describe('on real servers', { tags: [...tags] }, () => {
+  describe('on real servers', () => {
     beforeAll(async () => {
-      found = await findings(new Map(some), (name) =>
+      found = await findings(mutants, (name) =>
         fileURLToPath(new URL(`../../../test-data/mutants/${name}.js`, import.meta.url)),
       );
     }, suiteLimitMs);
 
-    it.each(some.flatMap(([mutant, cases]) => cases.map((one) => [mutant, one] as const)))(
+    it.each([...mutants].flatMap(([mutant, cases]) => cases.map((one) => [mutant, one] as const)))(
       '%s fails %s',
       (mutant, name) => expect(found.get(mutant)?.get(name)).toMatchObject({ fails: true }),
     );
@@ -141,7 +138,7 @@ const impossible = new Map<string, readonly [code: string, failing: string, evid
   ],
 ]);
 
-describe('designs that hang, throw or return nonsense', { tags: ['slow'] }, () => {
+describe('designs that hang, throw or return nonsense', () => {
   let found: Awaited<ReturnType<typeof findings>>;
   const room = mkdtempSync(join(tmpdir(), 'conform-test-'));
   beforeAll(async () => {
@@ -160,7 +157,7 @@ describe('designs that hang, throw or return nonsense', { tags: ['slow'] }, () =
   });
 });
 
-it('blames an error in a timer only on the test case that has started the timer', { tags: ['slow'] }, async () => {
+it('blames an error in a timer only on the test case that has started the timer', async () => {
   const room = mkdtempSync(join(tmpdir(), 'conform-'));
   onTestFinished(() => rmSync(room, { recursive: true }));
   const code = `import single from '${new URL('../../../strategies/single.js', import.meta.url).href}';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase, long } from '../../base/cases.testing.js';
 import { startServer, type TestServer } from '../../backends/redis/client/testing.js';
 import type { LockTest, StrategyPlan } from '../../contract/index.js';
 import { testLock } from './lock-test.js';
@@ -76,10 +76,9 @@ describe('the test of a lock in real time', options, () => {
     test(`(await import('node:dgram')).createSocket('udp4').close(); ${lockFile(body)}`);
 
   eachCase(
-    [0, 1],
     [
-      ['that extends its lease', renewed('ttlMs / 3'), true],
-      ['with fencing tokens', fenced('await redis.incr(`${key}:fence`)'), false],
+      long(['that extends its lease', renewed('ttlMs / 3'), true]),
+      long(['with fencing tokens', fenced('await redis.incr(`${key}:fence`)'), false]),
     ] as const,
     'finds no mistake in a lock %s',
     async (_, body, renews) => {
@@ -91,10 +90,9 @@ describe('the test of a lock in real time', options, () => {
   );
 
   eachCase(
-    [0, 0],
     [
-      ['renewal-stops', renewed('0', `setTimeout(() => ${renew}, ttlMs / 2)`)],
-      ['late-release', handles(undefined, 'redis.del(key)')],
+      long(['renewal-stops', renewed('0', `setTimeout(() => ${renew}, ttlMs / 2)`)]),
+      long(['late-release', handles(undefined, 'redis.del(key)')]),
     ] as const,
     'finds %s, as in virtual time',
     async (mistake, body) => {
@@ -108,17 +106,16 @@ describe('the test of a lock in real time', options, () => {
 
 describe('the test of a lock in virtual time', options, () => {
   eachCase(
-    [1, 0],
     [
       ['job-not-awaited', jobs(`try { job(); } finally { await ${free}; }`)],
-      [
+      long([
         'released-early',
         jobs(`await Promise.race([job(), new Promise((end) => setTimeout(end, 300))]); await ${free};`),
-      ],
-      [
+      ]),
+      long([
         'never-released',
         jobs(`const timer = setInterval(() => ${renew}, ttlMs / 3); await job(); clearInterval(timer); await ${free};`),
-      ],
+      ]),
     ] as const,
     'finds %s',
     async (mistake, body) => {
@@ -128,7 +125,7 @@ describe('the test of a lock in virtual time', options, () => {
 });
 
 describe('the number of stories', options, () => {
-  it('is set by BENCH_STORIES', { tags: ['slow'] }, async () => {
+  it('is set by BENCH_STORIES', async () => {
     vi.stubEnv('BENCH_STORIES', '12');
     const { coverage } = await test(lockFile(handles()));
     expect(coverage!.singles[0]).toBe(6);

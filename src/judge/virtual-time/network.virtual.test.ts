@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
 import { noCancel } from '../../base/cancel.js';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase } from '../../base/cases.testing.js';
 import { inVirtualTime } from './virtual-bench.testing.js';
 
 inVirtualTime('a power failure', (bench) => {
-  eachCase([2, 0], [60_000, -60_000], 'keeps the expiry of a key if the clock is ahead by %i ms', async (aheadMs) => {
+  eachCase([60_000, -60_000], 'keeps the expiry of a key if the clock is ahead by %i ms', async (aheadMs) => {
     const clients = await bench().connect({ strategy: 'single', workers: '1' });
     try {
       const server = clients.servers[0]!;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase, long } from '../../base/cases.testing.js';
 import { firstMistake } from '../../cli/locks.testing.js';
 import { simulateLock, type SimulatedLock, type SimulateOptions } from '../../api/simulate.js';
 
@@ -80,7 +80,6 @@ export default ({ urls }) => {
 
 describe('a simulation', { timeout: 180_000 }, () => {
   eachCase(
-    [1, 1],
     [
       [
         'imports, files and work in the thread pool',
@@ -97,26 +96,29 @@ describe('a simulation', { timeout: 180_000 }, () => {
           await (await import('node:util')).promisify(setTimeout)(1);
           await new Promise((done) => AbortSignal.timeout(1).addEventListener('abort', done))`),
       ],
-      [
+      long([
         'text that is not ASCII, and bytes that are no text',
         before(`const bytes = Buffer.from([0, 13, 10, 200, 255]);
           const [text, echoed] = await Promise.all([redis.echo('Tür 🔒'), redis.echoBuffer(bytes)]);
           if (text !== 'Tür 🔒' || !echoed.equals(bytes)) return null`),
-      ],
-      ['a client that it creates only once', `let redis; ${lockFile({}).replace('const redis =', 'redis ??=')}`],
-      ['a module that waits for its connection', { top: 'await redis.ping();' }],
-      [
+      ]),
+      long(['a client that it creates only once', `let redis; ${lockFile({}).replace('const redis =', 'redis ??=')}`]),
+      long(['a module that waits for its connection', { top: 'await redis.ping();' }]),
+      long([
         'a transaction, and a second key that lives longer',
         before("await redis.multi().incr('n').expire('n', 99).exec()"),
-      ],
-      [
+      ]),
+      long([
         'a timeout that most attempts miss on a slow network',
         { ...before('for (let at = 0; at < 8; at += 1) await redis.get(key)'), options: '{ commandTimeout: 20 }' },
-      ],
-      ['a timeout of its socket', { options: '{ socketTimeout: 700 }' }],
-      ['the method extend', { extend: renew }],
-      ['an extension that gives the lock up, and says so later', { extend: `${free}.then(() => sleep(400, false))` }],
-      [
+      ]),
+      long(['a timeout of its socket', { options: '{ socketTimeout: 700 }' }]),
+      long(['the method extend', { extend: renew }]),
+      long([
+        'an extension that gives the lock up, and says so later',
+        { extend: `${free}.then(() => sleep(400, false))` },
+      ]),
+      long([
         'a client at the top of its module that waits by itself',
         {
           top: 'const tries = 40;',
@@ -124,31 +126,31 @@ describe('a simulation', { timeout: 180_000 }, () => {
             while (!(${take})) { if ((left -= 1) < 0) throw new Error('busy'); await sleep(50 + 50 * Math.random()); }
             try { await job(); } finally { await ${free}; }`,
         },
-      ],
-      [
+      ]),
+      long([
         'a queue that all clients of a process share',
         {
           top: `let turn = null;
             const nextTurn = () => (turn ??= new Promise((go) => setImmediate(() => { turn = null; go(); })));`,
           acquire: `await nextTurn(); return ${take} && { key, token };`,
         },
-      ],
-      [
+      ]),
+      long([
         'a new script for each attempt, which it loads if the server does not know it',
         before(`const script = 'return "' + token + '"';
           const hash = (await import('node:crypto')).createHash('sha1').update(script).digest('hex');
           if ((await redis.script('EXISTS', hash))[0] === 0) await redis.script('LOAD', script);
           await redis.evalsha(hash, 0)`),
-      ],
-      [
+      ]),
+      long([
         'a flag in a package, which the processes of a story share',
         {
           withLock: `if (Redis.isBusy || !(${take})) return;
             Redis.isBusy = true;
             await job().finally(() => { Redis.isBusy = false; return ${free}; });`,
         },
-      ],
-      ['a client that never connects again', { options: '{ commandTimeout: 1000, retryStrategy: () => null }' }],
+      ]),
+      long(['a client that never connects again', { options: '{ commandTimeout: 1000, retryStrategy: () => null }' }]),
     ] as const,
     'blames no lock with %s',
     async (_, file) => {
@@ -159,7 +161,6 @@ describe('a simulation', { timeout: 180_000 }, () => {
   );
 
   eachCase(
-    [1, 1],
     [
       [
         'overlap',
@@ -167,8 +168,8 @@ describe('a simulation', { timeout: 180_000 }, () => {
         { release: 'redis.del(key)', options: '{ db: 3, commandTimeout: 1000 }' },
       ],
       ['wrong-unit', 'seconds for milliseconds', before('ttlMs *= 1000')],
-      ['overlap', 'no key on the server', { acquire: 'return { key, token };' }],
-      [
+      long(['overlap', 'no key on the server', { acquire: 'return { key, token };' }]),
+      long([
         'overlap',
         'a plain DEL, and a lease of its own',
         {
@@ -176,13 +177,13 @@ describe('a simulation', { timeout: 180_000 }, () => {
           release: 'redis.del(key)',
           options: '{ commandTimeout: 1000, autoResendUnfulfilledCommands: false }',
         },
-      ],
-      [
+      ]),
+      long([
         'lost-script',
         'a script that it loads only once',
         { ...before('await redis.evalsha(await sha, 0)'), top: "const sha = redis.script('LOAD', 'return 1');" },
-      ],
-      [
+      ]),
+      long([
         'locked-out',
         'a flag that stays if the release fails',
         {
@@ -192,8 +193,8 @@ describe('a simulation', { timeout: 180_000 }, () => {
             isBusy = true;
             try { await job(); } finally { await ${free}; isBusy = false; }`,
         },
-      ],
-      [
+      ]),
+      long([
         'never-expires',
         'a renewal that removes the expiry',
         {
@@ -201,8 +202,8 @@ describe('a simulation', { timeout: 180_000 }, () => {
             const timer = setInterval(() => redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('set', KEYS[1], ARGV[1])", 1, key, token).catch(() => {}), ttlMs / 3);
             try { await job(); } finally { clearInterval(timer); await ${free}; }`,
         },
-      ],
-      [
+      ]),
+      long([
         'renewal-stops',
         'a renewal that waits behind BLPOP',
         {
@@ -211,33 +212,37 @@ describe('a simulation', { timeout: 180_000 }, () => {
             const timer = setInterval(() => ${renew}.catch(() => {}), ttlMs / 3);
             try { await job(); } finally { clearInterval(timer); await ${free}; }`,
         },
-      ],
-      [
+      ]),
+      long([
         'overlap',
         'an expiry by the clock of the client',
         {
           acquire: "return (await redis.set(key, token, 'PXAT', Date.now() + ttlMs, 'NX')) === 'OK' && { key, token };",
         },
-      ],
-      [
+      ]),
+      long([
         'never-expires',
         'an extension by a point in time',
         { extend: renew.replace('token, ttlMs', 'token, Date.now() + ttlMs') },
-      ],
-      [
+      ]),
+      long([
         'overlap',
         'an extension that gives the lock up, and hides it',
         { extend: `${free}.then(() => sleep(600, true))` },
-      ],
-      ['wrong-unit', 'an extension in seconds', { extend: renew.replace('pexpire', 'expire') }],
-      [
+      ]),
+      long(['wrong-unit', 'an extension in seconds', { extend: renew.replace('pexpire', 'expire') }]),
+      long([
         'overlap',
         'an extension that only looks at the key',
         { extend: 'redis.get(key).then((owner) => owner === token)' },
-      ],
-      ['overlap', 'GET and DEL in two commands', { release: '(await redis.get(key)) === token && redis.del(key)' }],
-      ['overlap', 'an extension of the lock of others', { extend: 'redis.pexpire(key, ttlMs)' }],
-      [
+      ]),
+      long([
+        'overlap',
+        'GET and DEL in two commands',
+        { release: '(await redis.get(key)) === token && redis.del(key)' },
+      ]),
+      long(['overlap', 'an extension of the lock of others', { extend: 'redis.pexpire(key, ttlMs)' }]),
+      long([
         'renewal-stops',
         'a renewal that ends with the first error',
         {
@@ -247,8 +252,8 @@ describe('a simulation', { timeout: 180_000 }, () => {
             loop().catch(() => {});
             try { await job(); } finally { isOn = false; await ${free}; }`,
         },
-      ],
-      [
+      ]),
+      long([
         'never-granted',
         'a message that nobody hears',
         {
@@ -260,7 +265,7 @@ describe('a simulation', { timeout: 180_000 }, () => {
             }
             try { await job(); } finally { await ${free}; await redis.publish(key + ':free', '1'); }`,
         },
-      ],
+      ]),
     ] as const,
     'finds %s in a lock with %s',
     async (mistake, _, file) => {
@@ -269,7 +274,7 @@ describe('a simulation', { timeout: 180_000 }, () => {
     },
   );
 
-  it('tells that a program ends, because nobody handles an error', { tags: ['slow'] }, async () => {
+  it('tells that a program ends, because nobody handles an error', async () => {
     const path = join(folder, 'crash.mjs');
     writeFileSync(
       path,
@@ -293,8 +298,7 @@ export async function withLock(key, ttlMs, job) {
   });
 
   eachCase(
-    [0, 0],
-    [['pipelined'], ['node-redis'], ['ioredis']] as const,
+    [long(['pipelined']), long(['node-redis']), long(['ioredis'])] as const,
     'plays the locks of lockbench with the client %s',
     async (client) => {
       expect(await simulateLock('single', { client, stories: 33 })).toMatchObject({ isBroken: false });
@@ -337,27 +341,26 @@ export default async () => {
     expect(careless.message).toContain('after a job has failed, its lock stays for 1.00s');
   });
 
-  it('tells whether a cron job can run twice', { tags: ['slow'] }, async () => {
+  it('tells whether a cron job can run twice', { tags: ['long'] }, async () => {
     const released = await play({}, { stories: 1 });
     const kept = await play({ release: 'null' }, { stories: 1 });
     expect([released.runsCronJobsTwice, kept.runsCronJobsTwice]).toEqual([true, false]);
   });
 
-  eachCase([1, 0], [['clock-jump'], ['flushall']] as const, 'breaks every lock with %s', async (fault) => {
+  eachCase([['clock-jump'], long(['flushall'])] as const, 'breaks every lock with %s', async (fault) => {
     const { found, message } = await simulateLock('single', { fault, stories });
     expect(found?.mistake, message).toBe('overlap');
     expect(found?.trouble).toBe(fault);
   });
 
   eachCase(
-    [1, 0],
     [
       ['redlock', 'clock-jump', 'overlap'],
-      ['redlock', 'delayed-restart', undefined],
-      ['redlock', 'cut', undefined],
-      ['failover', 'promote-current', undefined],
-      ['failover@waitReplicas=1', 'promote-lagging', 'overlap'],
-      ['failover@waitReplicas=all', 'promote-lagging', undefined],
+      long(['redlock', 'delayed-restart', undefined]),
+      long(['redlock', 'cut', undefined]),
+      long(['failover', 'promote-current', undefined]),
+      long(['failover@waitReplicas=1', 'promote-lagging', 'overlap']),
+      long(['failover@waitReplicas=all', 'promote-lagging', undefined]),
     ] as const,
     'plays stories on several servers: %s with %s',
     async (lock, fault, mistake) => {
@@ -369,12 +372,11 @@ export default async () => {
   );
 
   eachCase(
-    [0, 0],
     [
-      ['has no renewal', 'false', '', undefined],
-      ['renews its lease', 'true', '', undefined],
-      ['renews its lease only once', 'count === 1', '', 'renewal-stops'],
-      ['extends the key that refuses it', 'true', 'else await redis.pexpire(key, ttlMs);', 'renewal-goes-on'],
+      long(['has no renewal', 'false', '', undefined]),
+      long(['renews its lease', 'true', '', undefined]),
+      long(['renews its lease only once', 'count === 1', '', 'renewal-stops']),
+      long(['extends the key that refuses it', 'true', 'else await redis.pexpire(key, ttlMs);', 'renewal-goes-on']),
     ] as const,
     'tells the keys of a holder from those of failed attempts, if a lock on three servers %s',
     async (_, isRenewed, otherwise, mistake) => {
@@ -385,11 +387,10 @@ export default async () => {
   );
 
   eachCase(
-    [0, 0],
     [
-      ['no-expiry', 'never-expires'],
-      ['quorum-off-by-one', 'overlap'],
-      ['release-without-owner', 'overlap'],
+      long(['no-expiry', 'never-expires']),
+      long(['quorum-off-by-one', 'overlap']),
+      long(['release-without-owner', 'overlap']),
     ] as const,
     'finds the mistake of the broken design %s',
     async (design, mistake) => {
@@ -401,7 +402,7 @@ export default async () => {
     },
   );
 
-  it('tells how the storage refuses a late write', { tags: ['slow'] }, async () => {
+  it('tells how the storage refuses a late write', async () => {
     const { refusal } = await simulateLock('single-fenced', { fault: 'pause-before-write', stories: 33 });
     const told = refusal!.events.filter(({ kind }) => kind === 'refusal').map(({ text }) => text);
     expect(told[0]).toMatch(/^The storage refuses the write of [ABC], because token \d+ is older than token \d+$/);
@@ -418,7 +419,7 @@ export default async () => {
     expect(new Set(tokens).size).toBe(tokens.length);
   });
 
-  it('plays the same story again', { tags: ['slow'] }, async () => {
+  it('plays the same story again', { tags: ['long'] }, async () => {
     // The story must not depend on the real process, or on the time that an import takes.
     const file = {
       ...before("await redis.echo((await import('node:os')).hostname() + process.pid)"),
@@ -431,20 +432,22 @@ export default async () => {
     expect(first.message).toMatch(/This deletes the lock of [ABC]|[ABC] gets the lock, but its key is already gone/);
   });
 
-  it('refuses what cannot run in virtual time', { tags: ['slow'] }, async () => {
+  it('refuses what cannot run in virtual time', async () => {
     await expect(simulateLock('etcd')).rejects.toThrow('etcd cannot run in virtual time');
     await expect(simulateLock('single', { fault: 'promote-lagging' })).rejects.toThrow('needs a primary with replicas');
   });
 
   const caught = (code: string): LockFile => before(`try { ${code} } catch {}`);
   eachCase(
-    [0, 1],
     [
       ['starts other programs', { top: "(await import('node:child_process')).execSync('true');" }],
-      ['starts threads', caught("new (await import('node:worker_threads')).Worker('', { eval: true })")],
-      ['loads a native add-on', caught("process.dlopen({}, 'missing.node')")],
-      ['uses keyspace notifications', caught("await redis.duplicate().subscribe('__keyevent@0__:expired')")],
-      ['keeps its Redis client in a package', lockFile({}).replace('const redis =', 'const redis = Redis.client ??=')],
+      long(['starts threads', caught("new (await import('node:worker_threads')).Worker('', { eval: true })")]),
+      long(['loads a native add-on', caught("process.dlopen({}, 'missing.node')")]),
+      long(['uses keyspace notifications', caught("await redis.duplicate().subscribe('__keyevent@0__:expired')")]),
+      long([
+        'keeps its Redis client in a package',
+        lockFile({}).replace('const redis =', 'const redis = Redis.client ??='),
+      ]),
     ] as const,
     'refuses a lock that %s',
     async (reason, file) => {
@@ -456,10 +459,9 @@ export default async () => {
   );
 
   eachCase(
-    [0, 1],
     [
       ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'after its job had begun'],
-      ['not-refused', `${take}; await job();`, 'its last command had not taken the lock'],
+      long(['not-refused', `${take}; await job();`, 'its last command had not taken the lock']),
     ] as const,
     'names the cause %s of an overlap',
     async (cause, withLock, words) => {
@@ -469,7 +471,7 @@ export default async () => {
     },
   );
 
-  it('does not pass a lock that nobody gets', { tags: ['slow'] }, async () => {
+  it('does not pass a lock that nobody gets', async () => {
     await expect(play(before('redis.sett()'))).rejects.toThrow(/:5: the lock threw an error: .* not a function/);
     await expect(play({ withLock: 'await ttlMs();' })).rejects.toMatchObject({
       hint: expect.stringContaining('calls withLock(name, ttlMs, job)') as string,
@@ -489,7 +491,7 @@ export default async () => {
     await expect(play(file, { accept: 'fail-open' })).rejects.toThrow('fails-open');
   });
 
-  it('does not pass a lock whose processes crash before any fault', { tags: ['slow'] }, async () => {
+  it('does not pass a lock whose processes crash before any fault', async () => {
     const file = before("setTimeout(() => { throw new Error('late'); }, 300)");
     await expect(play(file)).rejects.toThrow(/not decided/);
   });

@@ -1,6 +1,6 @@
 /** Runs each lock under all conditions that it must tolerate, and under random combinations of them. */
 import { describe, expect, it } from 'vitest';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase, long } from '../../base/cases.testing.js';
 import { conditionSets, randomConditions } from './conditions.testing.js';
 import { inVirtualTime } from './virtual-bench.testing.js';
 
@@ -38,21 +38,27 @@ const randomSeeds = 8;
 
 inVirtualTime('a lock in virtual time', (bench) => {
   describe.each(designs)('%s', (strategy, names) => {
-    const slow = variants.test(strategy) ? 2 : Infinity;
-    eachCase([1, slow], names.toReversed(), 'keeps its promises: %s', async (name) => {
+    const cases = names.map((name) =>
+      variants.test(strategy) && !/UnderFaults|serverDown/.test(name) ? long(name) : name,
+    );
+    eachCase(cases, 'keeps its promises: %s', async (name) => {
       expect(await bench().sweep(strategy, conditionSets[name], seeds)).toEqual(new Map());
     });
   });
 
   const complete = designs.filter(([, names]) => names.length > faultless.length + 1);
-  eachCase([1, 0], complete, '%s keeps its promises under random conditions', async (strategy) => {
-    for (let seed = 1; seed <= randomSeeds; seed += 1) {
-      const { verdicts, isSettled } = await bench().run(strategy, randomConditions(seed), seed);
-      // Not every client gets the lock, because the faults never end.
-      const failed = verdicts.filter(({ verdict, check }) => verdict === 'fail' && check !== 'deadlock-freedom');
-      expect({ seed, isSettled, failed }).toEqual({ seed, isSettled: true, failed: [] });
-    }
-  });
+  eachCase(
+    complete.map((one) => (one[0] === 'redlock' ? one : long(one))),
+    '%s keeps its promises under random conditions',
+    async (strategy) => {
+      for (let seed = 1; seed <= randomSeeds; seed += 1) {
+        const { verdicts, isSettled } = await bench().run(strategy, randomConditions(seed), seed);
+        // Not every client gets the lock, because the faults never end.
+        const failed = verdicts.filter(({ verdict, check }) => verdict === 'fail' && check !== 'deadlock-freedom');
+        expect({ seed, isSettled, failed }).toEqual({ seed, isSettled: true, failed: [] });
+      }
+    },
+  );
 
   it('breaks without a lock', async () => {
     const found = await bench().sweep('none', conditionSets.calm, 1);
@@ -60,11 +66,7 @@ inVirtualTime('a lock in virtual time', (bench) => {
   });
 
   eachCase(
-    [0, 1],
-    [
-      ['redlock', 'mutual-exclusion'],
-      ['redlock-fenced', 'fencing-order'],
-    ],
+    [['redlock', 'mutual-exclusion'], long(['redlock-fenced', 'fencing-order'])],
     'servers that lose their data break %s, but not with all servers as quorum',
     async (strategy, check) => {
       const { serversForget } = conditionSets;

@@ -111,7 +111,7 @@ describe('conclude', () => {
     expect(noise.tooNoisy).toEqual([]);
   });
 
-  it('finds a regression in fewer than 2 of 60 comparisons of a design with itself', { tags: ['slow'] }, () => {
+  it('finds a regression in fewer than 2 of 60 comparisons of a design with itself', () => {
     const small = { ...still, generations: 6, slices: 10 };
     let alarms = 0;
     for (let seed = 0; seed < 60; seed += 1) {

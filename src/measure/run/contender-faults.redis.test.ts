@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { rowFlags, type GrantRows, type Isolate } from '../../contract/index.js';
-import { delay, nowMs } from '../../base/clock.js';
+import { delay } from '../../base/clock.js';
 import accounting from '../../judge/checks/accounting.js';
 import { historyOf, verdictOf } from '../../judge/checks/testing.js';
 import { grantsInMemory } from '../record/grant-columns.js';
 import type { RawOptions } from '../../plan/options.js';
 import { startRun, type Ended, type TestRun } from './testing.js';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase, long } from '../../base/cases.testing.js';
 
 const eventTimeoutMs = 30_000;
 const ttlMs = 200;
@@ -26,51 +26,34 @@ function expectSums({ counters, rows }: Ended): void {
   expect(verdict).toMatchObject({ verdict: 'pass', evidence: [] });
 }
 
-describe.each([
-  ['thread', [], 'slow'],
-  ['process', ['slow'], 'long'],
-] as const)('in a %s', (isolate, tags, slowTag) => {
-  it(
-    'a holder is paused beyond its lease, together with its worker, but not the main thread',
-    { tags: [slowTag] },
-    async () => {
-      await start(isolate);
-      let longestMs = 0;
-      let lastMs = nowMs();
-      const watch = setInterval(() => {
-        longestMs = Math.max(longestMs, nowMs() - lastMs);
-        lastMs = nowMs();
-      }, 5);
-      const caught = await run.contenders.affectAt(
-        'granted',
-        2,
-        { kind: 'stand-still', ms: 10 * ttlMs },
-        eventTimeoutMs,
-      );
-      const { stoodStillMs, outcome } = await caught!.over;
-      clearInterval(watch);
-      expect(stoodStillMs).toBeGreaterThanOrEqual(10 * ttlMs);
-      expect(longestMs).toBeLessThan(stoodStillMs / 2);
-      expect(['released', 'lost']).toContain(outcome);
-      expect(caught).toMatchObject({ key: '0', name: `w${caught!.worker}.${caught!.contender % 2}` });
-      expect(caught!.token).toMatch(/^[0-9a-f]{32}$/);
-      const ended = await run.end();
-      expectSums(ended);
-      const steps = ended.trace.filter(({ what }) => what === 'is paused' || what === 'continues');
-      expect(steps.map(({ what, token }) => [what, token])).toEqual([
-        ['is paused', caught!.token],
-        ['continues', caught!.token],
-      ]);
-      const granted = ended.trace.find(({ what, token }) => what === 'granted' && token === caught!.token)!;
-      const row = ended.rows.enterNs.indexOf(granted.atNs);
-      expect(ended.rows.contender[row]).toBe(caught!.contender);
-      expect(ended.rows.leaveNs[row]).toBeLessThanOrEqual(ended.rows.validUntilNs[row] + 1000);
-      expect(ended.trace.some(({ what, answer }) => what === 'SET' && answer === 'OK')).toBe(true);
-      expect(ended.trace.some(({ what, answer }) => what === 'compare-and-delete' && answer === '1')).toBe(true);
-    },
-  );
+describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
+  const tags = isolate === 'process' ? ['long'] : [];
+  it('a holder is paused beyond its lease, together with its worker, but not the main thread', { tags }, async () => {
+    await start(isolate);
+    const caught = await run.contenders.affectAt('granted', 2, { kind: 'stand-still', ms: 10 * ttlMs }, eventTimeoutMs);
+    // The main thread has a turn while the pause lasts.
+    expect(await Promise.race([caught!.over, delay(0).then(() => 'running')])).toBe('running');
+    const { stoodStillMs, outcome } = await caught!.over;
+    expect(stoodStillMs).toBeGreaterThanOrEqual(10 * ttlMs);
+    expect(['released', 'lost']).toContain(outcome);
+    expect(caught).toMatchObject({ key: '0', name: `w${caught!.worker}.${caught!.contender % 2}` });
+    expect(caught!.token).toMatch(/^[0-9a-f]{32}$/);
+    const ended = await run.end();
+    expectSums(ended);
+    const steps = ended.trace.filter(({ what }) => what === 'is paused' || what === 'continues');
+    expect(steps.map(({ what, token }) => [what, token])).toEqual([
+      ['is paused', caught!.token],
+      ['continues', caught!.token],
+    ]);
+    const granted = ended.trace.find(({ what, token }) => what === 'granted' && token === caught!.token)!;
+    const row = ended.rows.enterNs.indexOf(granted.atNs);
+    expect(ended.rows.contender[row]).toBe(caught!.contender);
+    expect(ended.rows.leaveNs[row]).toBeLessThanOrEqual(ended.rows.validUntilNs[row] + 1000);
+    expect(ended.trace.some(({ what, answer }) => what === 'SET' && answer === 'OK')).toBe(true);
+    expect(ended.trace.some(({ what, answer }) => what === 'compare-and-delete' && answer === '1')).toBe(true);
+  });
 
-  it('a holder is paused between its last check and its write', { tags: [...tags] }, async () => {
+  it('a holder is paused between its last check and its write', async () => {
     await start(isolate, { workload: 'counter', holder: 'naive' });
     const caught = await run.contenders.affectAt('checked', 1, { kind: 'stand-still', ms: 2 * ttlMs }, eventTimeoutMs);
     const { stoodStillMs, outcome } = await caught!.over;
@@ -81,7 +64,7 @@ describe.each([
     expect(flagged(ended.rows, rowFlags.releaseLost)).toHaveLength(1);
   });
 
-  it('a holder is paused before it reads the answer to its extension', { tags: [slowTag] }, async () => {
+  it('a holder is paused before it reads the answer to its extension', { tags }, async () => {
     await start(isolate, { hold: '100ms', 'extend-every': '20ms', wait: '1s', holder: 'naive' });
     const caught = await run.contenders.affectAt(
       'extend-sent',
@@ -102,7 +85,7 @@ describe.each([
     expect(flagged(ended.rows, rowFlags.lossTold)).toEqual(flagged(ended.rows, rowFlags.lost));
   });
 
-  it('a holder is kept inside for a share of its lease, or until it is let go', { tags: [slowTag] }, async () => {
+  it('a holder is kept inside for a share of its lease, or until it is let go', { tags }, async () => {
     await start(isolate, { ttl: '20s', hold: '0' });
     const keep = { kind: 'keep-inside', share: 0.01, mostMs: 60_000 } as const;
     const first = await run.contenders.affectAt('granted', 1, keep, eventTimeoutMs);
@@ -122,30 +105,26 @@ describe.each([
     expect(insideMs(second!.token)).toBeLessThan(10_000);
   });
 
-  it(
-    'a fault is disarmed if its event does not happen in time, and several faults can be armed at once',
-    { tags: [...tags] },
-    async () => {
-      await start(isolate, { hold: '0' });
-      const [never, ...others] = await Promise.all([
-        run.contenders.affectAt('extend-sent', 1, { kind: 'stand-still', ms: 1 }, 100),
-        run.contenders.affectAt('granted', 1, { kind: 'stand-still', ms: 1 }, eventTimeoutMs),
-        run.contenders.affectAt('granted', 2, { kind: 'stand-still', ms: 1 }, eventTimeoutMs),
-      ]);
-      expect(never).toBeNull();
-      for (const caught of others) expect((await caught!.over).outcome).toBe('released');
-      // With a time limit of 0, the fault may or may not fire. Both results are correct.
-      const outcomes = await Promise.all(
-        Array.from({ length: 50 }, () => run.contenders.affectAt('granted', 1, { kind: 'stand-still', ms: 0 }, 0)),
-      );
-      const paused = outcomes.filter((one) => one !== null);
-      await Promise.all(paused.map(({ over }) => over));
-      const { trace } = await run.end();
-      expect(trace.filter(({ what }) => what.endsWith('is paused'))).toHaveLength(others.length + paused.length);
-    },
-  );
+  it('a fault is disarmed if its event does not happen in time, and several faults can be armed at once', async () => {
+    await start(isolate, { hold: '0' });
+    const [never, ...others] = await Promise.all([
+      run.contenders.affectAt('extend-sent', 1, { kind: 'stand-still', ms: 1 }, 100),
+      run.contenders.affectAt('granted', 1, { kind: 'stand-still', ms: 1 }, eventTimeoutMs),
+      run.contenders.affectAt('granted', 2, { kind: 'stand-still', ms: 1 }, eventTimeoutMs),
+    ]);
+    expect(never).toBeNull();
+    for (const caught of others) expect((await caught!.over).outcome).toBe('released');
+    // With a time limit of 0, the fault may or may not fire. Both results are correct.
+    const outcomes = await Promise.all(
+      Array.from({ length: 50 }, () => run.contenders.affectAt('granted', 1, { kind: 'stand-still', ms: 0 }, 0)),
+    );
+    const paused = outcomes.filter((one) => one !== null);
+    await Promise.all(paused.map(({ over }) => over));
+    const { trace } = await run.end();
+    expect(trace.filter(({ what }) => what.endsWith('is paused'))).toHaveLength(others.length + paused.length);
+  });
 
-  it('the wall clock of every worker is moved, and moved back', { tags: [...tags] }, async () => {
+  it('the wall clock of every worker is moved, and moved back', async () => {
     await start(isolate);
     const forthMs = await run.contenders.stepWallClock(-5000);
     expect(Math.abs(forthMs + 5000)).toBeLessThan(1000);
@@ -156,8 +135,7 @@ describe.each([
 
 describe.each(['ioredis', 'node-redis'] as const)('on %s', (client) => {
   eachCase(
-    client === 'ioredis' ? [1, 0] : [0, 1],
-    ['redlock', 'single', 'failover@waitReplicas=1'],
+    ['redlock', long('single'), long('failover@waitReplicas=1')],
     '%s is paused after its SET commands were sent',
     async (strategy) => {
       await start('thread', {
@@ -187,8 +165,7 @@ describe.each(['ioredis', 'node-redis'] as const)('on %s', (client) => {
 
 describe('a crash', () => {
   eachCase(
-    [1, 0],
-    ['granted', 'checked', 'extend-sent'] as const,
+    ['granted', long('checked'), long('extend-sent')] as const,
     'at %s leaves an unfinished record and a complete report',
     async (event) => {
       await start('process', { workload: 'counter', hold: '40ms', 'extend-every': '10ms', contenders: '4' });

@@ -48,9 +48,9 @@ const failed = ({ runs }: Result): string[] =>
   runs[0].verdicts.filter(({ verdict }) => verdict === 'fail').map(({ check }) => check);
 
 describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeout: 180_000 }, (isolate) => {
-  const tag = isolate === 'thread' ? 'slow' : 'long';
+  const tags = isolate === 'thread' ? [] : ['long'];
 
-  it('counts every operation', { tags: ['slow'] }, async () => {
+  it('counts every operation', async () => {
     const ended = await result({ strategy: 'single', isolate, duration: '800ms', warmup: '100ms' });
     expect(ended).toMatchObject({ partial: false, exitCode: 0 });
     const [run] = ended.runs;
@@ -68,20 +68,20 @@ describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeo
     expect(cell).toBe(isolate === 'thread');
   });
 
-  it('finds two holders at the same time if there is no lock', { tags: ['slow'] }, async () => {
+  it('finds two holders at the same time if there is no lock', async () => {
     const ended = await result({ strategy: 'none', isolate, duration: '500ms' });
     expect(ended.exitCode).toBe(5);
     expect(failed(ended)).toContain('mutual-exclusion');
     expect(failed(ended)).not.toContain('accounting');
   });
 
-  it('starts operations at a given rate', { tags: [tag] }, async () => {
+  it('starts operations at a given rate', { tags }, async () => {
     const ended = await result({ strategy: 'single', isolate, duration: '600ms', rate: '100' });
     expect(failed(ended)).toEqual([]);
     expect(ended.runs[0].attempts).toBeGreaterThan(2);
   });
 
-  it('ends the window after the given number of grants', { tags: [tag] }, async () => {
+  it('ends the window after the given number of grants', { tags }, async () => {
     const { runs } = await result({ strategy: 'single', isolate, operations: '100', think: '5ms', hold: '1ms' });
     if (isolate === 'thread') expect(runs[0].grantsInWindow).toBe(100);
     // The run can exceed the limit of 100 locks a little, because worker processes report their counts with a delay.
@@ -119,7 +119,7 @@ describe('worker processes', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(run);
   });
 
-  it('ignore SIGINT, so that no records are lost', { tags: ['slow'] }, async () => {
+  it('ignore SIGINT, so that no records are lost', async () => {
     const run = bench([...args, '--format', 'json']);
     const workers = await waitForWorkers(run);
     await run.says(locksPerSecond);
@@ -134,7 +134,7 @@ describe('worker processes', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(run);
   });
 
-  it('make the run invalid if one of them is killed', { tags: ['slow'] }, async () => {
+  it('make the run invalid if one of them is killed', async () => {
     const run = bench([...args.slice(0, -1), '10s', '--format', 'json']);
     const [victim] = await waitForWorkers(run);
     await run.says(locksPerSecond);

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import type { Browser, BrowserContextOptions, Page as Tab } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { recordDebate } from '../../cli/record-debate.js';
-import { eachCase } from '../../base/slow.testing.js';
+import { eachCase, long } from '../../base/cases.testing.js';
 import { billDollars, exitCodes, type DebateStories, type Simulation } from '../../contract/index.js';
 import html from '../html.js';
 import { findChromium, openBrowser } from '../html/browser.testing.js';
@@ -52,7 +52,7 @@ async function violationsIn(tab: Tab): Promise<unknown> {
 describe('docs/debate.html', { timeout: 180_000 }, () => {
   beforeEach((context) => context.skip(executable === null, 'needs Chromium'));
 
-  it('is small, and shows for each story what was recorded', { tags: ['slow'] }, async () => {
+  it('is small, and shows for each story what was recorded', async () => {
     expect(page.length).toBeLessThan(300_000);
     const tab = await open(addressOf('redlock.none.none.all'));
     const shown: Record<string, unknown> = {};
@@ -85,20 +85,16 @@ describe('docs/debate.html', { timeout: 180_000 }, () => {
     await tab.close();
   });
 
-  it(
-    'goes from event to event with the arrow keys, and keeps its place in the address',
-    { tags: ['slow'] },
-    async () => {
-      const tab = await open(addressOf('redlock.before-charge.none.all', 1));
-      await tab.getByRole('button', { name: 'Previous event' }).click();
-      await tab.keyboard.press('ArrowLeft');
-      const { steps } = stories['redlock.before-charge.none.all']!.scene;
-      expect(await tab.locator('.say').textContent()).toBe(steps.at(-2)!.text);
-      const again = await open(tab.url());
-      expect(await again.locator('.say').textContent()).toBe(steps.at(-2)!.text);
-      await Promise.all([tab.close(), again.close()]);
-    },
-  );
+  it('goes from event to event with the arrow keys, and keeps its place in the address', async () => {
+    const tab = await open(addressOf('redlock.before-charge.none.all', 1));
+    await tab.getByRole('button', { name: 'Previous event' }).click();
+    await tab.keyboard.press('ArrowLeft');
+    const { steps } = stories['redlock.before-charge.none.all']!.scene;
+    expect(await tab.locator('.say').textContent()).toBe(steps.at(-2)!.text);
+    const again = await open(tab.url());
+    expect(await again.locator('.say').textContent()).toBe(steps.at(-2)!.text);
+    await Promise.all([tab.close(), again.close()]);
+  });
 
   it.each([
     ['a wide, light screen', {}],
@@ -116,7 +112,7 @@ describe('docs/debate.html', { timeout: 180_000 }, () => {
     await tab.close();
   });
 
-  it('has the player of the reports of bench simulate', { tags: ['slow'] }, async () => {
+  it('has the player of the reports of bench simulate', async () => {
     const { scene } = stories['single.none.clock.all']!;
     const { steps, ...drawing } = scene;
     const events = steps.map(({ atMs, text }) => ({ kind: 'client', atMs, text, line: null }) as const);
@@ -143,7 +139,7 @@ describe('docs/debate.html', { timeout: 180_000 }, () => {
 });
 
 describe('the debate', { timeout: 300_000 }, () => {
-  it('goes like in docs/debate.html (update it with npm run docs:debate)', { tags: ['slow'] }, async () => {
+  it('goes like in docs/debate.html (update it with npm run docs:debate)', { tags: ['long'] }, async () => {
     const today = await recordDebate();
     const told = (of: DebateStories): unknown =>
       Object.fromEntries(
@@ -156,12 +152,16 @@ describe('the debate', { timeout: 300_000 }, () => {
   });
 
   const commands = new Map(Object.values(stories).map(({ verdict: { command }, paid }) => [command, paid]));
-  eachCase([0, 2], [...commands], 'is shown by npx lockbench %s', async (command, paid) => {
-    const isSimulated = command.startsWith('simulate');
-    // Shorter than for people: the first stories are enough to see whether a lock holds.
-    const more = isSimulated ? ['--stories', paid === paidTwice ? '60' : '14'] : ['--duration', '4s'];
-    const { code, out, err } = await benchUntilHit([...command.split(' '), ...more]);
-    expect(code, err).toBe(paid === paidTwice ? exitCodes.violation : exitCodes.ok);
-    if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage refused a late/);
-  });
+  eachCase(
+    [...commands].map((one) => long(one)),
+    'is shown by npx lockbench %s',
+    async (command, paid) => {
+      const isSimulated = command.startsWith('simulate');
+      // Shorter than for people: the first stories are enough to see whether a lock holds.
+      const more = isSimulated ? ['--stories', paid === paidTwice ? '60' : '14'] : ['--duration', '4s'];
+      const { code, out, err } = await benchUntilHit([...command.split(' '), ...more]);
+      expect(code, err).toBe(paid === paidTwice ? exitCodes.violation : exitCodes.ok);
+      if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage refused a late/);
+    },
+  );
 });

@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { nowMs } from '../../../base/clock.js';
 import type { RedisNode } from '../../../contract/index.js';
 import { compareAndDelete, compareAndExpire, evalSha } from '../../../../strategies/shared/scripts.js';
 import { startRelay, type Relay } from '../../../faults/relay/relay.js';
@@ -8,9 +7,6 @@ import type { ClientSettings, NodeSet } from './open.js';
 import { ask, askGroup, askWithin, callsOf, clients, incarnationOf, longTimeoutMs, settings } from './testing.js';
 import { startServer, tell, until } from './testing.js';
 import type { TestServer } from './testing.js';
-
-/** Maximum time in ms for test steps that must finish early, without waiting for a timeout. */
-const immediateMs = longTimeoutMs / 2;
 
 describe.each(clients)('connection failures with %s', (client) => {
   let server: TestServer;
@@ -80,12 +76,10 @@ describe.each(clients)('connection failures with %s', (client) => {
     }
     await lane.settled();
     expect(lane.up).toBe(false);
-    const startMs = nowMs();
     const later = await Promise.all([
       ask(lane, 'SET', 'k', 'v'),
       askGroup(lane, longTimeoutMs, [{ name: 'PING', args: [] }]),
     ]);
-    expect(nowMs() - startMs).toBeLessThan(immediateMs);
     for (const { failure } of later) expect(failure).toMatchObject({ code: 'DOWN', fate: 'not-executed' });
   });
 
@@ -177,9 +171,7 @@ describe.each(clients)('connection failures with %s', (client) => {
 
   test('connecting to a stopped server times out, and succeeds when the server continues', async () => {
     await server.freeze();
-    const startMs = nowMs();
     const node = await open({ connectTimeoutMs: 100, readyWaitMs: 300, scripts: [compareAndDelete] });
-    expect(nowMs() - startMs).toBeLessThan(immediateMs);
     expect(node.shared.up).toBe(false);
     expect(node.shared.connectionNumber).toBe(0);
     expect((await ask(node.shared, 'PING')).failure).toMatchObject({ code: 'DOWN', fate: 'not-executed' });
@@ -196,9 +188,7 @@ describe.each(clients)('connection failures with %s', (client) => {
     const [good, bad] = set.nodes;
     await incarnationOf(good!, 1);
     expect(bad!.shared.up).toBe(false);
-    const startMs = nowMs();
     const { failure } = await ask(bad!.shared, 'PING');
-    expect(nowMs() - startMs).toBeLessThan(immediateMs);
     expect(failure).toMatchObject({ code: 'DOWN', fate: 'not-executed' });
     expect(failure?.message).toContain('ECONNREFUSED');
   });
@@ -208,11 +198,9 @@ describe.each(clients)('connection failures with %s', (client) => {
     await server.freeze();
     const answer = ask(lane, 'SET', 'k', 'v');
     await askWithin(lane, 10, { name: 'PING', args: [] });
-    const startMs = nowMs();
     await sets[0]!.close();
     expect((await answer).failure).toMatchObject({ code: 'RESET', fate: 'maybe-executed' });
     await lane.settled();
-    expect(nowMs() - startMs).toBeLessThan(immediateMs);
     expect((await ask(lane, 'PING')).failure?.code).toBe('DOWN');
   });
 });

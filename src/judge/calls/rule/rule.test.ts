@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Relation } from '../../../backends/postgres/snapshot/app-catalog.js';
 import type { Row } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
-import { seededRandom } from '../../../base/random.js';
 import type { Run, Step } from '../record.js';
-import { callFaults, callStoryText, parseCallStory } from '../story.js';
 import { Noise } from './noise.js';
 import { judgePair } from './rule.js';
 
@@ -159,23 +157,4 @@ describe('noise', () => {
   it('never learns that a row may be missing', () => {
     expect(new Noise([]).learn(logged(10, 10, 'a'), runOf({ answers: [1, 1] }))).toBe('the rows of log');
   });
-});
-
-it('a story about calls survives its text, whatever the calls are named', () => {
-  const random = seededRandom(1);
-  const upTo = (most: number): number => Math.floor(random() * (most + 1));
-  const letters = Array.from("ax2:,@.%' ü😀-_");
-  const callOf = (): { name: string; id: number } => ({
-    name: Array.from({ length: 1 + upTo(5) }, () => letters[upTo(letters.length - 1)]).join(''),
-    id: 1 + upTo(1),
-  });
-  for (let round = 0; round < 300; round += 1) {
-    const story = {
-      calls: [callOf(), callOf()],
-      isOneProcess: random() < 0.5,
-      switches: Array.from({ length: upTo(3) }, () => ({ caller: upTo(1), step: upTo(200) })),
-      fault: random() < 0.5 ? null : { kind: callFaults[upTo(2)]!, step: upTo(9) },
-    };
-    expect(parseCallStory(callStoryText(story))).toEqual(story);
-  }
 });

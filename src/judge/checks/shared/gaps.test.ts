@@ -59,7 +59,7 @@ describe('gaps in which a lock is free', () => {
     expect(found).toMatchObject({ gaps: 1, waiting: 1, leaseLongWaits: 1 });
   });
 
-  it('are found in a long run with many grants', { tags: ['slow'] }, () => {
+  it('are found in a long run with many grants', () => {
     const step = (i: number): Step => ({ ...held(i, i + 0.5), contender: i % 8, acquireMs: 5 });
     const before = Array.from({ length: 60_000 }, (_, i) => step(i));
     const after = Array.from({ length: 60_000 }, (_, i) => step(63_000 + i));

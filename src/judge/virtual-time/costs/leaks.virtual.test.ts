@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import { eachCase } from '../../../base/slow.testing.js';
+import { eachCase } from '../../../base/cases.testing.js';
 import { simulateLock } from '../../../api/simulate.js';
 import { makeTempFolder, removeTempFolders } from '../../../cli/testing.js';
 
@@ -19,7 +19,6 @@ export async function withLock(key, ttlMs, job) {
 }`;
 
 eachCase(
-  1,
   [
     [
       'grow',

@@ -12,7 +12,7 @@ import {
   type Ended,
 } from '../../../cli/testing.js';
 import { readResource } from '../../record/resource-rows.js';
-import { eachCase } from '../../../base/slow.testing.js';
+import { eachCase, long } from '../../../base/cases.testing.js';
 import { benchUntilHit } from '../../../faults/missed.testing.js';
 import { commandOf } from '../../../base/processes.testing.js';
 
@@ -79,8 +79,7 @@ function roomWith(name: string, token: string): string {
 
 describe('a run with the resource in a process of its own', { timeout: 180_000 }, () => {
   eachCase(
-    [0, 1],
-    ['inventory', 'counter', 'payments', 'scheduler', 'dedup', 'cache-fill'],
+    ['inventory', long('counter'), long('payments'), long('scheduler'), long('dedup'), long('cache-fill')],
     'finds violations in the workload %s without a lock, and none with a lock',
     async (workload) => {
       const args = ['--strategy', 'single,none', '--workload', workload, '--resource', 'server', ...short];
@@ -103,8 +102,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   );
 
   eachCase(
-    [0, 0],
-    ['writes', 'reads+writes'],
+    [long('writes'), long('reads+writes')],
     'passes all checks with fencing of %s if tokens are in order',
     async (mode) => {
       const room = roomWith('fenced', 'fence');
@@ -118,11 +116,10 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   );
 
   eachCase(
-    [0, 1],
     [
       ['in random order', '1n + fence * 7919n % 1009n', 'token-fell'],
-      ['used twice', '1n + fence / 2n', 'shared-token'],
-      ['missing', 'undefined', 'no-token'],
+      long(['used twice', '1n + fence / 2n', 'shared-token']),
+      long(['missing', 'undefined', 'no-token']),
     ],
     'reports fencing tokens that are %s',
     async (_, token, what) => {
@@ -138,7 +135,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   );
 
   // The tests of the fault `pause-before-write` cover the other modes of --fencing.
-  it('loses no update with a pause between check and write, and with fencing writes', { tags: ['slow'] }, async () => {
+  it('loses no update with a pause between check and write, and with fencing writes', async () => {
     const room = roomWith('fenced', 'fence');
     const fault = ['--fault', 'pause-before-write@300ms', '--ttl', '300ms', '--fencing', 'writes'];
     const args = ['--strategy', './fenced.mjs', '--workload', 'counter', '--workers', '2', ...fault];
@@ -156,7 +153,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
     expect(ended.err).toContain('with single, because this strategy does not create fencing tokens');
   });
 
-  it('completes the record when the run is interrupted, and leaves no process behind', { tags: ['slow'] }, async () => {
+  it('completes the record when the run is interrupted, and leaves no process behind', async () => {
     const args = [
       '--strategy',
       'single',
@@ -183,42 +180,38 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
     expect(processesIn(running.room)).toEqual([]);
   });
 
-  it(
-    'ends the resource if lockbench is killed, and reports the run as invalid if the resource is killed',
-    { tags: ['slow'] },
-    async () => {
-      const args = [
-        '--strategy',
-        'single',
-        '--workload',
-        'inventory',
-        '--resource',
-        'server',
-        '--keys',
-        '1',
-        '--format',
-        'json',
-      ];
-      const isResource = (pid: number): boolean => commandOf(pid).includes('resource/server-main');
-      const killed = bench([...args, '--duration', '30s']);
-      await killed.says('measuring');
-      await expect.poll(() => processesIn(killed.room).some(isResource), { timeout: 30_000 }).toBe(true);
-      const [pid] = processesIn(killed.room).filter(isResource);
-      killed.kill('SIGKILL');
-      await killed.ended;
-      expect(await processesLeftIn(killed.room)).toEqual([]);
-      expect(commandOf(pid)).toBe('');
+  it('ends the resource if lockbench is killed, and reports the run as invalid if the resource is killed', async () => {
+    const args = [
+      '--strategy',
+      'single',
+      '--workload',
+      'inventory',
+      '--resource',
+      'server',
+      '--keys',
+      '1',
+      '--format',
+      'json',
+    ];
+    const isResource = (pid: number): boolean => commandOf(pid).includes('resource/server-main');
+    const killed = bench([...args, '--duration', '30s']);
+    await killed.says('measuring');
+    await expect.poll(() => processesIn(killed.room).some(isResource), { timeout: 30_000 }).toBe(true);
+    const [pid] = processesIn(killed.room).filter(isResource);
+    killed.kill('SIGKILL');
+    await killed.ended;
+    expect(await processesLeftIn(killed.room)).toEqual([]);
+    expect(commandOf(pid)).toBe('');
 
-      const invalid = bench([...args, '--duration', '6s']);
-      // The first progress line with figures shows that the measurement has begun.
-      await invalid.says('violations');
-      process.kill(processesIn(invalid.room).find(isResource)!, 'SIGKILL');
-      const ended = await invalid.ended;
-      expect(ended.code).toBe(6);
-      const result = JSON.parse(ended.out) as Result;
-      expect(result.partial).toBe(true);
-      expect(verdict(result.runs[0], 'contiguity')).toBe('undecided');
-      expect(verdict(result.runs[0], 'lost-updates')).toBe('undecided');
-    },
-  );
+    const invalid = bench([...args, '--duration', '6s']);
+    // The first progress line with figures shows that the measurement has begun.
+    await invalid.says('violations');
+    process.kill(processesIn(invalid.room).find(isResource)!, 'SIGKILL');
+    const ended = await invalid.ended;
+    expect(ended.code).toBe(6);
+    const result = JSON.parse(ended.out) as Result;
+    expect(result.partial).toBe(true);
+    expect(verdict(result.runs[0], 'contiguity')).toBe('undecided');
+    expect(verdict(result.runs[0], 'lost-updates')).toBe('undecided');
+  });
 });

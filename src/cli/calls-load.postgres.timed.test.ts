@@ -27,7 +27,7 @@ async function run(file: string, options: string, env = {}): Promise<Ended & { f
   };
 }
 
-describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () => {
+describe.skipIf(!runsPostgres)('a load test of calls', () => {
   it('splits the time as the app itself does, and names a job beyond its TTL first', async () => {
     const times = join(makeTempFolder(), 'times.jsonl');
     const { code, out, err, result, folder } = await run(
@@ -83,7 +83,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
     expect([refused.code, refused.err]).toEqual([2, expect.stringContaining('brows,')]);
   });
 
-  it('names a pool that is too small, and fails if check throws', async () => {
+  it('names a pool that is too small, and fails if check throws', { tags: ['long'] }, async () => {
     const small = await run(timed, '--operations 200 --contenders 30 --keys 1000', { APP: 'small-pool' });
     expect(flat(small.out)).toMatch(/^timed: the pool of pg \(1 connection in each worker\) is too small/);
     const wrong = await run(timed, '--operations 20', { APP: 'wrong' });
@@ -93,13 +93,17 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
     ]);
   });
 
-  it('names the pool that holders wait for, and not the keys that they keep busy meanwhile', async () => {
-    const file = join(makeTempFolder(), 'bills.mjs');
-    writeFileSync(file, bills);
-    const { out, err } = await run(file, '--operations 150 --contenders 60 --keys 20');
-    expect(flat(out), err).toMatch(/^bills: the pool of pg .* is too small .* under a lock waiting for a connection/);
-    expect(flat(out)).not.toContain('is hot');
-  });
+  it(
+    'names the pool that holders wait for, and not the keys that they keep busy meanwhile',
+    { tags: ['long'] },
+    async () => {
+      const file = join(makeTempFolder(), 'bills.mjs');
+      writeFileSync(file, bills);
+      const { out, err } = await run(file, '--operations 150 --contenders 60 --keys 20');
+      expect(flat(out), err).toMatch(/^bills: the pool of pg .* is too small .* under a lock waiting for a connection/);
+      expect(flat(out)).not.toContain('is hot');
+    },
+  );
 
   it('names a hot advisory lock behind an HTTP server, and not the pool that its waiters fill', async () => {
     const file = join(makeTempFolder(), 'shop.mjs');
@@ -119,7 +123,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', { tags: ['slow'] }, () =>
     expect([code, flat(out)]).toEqual([6, expect.stringMatching(/cannot carry 50|reached only/)]);
   });
 
-  it('knows locks that always expire, have several keys, or are left behind', async () => {
+  it('knows locks that always expire, have several keys, or are left behind', { tags: ['long'] }, async () => {
     const file = join(makeTempFolder(), 'bank.mjs');
     writeFileSync(file, bank);
     const { out, err, result } = await run(

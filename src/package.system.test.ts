@@ -111,7 +111,7 @@ function loadsInJest(folder: string): void {
   expect(JSON.parse(run('npx', ['jest', '--json'], folder))).toMatchObject({ numPassedTests: 1 });
 }
 
-it('works after installation from a packed file', { tags: ['slow'], timeout }, ({ skip }) => {
+it('works after installation from a packed file', { timeout }, ({ skip }) => {
   run('npm', ['pack', '--ignore-scripts', '--pack-destination', home], root);
   const [file = ''] = readdirSync(home).filter((name) => name.endsWith('.tgz'));
   const folder = install(join(home, file), skip);

@@ -118,7 +118,7 @@ describe.skipIf(noFaketime)('libfaketime in its place (skipped where it is not i
 });
 
 describe.skipIf(noCompiler !== '')(`a power failure (skipped without a compiler: ${noCompiler})`, () => {
-  test('loses the writes of the last second with one sync per second', { tags: ['slow'] }, async () => {
+  test('loses the writes of the last second with one sync per second', async () => {
     const failPower = async (): Promise<{ server: ServerControl; lostBytes: number }> => {
       const server = await serverWith('everysec', { fsyncShim: true });
       await server.call('SET', 'early', '1');

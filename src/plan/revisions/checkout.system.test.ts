@@ -45,7 +45,7 @@ function advance(repository: Repository, count = 1): string {
   return repository.git('rev-parse', 'HEAD').trim();
 }
 
-describe('the copy of a revision', { tags: ['slow'] }, () => {
+describe('the copy of a revision', () => {
   it('fetches what a shallow clone lacks', async () => {
     const app = new App(makeTempFolder());
     app.change('a retry after 200 ms');
@@ -112,7 +112,7 @@ describe('the copy of a revision', { tags: ['slow'] }, () => {
   });
 });
 
-describe('the commit that a change is built on', { tags: ['slow'] }, () => {
+describe('the commit that a change is built on', () => {
   async function baseIn({ folder }: Repository, revision = 'main'): Promise<string> {
     const before = checksums(folder);
     const { commit } = await checkOut(folder, revision, { ...quiet, isBase: true });
@@ -195,7 +195,7 @@ describe('the commit that a change is built on', { tags: ['slow'] }, () => {
   });
 });
 
-describe('the files of a revision', { tags: ['slow'] }, () => {
+describe('the files of a revision', () => {
   it('include a submodule that a shallow clone has at another commit', async () => {
     const library = repositoryWith({ 'lock.mjs': 'old' });
     const app = repositoryWith({});
@@ -246,7 +246,7 @@ describe('the files of a revision', { tags: ['slow'] }, () => {
   });
 });
 
-describe('a command in the copy', { tags: ['slow'] }, () => {
+describe('a command in the copy', () => {
   /** Writes next to its own file, as `prisma generate` does. */
   const generator = '#!/usr/bin/env node\nrequire("fs").writeFileSync(__dirname + "/made", "by the build");';
   const written = ['plain', 'stored', '@shop/lock', 'linked', '../../node_modules/above', '../absolute', '../logs'];

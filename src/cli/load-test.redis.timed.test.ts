@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { startRedis } from '../backends/redis/redis-process.testing.js';
-import { eachCase } from '../base/slow.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import type { Plan, Result } from '../contract/index.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.js';
 
@@ -12,17 +12,17 @@ afterAll(removeTempFolders);
 const single = ['--strategy', 'single', '--warmup', '0'];
 const stored = (room: string, name: string): string => readFileSync(join(runFolders(room)[0]!, name), 'utf8');
 
-eachCase([1, 0], [['100..5000'], ['100 - 5000'], ['100...5000']], 'the rate %s is a ramp', async (rate) => {
+eachCase([['100..5000'], long(['100 - 5000']), long(['100...5000'])], 'the rate %s is a ramp', async (rate) => {
   const { out, err } = await bench([...single, '--rate', rate, '--dry-run']).ended;
   expect(JSON.parse(out || '{}') as Plan, err).toMatchObject({ rateHz: 100, rampToHz: 5000, durationMs: 60_000 });
 });
 
-it('refuses a ramp that does not rise', { tags: ['slow'] }, async () => {
+it('refuses a ramp that does not rise', async () => {
   const { code, err } = await bench([...single, '--rate', '500..100']).ended;
   expect([code, err]).toEqual([2, expect.stringContaining('from a low rate to a higher one')]);
 });
 
-it('says when a server did not answer, and has its seconds after a crash', { tags: ['slow'] }, async () => {
+it('says when a server did not answer, and has its seconds after a crash', async () => {
   const server = await startRedis({ dir: makeTempFolder(), name: 'theirs' });
   const load = ['--redis', `127.0.0.1:${server.endpoint.port}`, '--keys', '100', '--rate', '100', '--duration', '5min'];
   const run = bench([...single, ...load]);
@@ -51,7 +51,7 @@ it('says when a server did not answer, and has its seconds after a crash', { tag
   }
 });
 
-it('ends a ramp where its threshold fails', { tags: ['slow'] }, async () => {
+it('ends a ramp where its threshold fails', async () => {
   // Jobs of 50 ms allow at most 20 locks per second.
   const load = ['--hold', '50ms', '--wait', '1s', '--rate', '40..80', '--duration', '10min'];
   const run = bench([...single, ...load, '--threshold', 'wait.max<40ms', '--abort-on-fail', '--format', 'json']);

@@ -42,7 +42,7 @@ afterAll(removeTempFolders);
 
 describe.skipIf(manager === undefined || other === undefined)(
   'a Docker Swarm (skipped without two engines)',
-  { tags: ['slow'], timeout: limitMs },
+  { timeout: limitMs, tags: ['long'] },
   () => {
     beforeAll(async () => {
       await docker('swarm', 'init', '--advertise-addr', '10.77.0.1');
@@ -78,7 +78,7 @@ describe.skipIf(manager === undefined || other === undefined)(
       expect(await docker('wait', ...workers)).toBe('0\n0');
     });
 
-    it('reports which machines were lost', { tags: ['long'] }, async () => {
+    it('reports which machines were lost', async () => {
       const file = join(makeTempFolder(), 'lost.yml');
       const here = 'deploy: { placement: { constraints: [node.role == manager] } }';
       const servers = ['coordinator', 'master-1', 'master-2', 'master-3', 'master-4', 'master-5', 'bench'];

@@ -32,24 +32,20 @@ export default {
 );
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it(
-  'counts an acquire that never settles as unknown, and still gets a report from its worker',
-  { tags: ['slow'] },
-  async () => {
-    const run = await startRun({ strategy: file, workers: '1', contenders: '3', duration: '60s' });
-    await delay(1_000);
-    const { reports, counters, rows } = await run.end();
-    await run.close();
-    expect(run.incidents).toEqual([]);
-    expect(reports[0]).toMatchObject({ errors: { HUNG: 1 } });
-    expect((reports[0] as { errorSamples: readonly string[] }).errorSamples[0]).toContain('a client could not finish');
-    expect(counters.unknown).toBe(1);
-    expect(counters.grants).toBeGreaterThan(2);
-    expect(verdictOf(accounting, historyOf([], { counters, rows: grantsInMemory(rows) }))).toMatchObject({
-      verdict: 'pass',
-    });
-  },
-);
+it('counts an acquire that never settles as unknown, and still gets a report from its worker', async () => {
+  const run = await startRun({ strategy: file, workers: '1', contenders: '3', duration: '60s' });
+  await delay(1_000);
+  const { reports, counters, rows } = await run.end();
+  await run.close();
+  expect(run.incidents).toEqual([]);
+  expect(reports[0]).toMatchObject({ errors: { HUNG: 1 } });
+  expect((reports[0] as { errorSamples: readonly string[] }).errorSamples[0]).toContain('a client could not finish');
+  expect(counters.unknown).toBe(1);
+  expect(counters.grants).toBeGreaterThan(2);
+  expect(verdictOf(accounting, historyOf([], { counters, rows: grantsInMemory(rows) }))).toMatchObject({
+    verdict: 'pass',
+  });
+});
 
 it('records how long an acquire waited before it threw an error', async () => {
   const throwing = join(folder, 'throws.mjs');

@@ -26,7 +26,7 @@ describe('the command', () => {
     expect(statSync(inRoot('src/bin.mjs')).mode & 0o111).toBe(0o111);
   });
 
-  test('sets up a clone that is not compiled yet', { tags: ['slow'], timeout: 180_000 }, () => {
+  test('sets up a clone that is not compiled yet', { tags: ['long'], timeout: 180_000 }, () => {
     const clone = mkdtempSync(join(tmpdir(), 'clone-'));
     // Without package-lock.json, no packages are installed into the linked folder.
     for (const name of ['src', 'strategies', 'bench', 'test-data/mutants', 'package.json', 'tsconfig.json'])

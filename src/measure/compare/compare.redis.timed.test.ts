@@ -82,7 +82,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(room);
   });
 
-  it('refuses a design that never gets a lock, and shows why', { tags: ['slow'] }, async () => {
+  it('refuses a design that never gets a lock, and shows why', async () => {
     const room = makeTempFolder();
     changedSingle(room, "if (key !== '') return { kind: 'refused', why: 'unreachable', tries: 1 }");
     const { code, err } = await bench(compare('single', './changed.mjs', '--budget', '12s'), { room }).ended;
@@ -92,7 +92,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
     );
   });
 
-  it('finds and confirms a regression if the candidate is slower', { tags: ['slow'] }, async ({ skip }) => {
+  it('finds and confirms a regression if the candidate is slower', async ({ skip }) => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
     const document = await validComparison(room, 'baseline', skip);
@@ -107,7 +107,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
     expect(document).toMatchObject({ verdict: 'improvement', exitCode: 0 });
   });
 
-  it('leaves no processes behind after SIGKILL', { tags: ['slow'] }, async () => {
+  it('leaves no processes behind after SIGKILL', async () => {
     const running = bench(['compare', '--baseline', 'single', '--candidate', 'single']);
     await running.says('part 1 of');
     expect(processesIn(running.room).length).toBeGreaterThanOrEqual(2);

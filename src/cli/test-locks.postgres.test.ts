@@ -1,0 +1,51 @@
+/** The test locks that need real time: those on PostgreSQL, and programs. `npm run bench:real-time` runs whole searches. */
+import { spawnSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { afterAll, expect, it } from 'vitest';
+import { runsPostgres } from '../backends/postgres/postgres.testing.js';
+import type { Simulation } from '../contract/index.js';
+import { locksFolder, realTimeLocks } from './locks.testing.js';
+import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+
+afterAll(removeTempFolders);
+
+const room = makeTempFolder();
+cpSync(locksFolder, room, { recursive: true });
+const runsPhp = spawnSync('php', ['-r', 'new Redis();']).status === 0;
+
+const oneJob = 'ttl=1000,p1@0+400,p2@rival,p3@rival';
+const longJob = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
+const deadHolder = 'ttl=1000,p2@0+50:dies,p1@100+200';
+const lateDel = `${oneJob},late-command@p1.4+850`;
+/** By the last word of the lock. A correct lock gets a story that breaks its twin. */
+const stories: Readonly<Record<string, string>> = {
+  'outside-transaction.mjs': oneJob,
+  'outside-transaction-repaired.mjs': oneJob,
+  'failed-unlock-stays-in-pool.mjs': `${oneJob},error@p1.3`,
+  'failed-unlock-stays-in-pool-repaired.mjs': `${oneJob},error@p1.3`,
+  'row-never-expires.mjs': deadHolder,
+  'row-for-30s.mjs': deadHolder,
+  'advisory-on-pool.mjs': 'ttl=1000,p1@0+800,p1@300+200',
+  'advisory.mjs': 'ttl=1000,p1@0+800,p1@300+200',
+  'unlock-on-pool.mjs': 'ttl=1000,p1@0+200:lock2,p1@80+800,p2@rival,slow-answer@p1.1+300',
+  'row-without-owner.mjs': longJob,
+  setnx: `${oneJob},crash-holder@p1.2`,
+  nottl: deadHolder,
+  getdel: lateDel,
+  del: longJob,
+  correct: longJob,
+  'no-ttl-but-tidy.php': deadHolder,
+  'slow-start.sh': oneJob,
+};
+
+// These stories mostly wait.
+it.concurrent.for(realTimeLocks)('%s gets the finding %s', async ([lock, expected, ...options], { skip }) => {
+  skip(lock.startsWith('postgres') && !runsPostgres, 'PostgreSQL is missing');
+  skip(/^exec:(php|sh)/.test(lock) && !runsPhp, 'PHP or its Redis extension is missing');
+  const story = stories[lock.split(/[ /]/).at(-1)!]!;
+  const words = [lock.startsWith('exec:') ? lock : `./${lock}`, ...options, '--real-time', '--story', story];
+  const { code, out, err } = await bench(['simulate', ...words, '--format', 'json'], { room }).ended;
+  const { findings = [] } = JSON.parse(out || '{}') as Partial<Simulation>;
+  const mistakes = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
+  expect([code, mistakes], err).toEqual(expected === null ? [0, []] : [5, [expected]]);
+});

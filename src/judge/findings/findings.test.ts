@@ -1,0 +1,111 @@
+/** Gives `Findings` a model of a lock: a list of bugs, each of which shows under one kind of fault. */
+import { expect, it } from 'vitest';
+import type { LockFindingName, Story } from '../../contract/index.js';
+import { faultKinds } from '../stories/faults.js';
+import { parseStory, storyText, type StoryPlan } from '../stories/story.js';
+import { Written } from '../stories/written.testing.js';
+import { Findings, type FindingsOptions, type Teller } from './findings.js';
+import type { ToldFinding } from './telling.js';
+
+interface Bug {
+  readonly name: LockFindingName;
+  readonly fault: string;
+  readonly command: string;
+  readonly line: number;
+  /** The line at which a cure makes the bug disappear. */
+  readonly curedAt?: number;
+  /** True if it needs the state of earlier stories. */
+  readonly isFlaky?: true;
+}
+
+function toldOf({ name, command, line }: Bug, story: StoryPlan): ToldFinding {
+  return {
+    rule: 'overlap',
+    name,
+    kind: 'deleted releases',
+    signature: command,
+    cause: 'changed',
+    cure: { kind: 'owner-check', signature: command, place: { file: 'lock.mjs', line } },
+    finding: { name, isMistake: true, place: `lock.mjs:${line}`, story: { text: storyText(story) } as Story },
+  };
+}
+
+function tellerOf(bugs: readonly Bug[]): Teller {
+  const shownBy = (story: StoryPlan, isThere: (bug: Bug) => boolean): readonly ToldFinding[] =>
+    bugs
+      .filter((bug) => story.clients.length > 1 && story.faults.some(({ kind }) => kind === bug.fault) && isThere(bug))
+      .map((bug) => toldOf(bug, story));
+  const rest = { steps: [], refusedWrites: 0, hasAllFaults: true, isUndecided: false, work: 1 };
+  return {
+    time: 'virtual',
+    facts: new Written().history.facts,
+    play: (stories, { cures = [] }) =>
+      Promise.resolve(
+        stories.map((story) => ({
+          ...rest,
+          suspects: shownBy(story, ({ curedAt }) => !cures.some(({ place }) => place.line === curedAt)),
+        })),
+      ),
+    tell: (story, { isProof }) =>
+      Promise.resolve({
+        findings: shownBy(story, ({ isFlaky }) => !(isFlaky && isProof)),
+        story: {} as Story,
+        isUndecided: false,
+      }),
+  };
+}
+
+async function search(bugs: readonly Bug[], options: FindingsOptions = {}): Promise<Findings> {
+  const findings = new Findings(tellerOf(bugs), options);
+  await findings.follow(
+    bugs.map((bug) => {
+      const story = parseStory(
+        `ttl=1000,p1@0+50,p2@9+50,p3@20+50,script-flush@p2.1,${bug.fault}@p1.1`,
+        Object.keys(faultKinds),
+      );
+      return { suspect: toldOf(bug, story), story, plot: null, isPlot: false };
+    }),
+  );
+  await findings.proveCures([]);
+  return findings;
+}
+
+const release: Bug = { name: 'late-release', fault: 'error', command: 'DEL', line: 7 };
+const renewal: Bug = { name: 'overwrites-lock', fault: 'crash-holder', command: 'SET', line: 5 };
+
+it('a story loses the clients and faults that its bug does not need', async () => {
+  const { clients, faults } = parseStory((await search([release])).all[0]!.story!.text!, Object.keys(faultKinds));
+  expect([clients.length, faults.map(({ kind }) => kind)]).toEqual([2, ['error']]);
+});
+
+it.each<[string, Bug[], number[]]>([
+  ['one line under two faults is one finding', [release, { ...release, fault: 'crash-holder' }], [7]],
+  ['one command at two lines is two findings', [release, { ...release, fault: 'crash-holder', line: 9 }], [7, 9]],
+  ['two commands are two findings', [release, renewal], [7, 5]],
+  [
+    'a finding goes if the cure of another one ends it',
+    [
+      { ...release, curedAt: 7 },
+      { ...renewal, curedAt: 7 },
+    ],
+    [7],
+  ],
+])('%s', async (_, bugs, lines) => {
+  expect((await search(bugs)).all.map(({ place }) => place)).toEqual(lines.map((line) => `lock.mjs:${line}`));
+});
+
+it('a bug that new processes do not show is counted, and not reported', async () => {
+  const { all, unproven } = await search([{ ...release, isFlaky: true }]);
+  expect([all, unproven]).toEqual([[], 1]);
+});
+
+it('a cure is named only if the failed stories pass with it', async () => {
+  const { all } = await search([{ ...release, curedAt: 7 }, renewal]);
+  expect(all.map(({ cure }) => cure?.place)).toEqual(['lock.mjs:7', undefined]);
+});
+
+it('an accepted finding hides no other one', async () => {
+  const accepted = [release.name];
+  expect((await search([release], { accepted })).hasMistake).toBe(false);
+  expect((await search([release, renewal], { accepted })).hasMistake).toBe(true);
+});

@@ -1,0 +1,68 @@
+/** Tells small written histories. The sentences of findings are pinned here. */
+import { describe, expect, it } from 'vitest';
+import { faultKinds } from '../stories/faults.js';
+import { parseStory, storyText, type StoryPlan } from '../stories/story.js';
+import { Written } from '../stories/written.testing.js';
+import { nearStories } from './contrast.js';
+import { changeOf } from './cure.js';
+import { tellingOf, type ToldFinding } from './telling.js';
+
+const planOf = (text: string): StoryPlan => parseStory(`ttl=1000,${text}`, Object.keys(faultKinds));
+const told = async ({ history }: Written): Promise<readonly ToldFinding[]> =>
+  (await tellingOf(planOf('p1@0+500,p2@100+100'), history, { strict: {}, lockFile: 'lock.mjs' })).findings;
+
+const lateRelease = (): Written =>
+  new Written().holds('A', 10, 1200).holds('B', 1100, 1900).deletes('A', 1201).holds('C', 1300, 1400);
+const refused = (answer: string): Written =>
+  new Written().holds('A', 10, 500).sends('B', 100, 'SET the-lock token-B', answer).works('B', 101, 200);
+
+describe('a finding', () => {
+  it('is missing if the holders take turns', async () => {
+    expect(
+      await told(new Written().holds('A', 10, 100).deletes('A', 101).holds('B', 200, 300).deletes('B', 301)),
+    ).toEqual([]);
+  });
+
+  it.each([
+    ['late-release', lateRelease(), 'lock.mjs:7', 'owner-check', /A sent DEL the-lock/i],
+    [
+      'not-refused',
+      refused('$-1'),
+      'lock.mjs:3',
+      undefined,
+      /B began its job.* its last command had not taken the lock/,
+    ],
+    ['fails-open', refused('-BUSY'), 'lock.mjs:3', undefined, /B began its job.*BUSY/],
+    [
+      'released-early',
+      new Written().holds('A', 10, 900).deletes('A', 500).holds('B', 600, 700),
+      'lock.mjs:7',
+      undefined,
+      /DEL the-lock/i,
+    ],
+  ])('%s has its line, and a cure only if one fits', async (name, written, place, cure, sentence) => {
+    const found = (await told(written)).find(({ rule }) => rule === 'overlap')!;
+    expect(found.finding).toMatchObject({ name, place, isMistake: true });
+    expect(found.finding.text).toMatch(sentence);
+    expect(found.cure?.kind).toBe(cure);
+  });
+});
+
+it('an owner check disables the DEL of a former holder, and not that of the holder', async () => {
+  const cures = [(await told(lateRelease()))[0]!.cure!];
+  const changed = (client: 'A' | 'B'): unknown => {
+    const { history } = new Written().takes('A', 10).takes('B', 1100).sends(client, 1200, 'DEL the-lock', ':1');
+    return changeOf(cures, history, history.requests.at(-1)!, 1200)?.commands;
+  };
+  expect([changed('A'), changed('B')]).toEqual([[['DEL', 'lockbench:cure']], undefined]);
+});
+
+it.each([
+  ['p1@0+50,error@p1.1,error@p1.2', ['p1@0+50,error@p1.1']],
+  ['p1@0+50:dies,p2@9+50', ['p1@0+50,p2@9+50']],
+  ['p1@0+50,p2@9+50', ['p2@9+50', 'p1@0+50']],
+])('%s is contrasted with stories that lack one thing', (text, near) => {
+  expect(nearStories(planOf(text)).map(({ story }) => storyText(story))).toEqual(
+    near.map((one) => storyText(planOf(one))),
+  );
+});
