@@ -1,4 +1,6 @@
-import { availableParallelism } from 'node:os';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node';
 
@@ -57,6 +59,13 @@ class LongestFirst extends BaseSequencer {
       );
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
+}
+
+// Saves most tests on PostgreSQL the creation of a data folder. This file is loaded once for each project.
+if (process.env['BENCH_POSTGRES_TEMPLATES'] === undefined) {
+  const folder = (process.env['BENCH_POSTGRES_TEMPLATES'] = mkdtempSync(join(tmpdir(), 'postgres-templates-')));
+  chmodSync(folder, 0o755);
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 }
 
 /** The last word before `.test` says what a file needs. See CONTRIBUTING.md. */

@@ -29,7 +29,7 @@ const stories: Readonly<Record<string, string>> = {
   'advisory.mjs': 'ttl=1000,p1@0+800,p1@300+200',
   'unlock-on-pool.mjs': 'ttl=1000,p1@0+200:lock2,p1@80+800,p2@rival,slow-answer@p1.1+300',
   'row-without-owner.mjs': longJob,
-  setnx: `${oneJob},crash-holder@p1.2`,
+  setnx: `${oneJob},crash-holder@p1.1`,
   nottl: deadHolder,
   getdel: lateDel,
   del: longJob,

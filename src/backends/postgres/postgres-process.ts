@@ -4,7 +4,7 @@
  * faster.
  */
 import { execFile, execFileSync } from 'node:child_process';
-import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LockbenchError, type Persistence } from '../../contract/index.js';
@@ -141,8 +141,24 @@ const templates = new Map<string, Promise<string>>();
 
 function templateIn(runFolder: string, binaries: PostgresBinaries): Promise<string> {
   let template = templates.get(runFolder);
-  if (template === undefined) templates.set(runFolder, (template = createTemplate(runFolder, binaries)));
+  if (template === undefined) templates.set(runFolder, (template = sharedTemplate(runFolder, binaries)));
   return template;
+}
+
+/** Runs that name the same folder in BENCH_POSTGRES_TEMPLATES share a template, which saves a second for each of them. */
+async function sharedTemplate(runFolder: string, binaries: PostgresBinaries): Promise<string> {
+  const folder = process.env['BENCH_POSTGRES_TEMPLATES'];
+  if (!folder) return createTemplate(runFolder, binaries);
+  const shared = join(folder, `${process.getuid?.()}-${statSync(binaries.postgres).size}`);
+  if (existsSync(shared)) return shared;
+  const own = await createTemplate(runFolder, binaries);
+  try {
+    renameSync(own, shared);
+    return shared;
+  } catch {
+    // Another run was faster, or the folder is on another disk.
+    return own;
+  }
 }
 
 async function createTemplate(runFolder: string, { initdb, libraryPath }: PostgresBinaries): Promise<string> {
