@@ -101,6 +101,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   '@redis/client': ['src/backends/redis'],
   pg: ['src/backends/postgres'],
   testcontainers: ['src/servers'],
+  'libpg-query': ['src/base/sql'],
   yargs: ['src/cli'],
   'hdr-histogram-js': ['src/measure/record'],
 };

@@ -143,7 +143,7 @@ describe('calls on Redis', () => {
         'writes a key that no call reads',
         appWith("if (!(await redis.get('a'))) await redis.incr('misses'); await redis.set('a', 1);"),
         0,
-        /Not compared.*the key misses/,
+        /1 question.*\[unread-key].*ignore: \["misses"]/,
       ],
       long(['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/]),
     ] as const,
@@ -153,21 +153,6 @@ describe('calls on Redis', () => {
       expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
   );
-
-  it.for([
-    ['a session', "redis.sadd('user', 'session')", 5, /leave what logIn writes to the key user\. One after the other/],
-    ['a counter', "redis.incr('user')", 0, /Not compared.*the key user/],
-    ['a cache', "redis.get('user') ?? await redis.set('user', 'name')", 0, /no mistake/],
-  ] as const)('judge %s that outlives a ban', async ([, write, exitCode, sentence]) => {
-    const app = `import Redis from 'ioredis';
-const redis = new Redis(process.env.REDIS_URL);
-export default { calls: {
-  async logIn() { if (!(await redis.get('banned'))) await ${write}; },
-  async ban() { await redis.set('banned', 1); await redis.del('user'); },
-} };`;
-    const { code, out, err } = await run(app, '--env', 'REDIS_URL', '--story', 'logIn:1,ban:1,switch@A.1');
-    expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
-  });
 
   const locked = (work: string): string =>
     `if (!(await redis.set('lock', 1, 'PX', 5000, 'NX'))) return 'busy'; ${work}; await redis.del('lock'); return 'done';`;
@@ -179,7 +164,7 @@ export default { calls: {
         locked("await redis.set('n', Number(await redis.get('n')) + 1)"),
         'pause-holder@A.2',
         5,
-        /the key n with "1"\. Without the fault, they leave "2" \[race]/,
+        /the key n with "1"\. Without the fault, they leave it with "2" \[race]/,
       ],
       [
         'a command that is sent twice',

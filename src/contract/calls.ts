@@ -54,6 +54,8 @@ export interface CallsCoverage {
   readonly requests: number;
   /** Columns, keys and fields that differ from run to run or are ignored, and keys that change no later call. */
   readonly notCompared: readonly string[];
+  /** The differences that a rule has excused, also those that are asked as questions. Default: none */
+  readonly excused?: readonly Excuse[];
   /** Work that the search has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];
   /** The calls that have thrown or answered a status of 500 in every story, with their error. Default: none */
@@ -92,4 +94,19 @@ export interface CallsRun {
   readonly whyUndecided: string | null;
   /** A temporary folder that all processes of the app share. */
   readonly folder: string;
+}
+
+/** A difference between calls at once and calls one after the other that is not blamed. docs/calls.md has the rules. */
+export interface Excuse {
+  readonly rule:
+    | 'refusal'
+    | 'expiry'
+    | 'time-stamp'
+    | 'only-at-once'
+    | 'leftover'
+    | 'list-order'
+    | 'cache'
+    | 'unread-key'
+    | 'other-answer';
+  readonly what: string;
 }

@@ -42,6 +42,11 @@ export interface LockFinding {
   readonly calls?: readonly string[];
   /** The value of `--accept` for only these calls and ids, such as `race:pay@one-id`. Missing for a lock. */
   readonly accept?: string;
+  /** The entries for `ignore` in a file of calls that take the difference out of the comparison. */
+  readonly ignore?: readonly string[];
+  /** True if only the user can know whether the difference is a mistake. `excuse` then names the rule. */
+  readonly isQuestion?: true;
+  readonly excuse?: string;
   /** Missing if no cure was proven. */
   readonly cure?: LockCure;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */

@@ -8,6 +8,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { closeConnection, openConnection } from './postgres-connection.js';
 import { readSqlFile, statementsIn, type Statement } from './sql-file.js';
 import { SqlRules, type SqlError } from './sql-rules.js';
+import { loadSqlParser } from '../../base/sql/parse-sql.js';
 
 const connectLimitMs = 10_000;
 const statementLimitMs = 120_000;
@@ -33,6 +34,7 @@ export interface Skipped extends Statement {
  */
 export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<readonly Skipped[]> {
   const { statements, dumpedFrom } = load(path);
+  await loadSqlParser();
   const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
   const rules = new SqlRules();
   const skipped: Skipped[] = [];
@@ -43,9 +45,9 @@ export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<
     let reason: string | null = null;
     try {
       await send(client, text, data);
-      rules.succeeded(text);
+      rules.succeeded();
     } catch (error) {
-      reason = isGuarded ? rules.whyHarmless(text, error as SqlError) : null;
+      reason = isGuarded ? rules.whyHarmless(error as SqlError) : null;
       if (reason === null) throw error;
       await send(client, 'ROLLBACK TO lockbench');
     }

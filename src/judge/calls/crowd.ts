@@ -1,5 +1,5 @@
 /** Tests a crowd: many identical calls at once in one process, more than its pool has connections. */
-import { replayed, type Confirmed } from './pair.js';
+import { aheadFor, replayed, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
 import type { Run } from './record.js';
 import { crowdSuspicion } from './rule/many.js';
@@ -24,6 +24,7 @@ export async function tryCrowd(
   noise: Noise,
   story: CallStory,
   alone: Run,
+  comparesData: boolean,
 ): Promise<{ run: Run; confirmed: Confirmed | null }> {
   const order = story.calls.map((_, caller) => caller);
   const rows = new Map<boolean, Run>();
@@ -48,11 +49,14 @@ export async function tryCrowd(
     const waited = waitSuspicion(run, context);
     if (waited !== null) return waited;
     // A failed `check` counts only if it passes in a sequential run, because it may be written for only two calls.
-    if (run.failedCheck !== null && (await inRow(false)).failedCheck === null) return checkSuspicion(run);
-    return run.steps.length > mostComparedSteps ? null : crowdSuspicion(run, alone, noise, inRow);
+    if (comparesData && run.failedCheck !== null && (await inRow(false)).failedCheck === null)
+      return checkSuspicion(run);
+    return !comparesData || run.steps.length > mostComparedSteps ? null : crowdSuspicion(run, alone, noise, inRow);
   };
   const run = await player.play(story);
   const suspicion = await judge(run);
+  if (suspicion?.name === 'race')
+    noise.learn(alone, await player.play({ ...story, calls: alone.calls }, { order: [0], aheadMs: aheadFor(run) }));
   const confirmed =
     suspicion &&
     (await player.stage.withoutTimeLimit(() =>

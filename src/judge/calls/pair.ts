@@ -2,14 +2,14 @@
  * A pair of calls and its sequential runs, in which one call runs after the other. `Pair` compares each concurrent run
  * with the sequential ones, and confirms a suspected problem before it becomes a finding.
  */
-import { delay, nowMs } from '../../base/clock.js';
 import { isCallMistake } from '../../contract/finding-names.js';
-import type { CallPlan } from '../../contract/index.js';
+import type { CallPlan, Excuse } from '../../contract/index.js';
 import { Undecided } from './gates/gate.js';
 import type { Player, PlayOptions } from './player.js';
 import type { Run } from './record.js';
 import { deservesRetry } from './retry.js';
-import type { Noise } from './rule/noise.js';
+import { differenceOf, sizeOf } from './rule/difference.js';
+import { onlyTexts, type Noise } from './rule/noise.js';
 import { bothOrders, judgePair } from './rule/rule.js';
 import type { Suspicion } from './rule/suspicion.js';
 import type { CallStory } from './story.js';
@@ -25,8 +25,8 @@ export interface Confirmed {
   readonly isInTurn?: true;
 }
 
-/** Time in ms between two runs that are compared. It is over a second, so that timestamps in whole seconds differ. */
-const apartMs = 1100;
+/** Returns how far ahead a control run must start, so that a time in whole seconds moves as it can in this run. */
+export const aheadFor = ({ ms }: Run): number => ms && ms + 1000;
 
 export const twoWays = (what: string, where: string): Undecided =>
   new Undecided(
@@ -48,10 +48,11 @@ export async function replayed(
 
 export class Pair {
   readonly story: CallStory;
-  readonly #orders = new Map<
-    string,
-    { run: Run; readonly options: PlayOptions; readonly atMs: number; isChecked: boolean }
-  >();
+  /** The sequential runs, by their options. */
+  readonly #orders = new Map<string, { readonly run: Run; readonly options: PlayOptions }>();
+  readonly #shifted = new Set<Run>();
+  /** The runs with later calls. Stories that have left the same data share them. */
+  #afterStories: { readonly story: Run; readonly key: string; readonly run: Run }[] = [];
 
   /** @param later Extra calls to run after a story, to reveal what it has left behind. */
   constructor(
@@ -59,18 +60,19 @@ export class Pair {
     private readonly noise: Noise,
     { calls, isOneProcess }: Pick<CallStory, 'calls' | 'isOneProcess'>,
     private readonly later: readonly CallPlan[],
+    private readonly excuse: (excuse: Excuse) => void,
   ) {
     this.story = { calls, isOneProcess, switches: [], fault: null };
   }
 
-  async inOrder(order: readonly number[], hasLater = false): Promise<Run> {
-    const key = `${order.join()} ${hasLater}`;
+  async inOrder(order: readonly number[], more: PlayOptions = {}): Promise<Run> {
+    const options = { order, ...more };
+    const key = JSON.stringify(options);
     if (!this.#orders.has(key)) {
-      const options = { order, ...(hasLater && { later: this.later }) };
       const run = await this.player.play(this.story, options);
-      if (run.hanging !== null && !hasLater)
+      if (run.hanging !== null && more.later === undefined)
         throw new Undecided(`${run.hanging} never ends, even if the calls run one after the other`);
-      this.#orders.set(key, { run, options, atMs: nowMs(), isChecked: false });
+      this.#orders.set(key, { run, options });
     }
     return this.#orders.get(key)!.run;
   }
@@ -93,26 +95,53 @@ export class Pair {
     return deservesRetry(run, this.noise, () => this.inOrder([0]));
   }
 
-  judge(story: CallStory, run: Run): Promise<Suspicion | null> {
+  async #afterwards(story: CallStory, of: Run, options: PlayOptions): Promise<Run> {
+    const order = [...this.#orders.values()].find(({ run }) => run === of)?.options.order;
+    if (order !== undefined) return this.inOrder(order, options);
+    const [key, { items }] = [JSON.stringify([options, of.fault?.kind]), this.noise.outcomeOf(of)];
+    const isAlike = (other: Run): boolean =>
+      other === of ||
+      (!other.isHolding && !of.isHolding && sizeOf(differenceOf(items, this.noise.outcomeOf(other).items)) === 0);
+    const known = this.#afterStories.find((one) => one.key === key && isAlike(one.story));
+    if (known === undefined) this.#afterStories.push({ story: of, key, run: await this.player.play(story, options) });
+    return (known ?? this.#afterStories.at(-1)!).run;
+  }
+
+  judge(story: CallStory, run: Run): Promise<readonly Suspicion[]> {
+    const { noise, player, excuse } = this;
     return judgePair(run, {
-      noise: this.noise,
-      postgres: this.player.stage.servers.postgres,
-      inOrder: (order, hasLater) => this.inOrder(order, hasLater),
-      withLater: () => this.player.play(story, { later: this.later }),
+      noise,
+      excuse,
+      postgres: player.stage.servers.postgres,
+      isQueried: ({ kind, name }) => player.queried.has(`${kind === 'key' ? 'Redis' : 'PostgreSQL'} ${name}`),
+      inOrder: async (order) => noise.outcomeOf(await this.inOrder(order)),
+      afterwards: async (of, only) => {
+        const { call, ...rest } = only ?? {};
+        const options =
+          call === undefined
+            ? { later: this.later }
+            : { ...rest, later: [{ name: call.name, id: call.id }], seesLater: true };
+        return noise.outcomeOf(await this.#afterwards(story, of.run, options));
+      },
     });
   }
 
-  /** Repeats each sequential run that was used so far, later and more slowly. Values that differ count as noise. */
-  async #checkOrders(): Promise<void> {
-    for (const order of [...this.#orders.values()].filter(({ isChecked }) => !isChecked)) {
-      await delay(Math.max(0, order.atMs + apartMs - nowMs()));
-      const again = await this.player.play(this.story, { ...order.options, idleMs: apartMs });
-      const unstable = this.noise.learn(order.run, again);
+  /** Repeats each sequential run: more slowly, with other random numbers, and with other ids. What differs is noise. */
+  async #checkOrders(story: Run): Promise<void> {
+    const orders = [...this.#orders.values()];
+    // A call that has drawn more random numbers than usual, as for a retry, has got other ones afterwards.
+    const drawsAsUsual = story.answers.every((one, at) =>
+      orders.some(({ run }) => (one?.draws ?? run.answers[at]?.draws) === run.answers[at]?.draws),
+    );
+    for (const { run, options } of orders.filter((one) => !one.options.seesLater)) {
+      const play = (more: PlayOptions): Promise<Run> => this.player.play(this.story, { ...options, ...more });
+      const unstable = this.noise.learn(run, await play({ aheadMs: aheadFor(story) }));
       if (unstable !== null) throw twoWays('one order of the calls', unstable);
-      await this.noise.learnSequences(order.run, () =>
-        this.player.play(this.story, { ...order.options, shiftsSequences: true }),
-      );
-      order.isChecked = true;
+      if (options.order!.length < 2) continue;
+      if (run.answers.some((one) => one?.draws !== 0))
+        this.noise.learn(run, await play({ seed: 3 }), drawsAsUsual ? onlyTexts : undefined);
+      if (!this.#shifted.has(run)) await this.noise.learnSequences(run, () => play({ shiftsSequences: true }));
+      this.#shifted.add(run);
     }
   }
 
@@ -121,11 +150,19 @@ export class Pair {
    * @param isCareful True to throw `Undecided` if a replay does not show a mistake again. False returns null instead,
    * because a finding that does not count as a mistake should not make the search undecided.
    */
-  async confirm(story: CallStory, run: Run, isCareful: boolean): Promise<Confirmed | null> {
+  async confirm(
+    story: CallStory,
+    run: Run,
+    isWanted: (one: Suspicion) => boolean,
+    isCareful: boolean,
+  ): Promise<Confirmed | null> {
     const play = (options: PlayOptions): Promise<Run> => this.player.play(story, options);
-    await this.#checkOrders();
-    const suspicion = await this.judge(story, run);
-    if (suspicion === null) return null;
+    const judge = async (one: Run): Promise<Suspicion | null> => {
+      if (isCareful && one !== run) this.#afterStories = [];
+      return (await this.judge(story, one)).find(isWanted) ?? null;
+    };
+    await this.#checkOrders(run);
+    if ((await judge(run)) === null) return null;
     // Learns noise from a replay too, because some values are written only in this story. This needs a replay with the
     // same steps, because otherwise a difference may be the race itself.
     const again = await play({});
@@ -134,9 +171,9 @@ export class Pair {
       this.noise.learn(run, again);
       await this.noise.learnSequences(run, () => play({ shiftsSequences: true }));
     }
-    const left = await this.judge(story, run);
+    const left = await judge(run);
     if (left === null) return null;
-    const confirmed = await replayed(story, left, play, (one) => this.judge(story, one));
+    const confirmed = await replayed(story, left, play, judge);
     const isGrave = isCareful && isCallMistake(left.name);
     if (confirmed === null && isGrave) throw new Undecided('a story that had failed passed when it was played again');
     if (confirmed?.run.hasBackground === true && left.name === 'race' && !(await this.inOrder([0, 1])).hasBackground)

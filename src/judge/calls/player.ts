@@ -22,11 +22,14 @@ export interface PlayOptions {
   readonly later?: readonly CallPlan[];
   /** True to find the source line of each step. Default: false */
   readonly isTraced?: boolean;
-  /**
-   * Virtual time in ms that passes after the story's calls. If it is set, each step also takes a few ms. This reveals
-   * which values depend on the clock.
-   */
-  readonly idleMs?: number;
+  /** A key to delete before the later calls. */
+  readonly deleted?: string;
+  /** True to record the rows and keys after the later calls. Default: before them */
+  readonly seesLater?: boolean;
+  /** Sets the clocks ahead by this time in ms, and lets each step take a few ms. This reveals which values depend on time. */
+  readonly aheadMs?: number;
+  /** Chooses the random numbers of the calls. Default: 0 */
+  readonly seed?: number;
   /** True to start the sequences of PostgreSQL at other values. This reveals which values come from them. */
   readonly shiftsSequences?: boolean;
 }
@@ -41,6 +44,8 @@ export class Player {
   isSpoiled = false;
   /** Names of the calls that have ended without an error or a status of 500 in some story. */
   readonly succeeded = new Set<string>();
+  /** The tables and keys whose content a call has asked for in some story, as in `Redis cart:1`. */
+  readonly queried = new Set<string>();
   readonly stage: Stage;
   #given: unknown;
   #startState: StartState | null = null;
@@ -148,7 +153,7 @@ export class Player {
     }
   }
 
-  async #reset({ isTraced = false, shiftsSequences = false }: PlayOptions): Promise<void> {
+  async #reset({ isTraced = false, shiftsSequences = false, seed = 0, aheadMs = 0 }: PlayOptions): Promise<void> {
     const { stage, servers } = this;
     if (this.isSpoiled) {
       await stage.endApps();
@@ -164,17 +169,18 @@ export class Player {
     for (const { connection } of stage.lines) connection.release();
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced })));
     await stage.flow();
-    stage.begin();
+    stage.begin(null, aheadMs);
     await servers.restore(shiftsSequences);
-    stage.begin();
+    stage.begin(seed, aheadMs);
   }
 
   /** @param firstProcess The process of the first call. */
   async play(story: CallStory, options: PlayOptions = {}, firstProcess = 0): Promise<Run> {
     const { stage, servers } = this;
-    const { order, idleMs } = options;
+    const { order, aheadMs } = options;
     await this.#reset(options);
-    const fromMs = stage.clockMs;
+    // CURRENT_TIMESTAMP is never ahead.
+    const fromMs = stage.clockMs - (aheadMs ?? 0);
     const actors = story.calls.map((call, caller) => ({
       ...call,
       caller,
@@ -190,7 +196,7 @@ export class Player {
         group,
         this.#given,
         order === undefined ? story : calm,
-        idleMs === undefined ? 0 : slowStepMs,
+        aheadMs === undefined ? 0 : slowStepMs,
       );
       hanging ??= await scheduler.run();
       for (const [at, owner] of scheduler.owners.entries())
@@ -220,21 +226,26 @@ export class Player {
     };
     const rows = hanging === null ? await this.#rows() : [];
     const usesSequences = servers.postgres?.snapshot.hasUsedSequences === true;
-    if (hanging === null && options.shiftsSequences !== true)
+    if (hanging === null && options.shiftsSequences !== true && options.seed === undefined)
       this.#startState?.check({ ...seen, rows }, order === undefined ? null : JSON.stringify([story.calls, order]));
     const keys = servers.redis?.snapshot.changes() ?? [];
     const isWhole = hanging === null && answers.every((one) => one !== null);
     const failedCheck = isWhole && this.loaded.hasCheck ? await this.#check(seen) : null;
     const later: LaterCall[] = [];
-    stage.skip(idleMs ?? 0);
+    if (options.deleted !== undefined) servers.redis?.snapshot.delete(options.deleted);
     for (const call of options.later ?? [])
       if (hanging === null) hanging = await this.#playLater(call, actors.length, later);
+    for (const { server, access } of stage.steps)
+      for (const name of access.queries) this.queried.add(`${server} ${name}`);
+    const data =
+      options.seesLater && hanging === null
+        ? { rows: await this.#rows(), keys: servers.redis?.snapshot.changes() ?? [] }
+        : { rows, keys };
     const clock = [fromMs, stage.clockMs] as const;
     this.isSpoiled = hanging !== null || (stage.apps[0]!.isFrozen && (await scheduler.revive()) !== null);
     return {
       ...seen,
-      rows,
-      keys,
+      ...data,
       later,
       failedCheck,
       hanging,
@@ -261,7 +272,7 @@ export class Player {
 
   async #playLater(call: CallPlan, firstCaller: number, later: LaterCall[]): Promise<string | null> {
     const { stage } = this;
-    const before = stage.effects.length;
+    const [effects, steps] = [stage.effects.length, stage.steps.length];
     const answers: Answer[] = [];
     for (const turn of [0, 1]) {
       const actor: Actor = { ...call, caller: firstCaller + turn, app: stage.apps.find(({ isFrozen }) => !isFrozen)! };
@@ -269,7 +280,7 @@ export class Player {
       if ((await scheduler.run()) !== null) return call.name;
       answers.push(stage.answers.get(scheduler.owners[0]!)!);
     }
-    later.push({ ...call, answers, effects: stage.effects.slice(before) });
+    later.push({ ...call, answers, effects: stage.effects.slice(effects), steps: stage.steps.slice(steps) });
     return null;
   }
 

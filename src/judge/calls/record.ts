@@ -69,6 +69,7 @@ export interface LaterCall extends CallPlan {
   /** Two answers, because the call runs twice, one run after the other. */
   readonly answers: readonly Answer[];
   readonly effects: readonly string[];
+  readonly steps: readonly Step[];
 }
 
 export interface Run {
@@ -111,3 +112,6 @@ export interface Run {
 
 /** Returns the message of a call that has thrown, or a text such as "status 500". Null if the call has succeeded. */
 export const failureOf = ({ error, value }: Answer): string | null => error ?? serverErrorIn(value);
+
+/** Returns whether a write has changed something, or a request has got its lock. */
+export const hasTakenEffect = ({ result }: Step): boolean => result?.hasChanged ?? result?.isEmpty === false;

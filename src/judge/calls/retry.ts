@@ -4,7 +4,6 @@
  */
 import type { Run, Step } from './record.js';
 import { differenceOf, sizeOf } from './rule/difference.js';
-import type { Item } from './rule/items.js';
 import type { Noise } from './rule/noise.js';
 
 /** Returns the first successful write of B to a key or table on which an earlier write of B had no success. */
@@ -27,9 +26,5 @@ export async function deservesRetry(run: Run, noise: Noise, runOfA: () => Promis
   const resumedAt = rest.findIndex(({ caller }) => caller === 0);
   const isInsideA = run.switchedAt.length === 1 && resumedAt > rest.findLastIndex(({ caller }) => caller === 1);
   if (!isInsideA || writeAfterRefusal(rest) === undefined) return false;
-  const changesOf = (one: Run): readonly Item[] => {
-    const { items, keys } = noise.outcomeOf(one);
-    return [...items, ...keys];
-  };
-  return sizeOf(differenceOf(changesOf(run), changesOf(await runOfA()))) === 0;
+  return sizeOf(differenceOf(noise.outcomeOf(run).items, noise.outcomeOf(await runOfA()).items)) === 0;
 }

@@ -171,7 +171,11 @@ export class Scheduler {
     const held = this.#heldOf(call);
     this.#last = call;
     if (call.owner === null) {
-      call.owner = await stage.start(app, { kind: 'call', name, context: { id, caller, given: this.given } }, caller);
+      call.owner = await stage.start(
+        app,
+        { kind: 'call', name, seed: stage.seedOf(caller), context: { id, caller, given: this.given } },
+        caller,
+      );
       return stage.flow();
     }
     if (held === undefined) {

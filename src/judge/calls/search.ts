@@ -1,12 +1,12 @@
 /**
- * Searches for mistakes in an app's calls, and stops at the first one. It first runs each call alone. Then it plays
+ * Searches for mistakes in an app's calls. It first runs each call alone. Then it plays
  * interleavings of all pairs of calls, the most promising ones first. Then it runs many copies of each call at once (a
  * crowd), and injects faults. Last, it plays a seeded sample of interleavings with more than two switches.
  */
 import { nowMs } from '../../base/clock.js';
 import { seededRandom } from '../../base/random.js';
-import { isCallMistake } from '../../contract/finding-names.js';
-import type { CallPlan, CallsCoverage, LockFinding } from '../../contract/index.js';
+import type { CallPlan, CallsCoverage } from '../../contract/index.js';
+import { CallFindings } from './call-findings.js';
 import { crowdSizes, tryCrowd } from './crowd.js';
 import { conflicts, rankOf } from './forks.js';
 import { Undecided, Untestable } from './gates/gate.js';
@@ -14,21 +14,12 @@ import { Pair, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
 import { failureOf, type Run } from './record.js';
 import { Noise } from './rule/noise.js';
-import { hasWritten } from './rule/refusals.js';
+import { writesIn } from './rule/refusals.js';
 import { bothOrders } from './rule/rule.js';
-import {
-  callFaults,
-  callsOf,
-  callStoryText,
-  ids,
-  isCrowd,
-  narrowName,
-  type CallFault,
-  type CallStory,
-} from './story.js';
+import { callFaults, callsOf, ids, isCrowd, narrowName, type CallFault, type CallStory } from './story.js';
 import { TimeUp } from './stage.js';
 import { withOwnPlaces } from './step-lines.js';
-import { findingOf } from './tell.js';
+import type { Suspicion } from './rule/suspicion.js';
 import { failureText, untestedWork, warmUp, whySqlFails } from './warm-up.js';
 
 export interface SearchOptions {
@@ -63,10 +54,11 @@ const orderShare = 0.7;
 const ordersIfAllFail = 6;
 const leastSample = 10;
 const mostSwitches = 6;
-const mostFaultNotes = 5;
+/** Number of orders that a pair of calls still gets after a mistake, with one id and with two, to find a graver one. */
+const ordersAfterMistake = 12;
 
 export class CallSearch {
-  readonly findings: LockFinding[] = [];
+  readonly findings: CallFindings;
   /** The reason for each story without a result. */
   readonly undecided: string[] = [];
   /** Number of stories by their kind. */
@@ -77,7 +69,7 @@ export class CallSearch {
   readonly #alone = new Map<string, Run>();
   readonly #pairs = new Set<Pair>();
   readonly #conflicts = new Map<string, boolean>();
-  readonly #reported = new Set<string>();
+  readonly #afterMistake = new Map<string, number>();
   readonly #postponed = new Set<string>();
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
@@ -97,6 +89,7 @@ export class CallSearch {
     private readonly options: SearchOptions,
   ) {
     this.#noise = new Noise(player.loaded.ignore);
+    this.findings = new CallFindings(options.accepted, options.faults);
   }
 
   get stories(): number {
@@ -104,7 +97,7 @@ export class CallSearch {
   }
 
   get #hasMistake(): boolean {
-    return this.findings.some(({ isMistake }) => isMistake);
+    return this.findings.hasMistake;
   }
 
   get #work(): number {
@@ -119,7 +112,15 @@ export class CallSearch {
       orders: [orders, orders + this.#open.length],
       crowd: this.#crowd,
       requests: this.#work,
-      notCompared: this.#noise.notCompared,
+      notCompared: [
+        ...new Set([
+          ...this.#noise.notCompared,
+          ...this.findings.excused.flatMap(({ rule, what }) =>
+            rule === 'unread-key' ? what.replace(/^(the key )?/, 'the key ') : [],
+          ),
+        ]),
+      ],
+      excused: this.findings.excused,
       notTested: this.#notTested,
       alwaysThrowing: this.#throwing.map(({ calls, answers }) => ({
         name: calls[0]!.name,
@@ -157,15 +158,16 @@ export class CallSearch {
   }
 
   #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess'>): Pair {
-    const isWriting = ({ name }: CallPlan): number => Number(hasWritten(this.#alone.get(name)!, 0));
+    const isWriting = ({ name }: CallPlan): number => writesIn(this.#alone.get(name)!.steps).length;
     const used = [...new Set(story.calls.map(({ id }) => id))];
-    // Calls that only read come first, because a call that writes may repair the wrong data that the story has left.
+    // Calls that write less come first, because a call that writes may repair the wrong data that the story has left.
     const later = [...this.#alone.keys()].flatMap((name) => used.map((id) => ({ name, id })));
     return new Pair(
       this.player,
       this.#noise,
       story,
       later.sort((a, b) => isWriting(a) - isWriting(b)),
+      (excuse) => this.findings.excuse(excuse),
     );
   }
 
@@ -249,7 +251,7 @@ export class CallSearch {
     const isLimited = options.stories === undefined && options.forMs === undefined;
     const mayGoOn = (): boolean => {
       const orders = (this.played['orders'] ?? 0) + (this.played['random'] ?? 0);
-      return !this.#hasMistake && orders < mostOrders && (!isLimited || this.#work < orderWork + 1000 * names.length);
+      return orders < mostOrders && (!isLimited || this.#work < orderWork + 1000 * names.length);
     };
     // Pairs with a conflict come first until each has had an interleaving.
     const rankNow = ({ rank, pair, story }: Task): number => {
@@ -271,9 +273,9 @@ export class CallSearch {
     for (const name of names)
       for (const size of crowdSizes) {
         const calls = Array.from({ length: size }, () => ({ name, id: ids[0] }));
-        const run = this.#hasMistake
-          ? null
-          : await this.#playCrowd({ calls, isOneProcess: true, switches: [], fault: null });
+        const story = { calls, isOneProcess: true, switches: [], fault: null };
+        const isStuck = this.findings.mistakesOf(story).some(({ suspicion }) => suspicion.harm === undefined);
+        const run = isStuck ? null : await this.#playCrowd(story);
         if ((run?.connections ?? 0) < size) break;
       }
     this.#unfinished.delete('crowds');
@@ -300,11 +302,23 @@ export class CallSearch {
     return (isOneProcess ? 2.2 : 0) + (calls[0]!.id === calls[1]!.id ? 0 : 0.1);
   }
 
+  /** Counts a story of calls that already have a mistake. Returns true if they get no further one. */
+  #hasHadEnough(story: CallStory): boolean {
+    const mistakes = this.findings.mistakesOf(story);
+    if (mistakes.length === 0) return false;
+    // A story that hangs costs a new start of the app.
+    const cost = this.player.isSpoiled ? ordersAfterMistake / 3 : 1;
+    const count = (this.#afterMistake.get(narrowName('', story)) ?? 0) + cost;
+    this.#afterMistake.set(narrowName('', story), count);
+    return count > ordersAfterMistake;
+  }
+
   async #playTask(task: Task, kind: string): Promise<void> {
     const { pair, story } = task;
+    if (this.#hasHadEnough(story)) return;
     if (!this.#pairs.has(pair)) await this.#report(await pair.failedOrder());
     this.#pairs.add(pair);
-    const run = this.#hasMistake ? null : await this.#play(pair, story, kind);
+    const run = await this.#play(pair, story, kind);
     const { switches, isOneProcess } = story;
     if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
     if (switches.length > 0 && this.#rankOfPair(pair) === 0) this.#interleaved.add(callsOf(story));
@@ -346,13 +360,14 @@ export class CallSearch {
   #play(pair: Pair, story: CallStory, kind: string): Promise<Run | null> {
     return this.#counted(kind, async () => {
       const run = await this.player.play(story);
-      const suspicion = story.fault !== null && run.fault === null ? null : await pair.judge(story, run);
-      if (suspicion === null) return run;
-      const draft = { story, run, suspicion };
-      if (this.#isKnown(draft)) return run;
-      const isMistake = this.#isMistake(draft);
-      const confirm = async (): Promise<void> => this.#reportWithPool(await pair.confirm(story, run, isMistake));
-      await (isMistake ? this.player.stage.withoutTimeLimit(confirm) : confirm());
+      const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ story, suspicion });
+      for (const suspicion of story.fault !== null && run.fault === null ? [] : await pair.judge(story, run)) {
+        if (!isNew(suspicion)) continue;
+        const isMistake = this.findings.isMistake({ story, suspicion });
+        const confirm = async (): Promise<void> =>
+          this.#reportWithPool(await pair.confirm(story, run, isNew, isMistake));
+        await (isMistake && !this.#hasMistake ? this.player.stage.withoutTimeLimit(confirm) : confirm());
+      }
       return run;
     });
   }
@@ -364,6 +379,7 @@ export class CallSearch {
         this.#noise,
         story,
         this.#alone.get(story.calls[0]!.name)!,
+        this.findings.mistakesOf(story).length === 0,
       );
       this.#crowd = Math.max(this.#crowd, story.calls.length);
       await this.player.stage.withoutTimeLimit(() => this.#reportWithPool(confirmed));
@@ -392,43 +408,14 @@ export class CallSearch {
     const costly = new Set<CallFault>();
     this.faultStories = tasks.length;
     for (const { pair, story } of tasks.sort((a, b) => a.rank - b.rank)) {
-      if (this.#hasMistake || this.#work > untilWork || costly.has(story.fault.kind)) continue;
+      // Notes about faults are of no use while calls fail without one.
+      const isBroken = faults.length === 0 ? this.#hasMistake : this.findings.mistakesOf(story).length > 0;
+      if (isBroken || this.#work > untilWork || costly.has(story.fault.kind)) continue;
       await this.#play(pair, story, story.fault.kind);
       // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
       // restart can take many seconds, which is too long for findings that do not count as mistakes.
       if (this.player.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
     }
-  }
-
-  #isAccepted({ story, suspicion: { name } }: Confirmed): boolean {
-    return [name, `${name}:${callsOf(story)}`, narrowName(name, story)].some((one) =>
-      this.options.accepted.includes(one),
-    );
-  }
-
-  #isMistake(found: Confirmed): boolean {
-    const { fault } = found.story;
-    return (
-      isCallMistake(found.suspicion.name) &&
-      !this.#isAccepted(found) &&
-      (fault === null || this.options.faults.includes(fault.kind))
-    );
-  }
-
-  /**
-   * Returns a key for merging findings. A note (a finding that is not a mistake) is reported once for each outcome. An
-   * accepted mistake is reported once for each pair of calls.
-   */
-  #keyOf({ story, suspicion: { name, focus, atOnce } }: Confirmed): string {
-    if (story.fault !== null) return `fault ${focus[0] ?? name} ${atOnce.startsWith('never')}`;
-    return isCallMistake(name) ? narrowName(name, story) : `${name} ${focus[0]}`;
-  }
-
-  #isKnown(found: Confirmed): boolean {
-    const isEnough =
-      found.story.fault !== null &&
-      [...this.#reported].filter((key) => key.startsWith('fault ')).length >= mostFaultNotes;
-    return !this.#isMistake(found) && (isEnough || this.#reported.has(this.#keyOf(found)));
   }
 
   async #reportWithPool(found: Confirmed | null): Promise<void> {
@@ -444,7 +431,9 @@ export class CallSearch {
     const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
     const other = { ...story, calls: [first, { ...second, id }] };
     try {
-      return (await this.#pairOf(other).judge(other, await this.player.play(other)))?.name === suspicion.name;
+      return (await this.#pairOf(other).judge(other, await this.player.play(other))).some(
+        ({ name }) => name === suspicion.name,
+      );
     } catch (error) {
       if (error instanceof Undecided || error instanceof TimeUp) return false;
       throw error;
@@ -452,17 +441,14 @@ export class CallSearch {
   }
 
   async #report(found: Confirmed | null): Promise<void> {
-    if (found === null || this.#isKnown(found)) return;
-    this.#reported.add(this.#keyOf(found));
-    const isAccepted = this.#isAccepted(found) && { isAccepted: true as const };
-    // Postpones this pair of calls, because its other interleavings would mostly show the same accepted finding.
-    if (isAccepted && found.story.fault === null) this.#postponed.add(narrowName('', found.story));
-    const isWide = this.#isMistake(found) && (await this.#failsWithOtherIds(found));
-    this.findings.push({
-      ...findingOf(found, callStoryText(found.story)),
-      ...(isWide && { accept: `${found.suspicion.name}:${callsOf(found.story)}` }),
-      isMistake: this.#isMistake(found),
-      ...isAccepted,
-    });
+    const { findings } = this;
+    if (found === null || findings.isKnown(found)) return;
+    const isMistake = findings.isMistake(found);
+    // Postpones this pair of calls, because its other interleavings would mostly show the same finding.
+    if ((isMistake || findings.isAccepted(found)) && found.story.fault === null)
+      this.#postponed.add(narrowName('', found.story));
+    if (isMistake && !this.#hasMistake && this.#open.length > 0)
+      this.options.onNote?.(`found a mistake in ${callsOf(found.story)}. The search goes on`);
+    findings.add(found, isMistake && (await this.#failsWithOtherIds(found)));
   }
 }

@@ -13,6 +13,7 @@ import type { Fallbacks } from './fallbacks.js';
 import { Untestable, type Gate } from './gates/gate.js';
 import { PostgresGate } from './gates/postgres-gate.js';
 import { RedisGate } from './gates/redis-gate.js';
+import { loadSqlParser } from '../../base/sql/parse-sql.js';
 
 /** The user's file that defines the calls, and the servers that it needs. */
 export interface CallsPlan {
@@ -46,6 +47,7 @@ export class CallServers {
     const started = await Promise.allSettled([
       variables.redis.length > 0 && this.#startRedis(variables.redis),
       variables.postgres.length > 0 && this.#startPostgres(variables.postgres, sql),
+      variables.postgres.length > 0 && loadSqlParser(),
     ]);
     for (const one of started) if (one.status === 'rejected') throw one.reason;
   }
@@ -73,9 +75,10 @@ export class CallServers {
     this.#closers.push(() => hosts.close());
     const running = await (await hosts.hostFor('postgres')).provision({ kind: 'single', nodes: 1, replicas: 0 });
     const endpoint = running.endpoints[0]!;
-    if (sql !== null) for (const text of skippedText(sql, await runSqlFile(endpoint, sql))) this.note(text);
     const snapshot = await PostgresSnapshot.open(endpoint, this.fallbacks);
     this.#closers.push(() => snapshot.close());
+    await snapshot.installClock();
+    if (sql !== null) for (const text of skippedText(sql, await runSqlFile(endpoint, sql))) this.note(text);
     this.versions['postgres'] = running.servers[0]?.version ?? 'unknown';
     this.postgres = new PostgresGate(endpoint, snapshot);
     await this.#publish(this.postgres, names, endpoint);

@@ -70,7 +70,7 @@ async function simulateOn(request: CallsRequest & CallsPlan, servers: CallServer
 
 function resultOf({ label, faults }: CallsRequest, search: CallSearch, { versions }: CallServers): Simulation {
   const { played, undecided, stories } = search;
-  const findings = search.findings.toSorted((a, b) => Number(b.isMistake) - Number(a.isMistake));
+  const findings = search.findings.all;
   const injected = callFaults.filter((kind) => played[kind] !== undefined);
   const withFault = injected.reduce((sum, kind) => sum + played[kind]!, 0);
   const missed = faults.find((kind) => !injected.includes(kind));

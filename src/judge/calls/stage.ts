@@ -17,7 +17,15 @@ import {
   type Stimulus,
   type Task,
 } from './app/protocol.js';
-import { shortText, Undecided, type Access, type Connection, type Gate, type GateRequest } from './gates/gate.js';
+import {
+  noAccess,
+  shortText,
+  Undecided,
+  type Access,
+  type Connection,
+  type Gate,
+  type GateRequest,
+} from './gates/gate.js';
 import type { Step } from './record.js';
 import type { CallServers } from './servers.js';
 import type { Thrown } from '../../base/user-code/app-errors.js';
@@ -93,6 +101,9 @@ export class Stage {
   readonly keptAway = new Set<string>();
   /** After this real time in ms, the next message to the app throws `TimeUp`. */
   endMs = Infinity;
+  #seed: number | null = null;
+  #startMs = 0;
+  readonly #starts = new Map<number, number>();
   #heldEffects: Held[] = [];
   #count = 0;
 
@@ -107,12 +118,19 @@ export class Stage {
 
   /** The time that the app's clock shows, in ms since 1970. */
   get clockMs(): number {
-    return wallClock().getTime() + this.storyMs;
+    return wallClock().getTime() + this.#startMs + this.storyMs;
   }
 
-  /** Resets the clocks of the app and of Redis to the real time, which PostgreSQL uses. Clears the last run's data. */
-  begin(): void {
-    this.storyMs = 0;
+  /** Returns the seed for the next call of a caller. */
+  seedOf(caller: number): string | null {
+    const count = this.#starts.set(caller, (this.#starts.get(caller) ?? 0) + 1).get(caller)!;
+    return this.#seed === null ? null : `${this.#seed} ${caller} ${count}`;
+  }
+
+  /** Clears the last run's data, and sets all clocks to the real time plus `aheadMs`. */
+  begin(seed: number | null = null, aheadMs = 0): void {
+    [this.storyMs, this.#startMs, this.#seed] = [0, aheadMs, seed];
+    this.#starts.clear();
     this.servers.redis?.setClock(this.clockMs);
     this.callers.clear();
     [this.steps, this.effects, this.backgroundSteps, this.crash] = [[], [], [], null];
@@ -142,7 +160,7 @@ export class Stage {
   async stimulate(app: App, stimulus: Stimulus, owner: Owner = background): Promise<void> {
     this.signal.throwIfAborted();
     if (nowMs() > this.endMs) throw new TimeUp();
-    const request = { kind: 'run', stimulus, owner, nowMs: this.nowMs, aheadMs: this.storyMs } as const;
+    const request = { kind: 'run', stimulus, owner, nowMs: this.nowMs, aheadMs: this.#startMs + this.storyMs } as const;
     const answer = await app.child.ask(request, loadLimitMs(), 'ran');
     [app.timers, app.isBusy] = [answer.timers, answer.isBusy];
     for (const event of answer.events) this.#absorb(app, event);
@@ -208,7 +226,7 @@ export class Stage {
   }
 
   #accessOf(held: Held): Access | null {
-    if ('effect' in held) return { verb: 'effect', target: held.name, reads: [], writes: [] };
+    if ('effect' in held) return { verb: 'effect', target: held.name, ...noAccess };
     return held.line.connection.accessOf(held.request);
   }
 
@@ -216,6 +234,8 @@ export class Stage {
   async #release(held: Held, access: Access | null): Promise<Step | null> {
     const { app, owner, places } = held;
     const line = 'line' in held ? held.line : null;
+    const { postgres } = this.servers;
+    if (line?.gate === postgres) await postgres?.snapshot.setClockAhead(this.#startMs + this.storyMs);
     const caller = this.callers.get(owner);
     const repeated = line?.repeats?.owner === owner && access !== null ? line.repeats.step : null;
     const step: Step | null =

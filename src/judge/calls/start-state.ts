@@ -3,7 +3,6 @@ import type { PostgresSnapshot } from '../../backends/postgres/snapshot/postgres
 import { documentPath } from '../../base/documents.js';
 import { NeedsFallback } from './fallbacks.js';
 import { anything, Untestable } from './gates/gate.js';
-import { changesRows } from './gates/sql-access.js';
 import type { Run, Step } from './record.js';
 
 export class BypassedPolicies extends Untestable {
@@ -14,8 +13,7 @@ export class BypassedPolicies extends Untestable {
   }
 }
 
-const isChanging = ({ server, access }: Step): boolean =>
-  server === 'PostgreSQL' && (changesRows(access.verb) || access.writes.includes(anything));
+const isChanging = ({ server, access }: Step): boolean => server === 'PostgreSQL' && access.changes.length > 0;
 
 export class StartState {
   /** The first result of each query of a large table, and the saved rows that each sequential run has changed. */

@@ -2,7 +2,7 @@
 import type { Place } from '../../base/user-code/user-code.js';
 import type { StoryEvent } from '../../contract/index.js';
 import { areInConflict } from './gates/gate.js';
-import { advisoryLocks, changesRows } from './gates/sql-access.js';
+import { advisoryLocks } from './gates/sql-access.js';
 import type { Confirmed } from './pair.js';
 import type { Run, Step } from './record.js';
 import { writeAfterRefusal } from './retry.js';
@@ -118,7 +118,7 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
     const isInFocus = [nameOf(step), ...access.writes].some((name) => isAmong(focus, name));
     const isContested = run.steps.some((other) => other.caller !== caller && areInConflict(access, other.access));
     const isWrite = access.writes.length > 0;
-    const isLock = isWrite && (server === 'Redis' || !changesRows(access.verb));
+    const isLock = isWrite && (server === 'Redis' || access.changes.length === 0);
     const isAtSwitch = run.switchedAt.includes(at + 1) && core.has(undefined);
     const repeats = core.has(step) ? 0 : (seen.get(keyOf(step)) ?? 0);
     if (!core.has(step)) seen.set(keyOf(step), repeats + 1);

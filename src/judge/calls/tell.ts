@@ -22,7 +22,7 @@ const troubles: Readonly<Record<CallFault, Trouble>> = {
 
 function answerLines({ run, suspicion }: Confirmed): Line[] {
   return run.answers.flatMap((answer, caller): Line | [] => {
-    if (answer === null || suspicion.until !== undefined || (answer.error === null && suspicion.showsAnswers !== true))
+    if (answer === null || suspicion.until !== undefined || (answer.error === null && suspicion.harm !== 'answers'))
       return [];
     const text = answer.error === null ? `answers ${JSON.stringify(answer.value)}` : `throws ${answer.error}`;
     const at = run.steps.findLastIndex((step) => step.caller === caller) + 0.6;
@@ -134,6 +134,8 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     name: suspicion.name,
     calls: [...new Set(story.calls.map(({ name }) => name))],
     accept: narrowName(suspicion.name, story),
+    ...(suspicion.ignore !== undefined && { ignore: suspicion.ignore }),
+    ...(suspicion.rule !== undefined && { isQuestion: true, excuse: suspicion.rule }),
     text: hideSecrets(sentenceOf(found, place)),
     ...(place !== undefined && { place: placeText(place), file: relative('', place.file) }),
     story: {

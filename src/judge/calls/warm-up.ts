@@ -3,12 +3,11 @@
  * inside the process, and which work the call passes on to background workers.
  */
 import { Undecided } from './gates/gate.js';
-import { changesRows } from './gates/sql-access.js';
 import { twoWays } from './pair.js';
 import type { Player } from './player.js';
 import { failureOf, type Run } from './record.js';
 import { keyItem } from './rule/items.js';
-import type { Noise } from './rule/noise.js';
+import { onlyTexts, type Noise } from './rule/noise.js';
 import { ids } from './story.js';
 
 const rounds = 3;
@@ -16,16 +15,20 @@ const rounds = 3;
 /** Runs a call several times in each process, and learns which values differ from run to run. Returns the last run. */
 export async function warmUp(player: Player, noise: Noise, name: string): Promise<Run> {
   const story = { calls: [{ name, id: ids[0] }], isOneProcess: true, switches: [], fault: null };
-  const play = async (process: number): Promise<Run> => {
-    const run = await player.play(story, { order: [0] }, process);
+  const play = async (process: number, seed?: number): Promise<Run> => {
+    const run = await player.play(story, { order: [0], ...(seed !== undefined && { seed }) }, process);
     if (run.hanging === null) return run;
     throw new Undecided(`${name} never ends, even if it runs alone`);
   };
-  const runs: [Run, Run][] = [];
+  // The first call of each process has a seed of its own, because it may choose an id for the whole process.
+  const runs: [Run, Run][] = [[await play(0, 1), await play(1, 2)]];
   while (runs.length < rounds) runs.push([await play(0), await play(1)]);
-  const [first, ...others] = runs.flat();
-  const unstable =
-    noise.followsMemory(runs) ?? others.map((run) => noise.learn(first!, run)).find((one) => one !== null);
+  const [first, ...others] = runs.slice(1).flat();
+  let unstable =
+    noise.followsMemory(runs) ?? others.map((run) => noise.learn(first!, run)).find((one) => one !== null) ?? null;
+  // If other random numbers lead to other rows, the same numbers must lead to them again.
+  for (const [process, run] of runs[0]!.entries())
+    unstable ??= noise.learn(first!, run, onlyTexts) && noise.learn(run, await play(process, process + 1));
   if (unstable != null) throw twoWays(name, unstable);
   await noise.learnSequences(first!, () => player.play(story, { order: [0], shiftsSequences: true }));
   return others.at(-1)!;
@@ -61,7 +64,7 @@ export async function untestedWork(player: Player, alone: ReadonlyMap<string, Ru
       .slice(0, 1))
       found.add(`the work that ${name} leaves in ${keyItem(key).source}`);
     const written = new Set(
-      steps.flatMap(({ access, server }) => (server === 'Redis' || changesRows(access.verb) ? access.writes : [])),
+      steps.flatMap(({ access, server }) => (server === 'Redis' ? access.writes : access.changes)),
     );
     if (written.size === 0) continue;
     const background = await player.watchBackground({ name, id: ids[0] }).catch((error: unknown) => {

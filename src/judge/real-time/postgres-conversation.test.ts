@@ -4,6 +4,9 @@ import { wallClock } from '../../base/clock.js';
 import { seededRandom } from '../../base/random.js';
 import { PostgresConversation } from './postgres-conversation.js';
 import { aged } from './stored-locks.js';
+import { loadSqlParser } from '../../base/sql/parse-sql.js';
+
+await loadSqlParser();
 
 const startup = '\0\0\0\t\0\u0003\0\0\0';
 const ready = (state: string): string => wireMessage('Z', state);

@@ -10,12 +10,13 @@ import {
   type WireMessage,
 } from '../../backends/postgres/postgres-wire.js';
 import type { Answer, Conversation, Sent } from './conversation.js';
+import { endsTransaction, readSql, type SqlStatement } from '../../base/sql/read-sql.js';
 
 const failing = 'SELECT "an error that lockbench causes on purpose"';
 /** In the PostgreSQL protocol, the code of an encryption request has this value in its upper 16 bits. */
 const encryptionCode = 1234;
-/** Matches statements that end a transaction. The tests never inject errors into these statements. */
-const endsTransaction = /^\s*(COMMIT|ROLLBACK|END|ABORT)\b/i;
+/** The tests never inject errors into statements that end a transaction or a part of it. */
+const isEnd = (one: SqlStatement): boolean => endsTransaction(one) || one.verb === 'rollback-to';
 
 const passed = (bytes: string, replies = 0): Sent => ({ bytes, commands: [], replies, refused: null });
 
@@ -84,7 +85,7 @@ export class PostgresConversation implements Conversation {
       bytes,
       commands,
       replies: 1,
-      refused: commands.some(([sql]) => endsTransaction.test(sql!)) ? null : refused,
+      refused: commands.some(([sql]) => readSql(sql!).slice(0, 1).some(isEnd)) ? null : refused,
     };
   }
 }

@@ -11,6 +11,7 @@ import type { Request } from '../stories/history.js';
 import type { StageListener } from '../stories/stage.js';
 import { RedisConversation, type Conversation, type Sent } from './conversation.js';
 import { PostgresConversation } from './postgres-conversation.js';
+import { loadSqlParser } from '../../base/sql/parse-sql.js';
 
 /** The place of a client process in one story. */
 export interface Role {
@@ -144,6 +145,7 @@ export class StoryRelay {
   }
 
   static async open(backend: BackendName, upstream: NodeEndpoint, server: number, roleIn: RoleIn): Promise<StoryRelay> {
+    if (backend === 'postgres') await loadSqlParser();
     const listening = createServer();
     await new Promise<void>((resolve, reject) => listening.once('error', reject).listen(0, '127.0.0.1', resolve));
     return new StoryRelay(listening, backend, upstream, server, roleIn);

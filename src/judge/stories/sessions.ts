@@ -1,15 +1,22 @@
 /** Analyses the recorded SQL of a lock to find out how it uses PostgreSQL sessions and transactions. */
 import { hasError, hasFailed, impairmentsOf, requestsOf, type History, type Job, type Request } from './history.js';
 import type { Violation } from './violation.js';
+import { readSql, type SqlLock } from '../../base/sql/read-sql.js';
+import { hasSqlParser } from '../../base/sql/parse-sql.js';
 
-const forSession = /\bpg_(try_)?advisory_lock\s*\(/i;
-const forTransaction = /\bpg_(try_)?advisory_xact_lock\s*\(|^\s*SELECT\b.*\bFOR (NO KEY )?UPDATE\b|^\s*LOCK\b/is;
-const unlock = /\bpg_advisory_unlock(_all)?\s*\(/i;
-const unlockAll = /\bpg_advisory_unlock_all\s*\(|\bDISCARD ALL\b/i;
+type Kind = (lock: SqlLock) => boolean;
 
-const does = (what: RegExp, { commands }: Request): boolean => commands.some(([sql]) => what.test(sql!));
+const forSession: Kind = ({ kind, endsWithTransaction }) => !endsWithTransaction && (kind === 'take' || kind === 'try');
+const forTransaction: Kind = ({ endsWithTransaction }) => endsWithTransaction;
+const unlockAll: Kind = ({ kind }) => kind === 'unlock-all';
+const unlock: Kind = (lock) => lock.kind === 'unlock' || unlockAll(lock);
+
+/** Only a relay to PostgreSQL loads the parser, so the requests to other servers are not read. */
+const does = (what: Kind, { commands }: Request): boolean =>
+  hasSqlParser() &&
+  commands.some(([sql]) => readSql(sql!).some(({ locks }) => locks.some((one) => !one.isShared && what(one))));
 const isFalse = ({ answers }: Request): boolean => /^\+(f|false|0|no row)\r/.test(answers.at(-1) ?? '');
-const succeeds = (what: RegExp, request: Request): boolean =>
+const succeeds = (what: Kind, request: Request): boolean =>
   does(what, request) && request.executedMs < Infinity && !hasFailed(request) && !isFalse(request);
 
 /** Returns the requests that follow `request` on its connection. Includes only requests executed by `untilMs`. */
@@ -19,7 +26,7 @@ function laterOnConnection({ requests }: History, request: Request, untilMs: num
     .filter(({ sender, executedMs }) => sender.connection === request.sender.connection && executedMs <= untilMs);
 }
 
-function takesOf(history: History, { call, enteredMs }: Job, what: RegExp): readonly Request[] {
+function takesOf(history: History, { call, enteredMs }: Job, what: Kind): readonly Request[] {
   return requestsOf(history, call.process, call.calledMs, enteredMs).filter(
     (request) => succeeds(what, request) && request.executedMs <= enteredMs,
   );
@@ -115,7 +122,7 @@ export function keptBySession(history: History, untilMs: number): Request | unde
     const take = takesOf(history, job, forSession).at(-1);
     if (take === undefined || returnedMs > untilMs || deaths.some((one) => one.process === process)) continue;
     const later = laterOnConnection(history, take, endMs);
-    const count = (what: RegExp): number => later.filter((request) => succeeds(what, request)).length;
+    const count = (what: Kind): number => later.filter((request) => succeeds(what, request)).length;
     // Counts the calls, because a session can take the same lock several times, and needs one unlock for each.
     if (count(unlock) > count(forSession) || count(unlockAll) > 0) continue;
     const failed = later.find((request) => does(unlock, request) && hasError(request));

@@ -59,7 +59,7 @@ export function installVirtualGlobals(globals: Replacements, world: VirtualWorld
   installTimers(globals, time);
   const nowMs = clockOf(world);
   installClocks(globals, nowMs, () => Math.floor(epochMs + nowMs() + (time.current?.clockAheadMs ?? 0)));
-  installRandom(globals, world);
+  installRandom(globals, world.time, world.random, (bytes) => bytes.set(bytes.map(() => 256 * world.tokenRandom())));
   const connect = (...args: unknown[]): unknown => {
     const address = addressIn(args);
     if (address === null) return new Socket();
@@ -169,12 +169,16 @@ export function installClocks(globals: Replacements, nowMs: () => number, wallMs
   });
 }
 
-function installRandom(globals: Replacements, { random, tokenRandom, time }: VirtualWorld): void {
+export function installRandom(
+  globals: Replacements,
+  time: VirtualWorld['time'],
+  random: () => number,
+  fillBytes: (bytes: Uint8Array) => void,
+): void {
   globals.replace(Math, { random });
   const realRandomInt = builtin('node:crypto')['randomInt'] as (min: number, max: number) => number;
   const fill = <T extends ArrayBufferView>(view: T): T => {
-    const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
-    for (let i = 0; i < bytes.length; i += 1) bytes[i] = Math.floor(tokenRandom() * 256);
+    fillBytes(new Uint8Array(view.buffer, view.byteOffset, view.byteLength));
     return view;
   };
   const later = (done: unknown, value: unknown): void =>
@@ -200,7 +204,11 @@ function installRandom(globals: Replacements, { random, tokenRandom, time }: Vir
     return undefined;
   };
   const randomFillSync = <T extends ArrayBufferView>(view: T, offset = 0, size = view.byteLength - offset): T => {
-    fill(new Uint8Array(view.buffer, view.byteOffset + offset, size));
+    fill(
+      ArrayBuffer.isView(view)
+        ? new Uint8Array(view.buffer, view.byteOffset + offset, size)
+        : new Uint8Array(view, offset, size),
+    );
     return view;
   };
   const randomFill = (view: ArrayBufferView, ...rest: unknown[]): void =>

@@ -3,6 +3,9 @@ import type { RedisLockKind } from '../../contract/index.js';
 import { commonPattern } from './commands.js';
 import { Locks, type OnReply } from './locks.js';
 import { part, Stopwatch } from './stopwatch.js';
+import { loadSqlParser } from '../../base/sql/parse-sql.js';
+
+await loadSqlParser();
 
 let clockMs = 0;
 beforeEach(() => {

@@ -19,7 +19,7 @@ const nameOf = ([verb, first]: readonly string[]): string => commandName(verb!.t
 function locksIn(steps: readonly Step[]): readonly RedisLockKind[] {
   return steps.flatMap(({ server, commands, access, result }, at): readonly RedisLockKind[] => {
     if (server !== 'Redis' || commands.length !== 1 || result === null) return [];
-    const { change, isEmpty, text } = result;
+    const { change, isEmpty, value } = result;
     const isSetIfFree = access.verb === 'setnx' || (access.verb === 'set' && / NX$/i.test(access.target));
     if (typeof change !== 'object' && !(isSetIfFree && !isEmpty)) return [];
     const key = access.writes[0]!;
@@ -34,7 +34,7 @@ function locksIn(steps: readonly Step[]): readonly RedisLockKind[] {
     return (isOfAllKeys ? access.writes : [key]).map((one) => ({
       pattern: effectItem(one).source,
       take: nameOf(commands[0]!),
-      success: formOf(text.split(/[ ,]/)[0]),
+      success: formOf(value),
       release: nameOf(releasesIn(release)[0]!),
       // The TTL is read up to 1 ms after it was set, so 499 stands for 500.
       ttlMs: typeof change === 'object' && change.ttlMs > 0 ? change.ttlMs + Number(change.ttlMs % 10 === 9) : null,
@@ -65,9 +65,9 @@ export function learnLocks(
       // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
       if (servers.redis !== null) servers.redis.keepsKeys = true;
       const kinds: RedisLockKind[] = [];
-      const locksOf = async (name: string, id: number): Promise<readonly RedisLockKind[]> => {
+      const locksOf = async (name: string, id: number, seed = 0): Promise<readonly RedisLockKind[]> => {
         const story = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
-        return locksIn((await player.play(story, { order: [0] })).steps);
+        return locksIn((await player.play(story, { order: [0], seed })).steps);
       };
       const lockless: string[] = [];
       for (const name of player.loaded.names) {
@@ -81,7 +81,7 @@ export function learnLocks(
       const usesRedis = player.stage.lines.some(({ gate }) => gate === servers.redis);
       for (let turn = 0; usesRedis && turn < mostTurns && lockless.length > 0 && nowMs() < untilMs; turn += 1) {
         const name = lockless.shift()!;
-        const found = await locksOf(name, ids[turn % ids.length]!);
+        const found = await locksOf(name, ids[turn % ids.length]!, turn + 1);
         kinds.push(...found);
         if (found.length === 0) lockless.push(name);
       }

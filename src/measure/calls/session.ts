@@ -13,6 +13,7 @@ import { loadApp, type AppSource } from './load-app.js';
 import { Locks } from './locks.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
+import { loadSqlParser } from '../../base/sql/parse-sql.js';
 
 export interface CallCounts {
   readonly share: number;
@@ -117,6 +118,7 @@ export class CallsSession implements LockSession, CallMix {
       endWorker(error);
     });
     startedMs = nowMs() + startMs;
+    if (setup.run.urls.postgres !== undefined) await loadSqlParser();
     const locks = new Locks(setup.run.locks);
     const url = setup.callers.includes(0) ? setup.run.urls.postgres : undefined;
     const sessions = url === undefined ? null : await watchSessions(url, () => setup.isMeasured(nowNs()));

@@ -40,15 +40,37 @@ function noteText({ calls = [], text, name, isAccepted }: LockFinding): string {
   return `${isAccepted === true ? 'Accepted' : 'Note'} about ${inWords(calls)}: ${text} [${name}].`;
 }
 
+const ignoreText = ({ ignore = [] }: LockFinding): string => `ignore: ${JSON.stringify(ignore)}`;
+
+function questionText(finding: LockFinding): string {
+  const { calls = [], text, excuse } = finding;
+  return `Question about ${inWords(calls)}: ${text} [${excuse}]. Is that harmless? Then add ${ignoreText(finding)} to the file. If not, it is a race.`;
+}
+
+function excusedTexts({ calls, findings }: Simulation): readonly string[] {
+  const isAsked = (what: string): boolean =>
+    findings.some(({ excuse, ignore }) => excuse !== undefined && ignore?.join(', ') === what.replace(/^the \w+ /, ''));
+  const texts = (calls!.excused ?? []).flatMap(({ rule, what }) => (isAsked(what) ? [] : `${what} [${rule}]`));
+  return texts.length === 0 ? [] : [`Differs at once, and is excused: ${listed(texts)}.`];
+}
+
 function answerOf(simulation: Simulation, command: string): readonly string[] {
   const { strategy, findings, calls, stories } = simulation;
-  const [first] = findings;
-  if (first?.isMistake === true)
+  const mistakes = findings.filter(({ isMistake }) => isMistake);
+  const others = findings
+    .filter(({ isMistake }) => !isMistake)
+    .map((one) => (one.isQuestion ? questionText(one) : noteText(one)));
+  const manual = `What the name in brackets means: ${documentPath('calls.md')}#findings`;
+  if (mistakes.length > 0)
     return [
-      mistakeText(first),
-      `To play this story again: ${command} --story ${first.story!.text}`,
-      `What the name in brackets means: ${documentPath('calls.md')}#findings`,
-      ...(stories > 1 ? [`The search has stopped here. To look for other mistakes, add --accept ${first.accept}`] : []),
+      ...mistakes.flatMap((one) => [
+        mistakeText(one),
+        `To play this story again: ${command} --story ${one.story!.text}`,
+        `If it is harmless, ${one.ignore === undefined ? '' : `put ${ignoreText(one)} into the file, or `}add --accept ${one.accept}`,
+      ]),
+      ...others,
+      ...excusedTexts(simulation),
+      manual,
     ];
   const {
     whyUndecided,
@@ -60,11 +82,20 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
     unfinished = [],
   } = calls!;
   const other = findings.some(({ isAccepted }) => isAccepted) ? 'other ' : '';
+  const questions = findings.filter(({ isQuestion }) => isQuestion).length;
+  const failing = findings.some(({ name, isAccepted }) => name === 'throws' && !isAccepted)
+    ? ', but a call fails only beside another one'
+    : '';
+  const verdict =
+    questions > 0
+      ? `${questions} ${plural(questions, 'question')} that only you can answer.`
+      : `no ${other}mistake${failing}. This does not prove that the calls are safe.`;
   const more = orders[0] < orders[1] ? ' --stories or --for plays more.' : '';
   return [
     whyUndecided !== undefined
       ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
-      : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: no ${other}mistake. This does not prove that the calls are safe.${more}`,
+      : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: ${verdict}${more}`,
+    ...others.filter((_, at) => findings[at]!.story!.trouble === 'none'),
     ...(whyUndecided === undefined ? alwaysThrowing : []).map(
       ({ name, error }) => `Not tested: a call of ${name} that succeeds. It failed in every story: "${error}".`,
     ),
@@ -74,7 +105,8 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
     ...(whyUndecided !== undefined || unfinished.length === 0
       ? []
       : [`--for ended before all ${inWords(unfinished)} were tried.`]),
-    ...findings.map(noteText),
+    ...others.filter((_, at) => findings[at]!.story!.trouble !== 'none'),
+    ...excusedTexts(simulation),
     ...(notTested.length === 0
       ? []
       : [`Not tested: ${listed(notTested)}. To test a worker, make one round of it a call.`]),
@@ -83,6 +115,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       : [
           `Not compared, because it differs from run to run, is ignored, or changes no later call: ${listed(notCompared)}.`,
         ]),
+    ...(questions > 0 ? [manual] : []),
   ];
 }
 
@@ -111,8 +144,10 @@ const storyLines = ({ story }: LockFinding): readonly string[] => laneLines(lane
 
 /** Returns the result as plain text, for the assertion message of a user's test. */
 export function callsText(simulation: Simulation, command: string): string {
-  const [first, ...rest] = answerOf(simulation, command);
-  return [first, ...simulation.findings.filter(({ isMistake }) => isMistake).flatMap(storyLines), ...rest].join('\n');
+  const mistakes = simulation.findings.filter(({ isMistake }) => isMistake);
+  return answerOf(simulation, command)
+    .flatMap((line) => [line, ...mistakes.filter((one) => mistakeText(one) === line).flatMap(storyLines)])
+    .join('\n');
 }
 
 export function callsPage(simulation: Simulation, exitCode: number, command: string): Page {
@@ -130,7 +165,7 @@ export function callsPage(simulation: Simulation, exitCode: number, command: str
     ...(mistake?.file !== undefined && { place: { file: mistake.file, line } }),
   } as const;
   const replays = findings
-    .filter((one) => one !== mistake)
+    .filter(({ isMistake }) => !isMistake)
     .map(({ name, story }) => `To play the story of ${name}: ${command} --story ${story!.text}`);
   return {
     ...page,
@@ -147,8 +182,8 @@ export function callsPage(simulation: Simulation, exitCode: number, command: str
     blocks: findings.map((one) =>
       lanesOf(
         one.story as Story,
-        one === mistake ? 'What happened' : `What happened: ${one.name}`,
-        one !== mistake && stories > 1,
+        one === mistake ? 'What happened' : `What happened: ${one.excuse ?? one.name} of ${inWords(one.calls ?? [])}`,
+        !one.isMistake && one !== findings.find(({ isQuestion }) => isQuestion) && stories > 1,
       ),
     ),
     document: simulation,

@@ -9,6 +9,7 @@ import { backendIdOf, closeConnection, openConnection } from '../postgres-connec
 import { readCatalog, versionQuery, type Catalog, type Relation } from './app-catalog.js';
 import { createLog, hasLoggedRows, isLoggedRow, logTable, replacedRows, startLogging } from './change-log.js';
 import { Sequences } from './sequences.js';
+import { installClock, setClockAhead } from './story-clock.js';
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -65,6 +66,7 @@ export class PostgresSnapshot {
   #restores = 0;
   #catalogs = 0;
   #hasLog = false;
+  #aheadMs = 0;
 
   private constructor(
     private readonly client: Client,
@@ -82,6 +84,15 @@ export class PostgresSnapshot {
     // Replica mode turns off triggers and foreign keys for this session.
     await client.query("select pg_reload_conf(); set session_replication_role = replica; set lock_timeout = '5s'");
     return new PostgresSnapshot(client, options);
+  }
+
+  async installClock(): Promise<void> {
+    await this.client.query(installClock);
+  }
+
+  /** Needs `installClock`. */
+  async setClockAhead(ms: number): Promise<void> {
+    if (ms !== this.#aheadMs) await this.client.query(setClockAhead((this.#aheadMs = ms)));
   }
 
   /** True if any run has taken a value from a sequence. */

@@ -13,6 +13,7 @@ import { LockbenchError, type Calls } from '../../../contract/index.js';
 import { Replacements } from '../../virtual-time/replacements.js';
 import { installClocks, real } from '../../virtual-time/virtual-globals.js';
 import { installTimers } from '../../virtual-time/virtual-timers.js';
+import { AppRandom } from './app-random.js';
 import { AppTime } from './app-time.js';
 import { GatedSockets } from './gated-sockets.js';
 import {
@@ -36,6 +37,7 @@ const unreadLimitMs = 200;
 const mostSetupStacks = 5000;
 
 const time = new AppTime();
+const random = new AppRandom();
 const events: AppEvent[] = [];
 const sockets = new GatedSockets(time, (event) => events.push(event));
 const effects = new Map<number, () => void>();
@@ -88,6 +90,7 @@ function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
   });
   const globals = new Replacements();
   installTimers(globals, time);
+  random.install(globals, time);
   installClocks(
     globals,
     () => real.nowMs() + time.nowMs,
@@ -132,6 +135,7 @@ async function resultOf(task: Task): Promise<unknown> {
       return null;
     case 'call': {
       callNames.set(time.current.number, task.name);
+      if (task.seed !== null) random.seed(time.current.number, task.seed);
       const value: unknown = await file.calls[task.name]!({ ...task.context, effect });
       // Compares the class name instead of using `instanceof`, because the first use of `Response` loads a large
       // module.
@@ -157,12 +161,13 @@ function apply(stimulus: Stimulus, owner: number): void {
       isStarting = false;
       time.forgetOwners();
       callNames.clear();
+      random.forget();
       return setTracing(stimulus.isTraced);
     case 'wait':
       return;
     default:
       void resultOf(stimulus).then(
-        (value) => events.push({ kind: 'end', owner, answer: { value, error: null } }),
+        (value) => events.push({ kind: 'end', owner, answer: { value, error: null, draws: random.drawsOf(owner) } }),
         (error: unknown) => {
           if (stimulus.kind === 'load') refusal ??= error as LockbenchError;
           events.push({

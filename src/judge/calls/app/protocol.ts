@@ -15,7 +15,13 @@ export const background: Owner = 0;
 export type Task =
   | { readonly kind: 'load'; readonly file: string; readonly folder: string; readonly servers: readonly string[] }
   | { readonly kind: 'setup'; readonly ids: readonly number[] }
-  | { readonly kind: 'call'; readonly name: string; readonly context: Omit<CallContext, 'effect'> }
+  /** Without a seed, the call gets true random numbers. */
+  | {
+      readonly kind: 'call';
+      readonly name: string;
+      readonly seed: string | null;
+      readonly context: Omit<CallContext, 'effect'>;
+    }
   | { readonly kind: 'check'; readonly context: CallsOutcome };
 
 export type Stimulus =
@@ -53,6 +59,8 @@ export interface Answer {
   readonly error: string | null;
   /** The whole error with its line. Only set if `error` is. */
   readonly thrown?: Thrown;
+  /** How often the call has asked for seeded random values. */
+  readonly draws?: number;
 }
 
 export type AppEvent = { readonly owner: Owner } & (

@@ -9,6 +9,24 @@ export interface Access {
   /** Names of tables and keys. `anything` conflicts with every request. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];
+  /** The tables and keys whose content it asks for. A plain write or a script has none. */
+  readonly queries: readonly string[];
+  /** The tables and keys that it is meant to change. A lock or a commit has none. */
+  readonly changes: readonly string[];
+}
+
+export const noAccess = { reads: [], writes: [], queries: [], changes: [] } as const;
+
+/** Returns the access of a request with several commands. It is shown as the first one. */
+export function joinedAccess(all: readonly Access[]): Access {
+  const allOf = (part: keyof typeof noAccess): readonly string[] => all.flatMap((one) => one[part]);
+  return {
+    ...all[0]!,
+    reads: allOf('reads'),
+    writes: allOf('writes'),
+    queries: allOf('queries'),
+    changes: allOf('changes'),
+  };
 }
 
 export const anything = '*';
@@ -33,6 +51,10 @@ export interface Result {
   readonly error: string | null;
   /** True if the reply is negative: nil, 0, false, no row, or an error. */
   readonly isEmpty: boolean;
+  /** Whether Redis has changed its data. Missing for PostgreSQL, whose reply tells. */
+  readonly hasChanged?: boolean;
+  /** The reply of Redis. */
+  readonly value?: unknown;
   /** How a Redis script has changed its first key: created with this TTL in ms (-1 for no expiry), or deleted. */
   readonly change?: { readonly ttlMs: number } | 'deleted';
   /** True if the other keys of that script now exist, or are gone, as the first one. Only set together with `change`. */

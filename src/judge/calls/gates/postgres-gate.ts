@@ -12,6 +12,8 @@ import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { commandsIn } from '../../real-time/postgres-conversation.js';
 import {
   anything,
+  joinedAccess,
+  noAccess,
   shortText,
   Undecided,
   type Access,
@@ -20,13 +22,13 @@ import {
   type GateRequest,
   type Result,
 } from './gate.js';
-import { advisoryLocks, sqlAccess, tableWithPolicies } from './sql-access.js';
+import { sqlAccess, statementsOf, tableWithPolicies } from './sql-access.js';
+import { endsTransaction } from '../../../base/sql/read-sql.js';
 
 const statementLimitMs = 30_000;
 const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
 const sync = wireMessage('S', '');
-const endsTransaction = /^\s*(commit|end|rollback|abort)\b/i;
-const setsRole = /^\s*set\s+((local|session)\s+)?(role|session\s+authorization)\b|\bset_config\s*\(\s*'role'/i;
+const timeouts = ['lock', 'statement', 'idle_in_transaction_session', 'transaction'].map((name) => `${name}_timeout`);
 const noRow: ReadonlyMap<string, string> = new Map();
 
 /** Formats a value of a query result. If the client has asked for binary format, only small integers are decoded. */
@@ -110,17 +112,18 @@ class PostgresConnection implements Connection {
   }
 
   accessOf({ commands }: GateRequest): Access | null {
-    const all = commands.flatMap((command): Access | [] => {
-      const [, end] = endsTransaction.exec(command[0]!) ?? [];
-      // The end of a transaction counts as a write, because it makes the changes visible to others and frees the locks.
-      if (end !== undefined && this.#written.size > 0)
-        return { verb: end.toLowerCase(), target: '', reads: [], writes: [...this.#written] };
-      return sqlAccess(command, this.gate.snapshot) ?? [];
-    });
+    const all = commands.flatMap(([sql, ...values]) =>
+      statementsOf(sql).flatMap((statement): Access | [] => {
+        // The end of a transaction counts as a write, because it makes the changes visible to others and frees the locks.
+        if ((endsTransaction(statement) || statement.verb === 'rollback-to') && this.#written.size > 0)
+          return { ...noAccess, verb: statement.verb, target: '', writes: [...this.#written] };
+        return sqlAccess(statement, values, this.gate.snapshot) ?? [];
+      }),
+    );
     if (all.length === 0) return null;
     const reads = [...all.flatMap((one) => one.reads), ...(this.#takesSnapshot ? [anything] : [])];
     const target = `${all[0]!.target}${this.#takesSnapshot ? ' (takes the snapshot)' : ''}`;
-    return { ...all[0]!, target, reads, writes: all.flatMap(({ writes }) => writes) };
+    return { ...joinedAccess(all), target, reads };
   }
 
   send(request: GateRequest): void {
@@ -128,14 +131,19 @@ class PostgresConnection implements Connection {
     const access = this.accessOf(request);
     for (const name of access?.writes ?? []) this.#written.add(name);
     this.#sql = commands.map(([sql]) => sql).join(';');
-    this.#takesSnapshot =
-      (this.#takesSnapshot && access === null) || /\b(serializable|repeatable\s+read)\b/i.test(this.#sql);
-    this.#hasSessionLock ||= access?.writes.includes(advisoryLocks) === true && /advisory_lock/i.test(this.#sql);
-    this.isListening ||= /^\s*listen\b/i.test(this.#sql);
-    this.gate.noteSql(this.#sql);
-    const isExempt = this.#isSuperuser && !commands.some(([sql]) => sql!.split(';').some((one) => setsRole.test(one)));
+    const statements = commands.flatMap(([sql]) => statementsOf(sql));
+    const settings = new Map(statements.flatMap((one) => [...one.settings]));
+    const isIsolated = ['serializable', 'repeatable read'].includes(settings.get('transaction_isolation') ?? '');
+    this.#takesSnapshot = (this.#takesSnapshot && access === null) || isIsolated;
+    this.#hasSessionLock ||= statements.some(({ locks }) =>
+      locks.some(({ kind, endsWithTransaction }) => !endsWithTransaction && (kind === 'take' || kind === 'try')),
+    );
+    this.isListening ||= statements.some(({ verb }) => verb === 'listen');
+    this.gate.readsClock ||= statements.some(({ hasTimeKeyword, isOpaque }) => hasTimeKeyword && !isOpaque);
+    this.gate.hasTimeouts ||= timeouts.some((name) => (settings.get(name) ?? '0') !== '0');
+    const isExempt = this.#isSuperuser && !settings.has('role') && !settings.has('session_authorization');
     this.#bypassed = isExempt
-      ? commands.map((one) => tableWithPolicies(one, this.gate.snapshot)).find(Boolean)
+      ? statements.map((one) => tableWithPolicies(one, this.gate.snapshot)).find(Boolean)
       : undefined;
     const messages = bytes.startsWith('\0') ? [] : messagesIn(bytes);
     const last = messages.at(-1)?.type;
@@ -248,7 +256,7 @@ export class PostgresGate implements Gate {
   readonly connections = new Set<PostgresConnection>();
   /** True if something was sent since the last `settle`. */
   isChanged = false;
-  /** True if the app's SQL has read the clock of the server. */
+  /** True if the app's SQL has read the real clock of the server, as with CURRENT_TIMESTAMP. */
   readsClock = false;
   /** True if the app has set a timeout that the clock of the server measures. */
   hasTimeouts = false;
@@ -267,14 +275,9 @@ export class PostgresGate implements Gate {
     return connection;
   }
 
-  noteSql(sql: string): void {
-    this.readsClock ||= /\b(now|clock_timestamp|current_timestamp|statement_timestamp|localtimestamp)\b/i.test(sql);
-    this.hasTimeouts ||= /\b(lock|statement|idle_in_transaction_session|transaction)_timeout\b/i.test(sql);
-  }
-
   /** Throws if a client's startup message names another database, because lockbench would not restore its rows. */
   checkStart(bytes: string): void {
-    this.noteSql(bytes.replaceAll('\0', ' '));
+    this.hasTimeouts ||= timeouts.some((name) => bytes.includes(name));
     const fields = bytes.slice(8).split('\0');
     const database = fields.find((_, at) => at % 2 === 1 && fields[at - 1] === 'database');
     if (database === undefined || database === this.endpoint.database) return;

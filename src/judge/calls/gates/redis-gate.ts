@@ -9,7 +9,16 @@ import { endOfReply, readRequests, request, valueOfReply, withoutPushes } from '
 import type { ServerLink } from '../../virtual-time/server-link.js';
 import { SimSocket } from '../../virtual-time/sim-socket.js';
 import { SimProcess, VirtualTime } from '../../virtual-time/virtual-time.js';
-import { anything, shortText, type Access, type Connection, type Gate, type GateRequest, type Result } from './gate.js';
+import {
+  anything,
+  joinedAccess,
+  shortText,
+  type Access,
+  type Connection,
+  type Gate,
+  type GateRequest,
+  type Result,
+} from './gate.js';
 import { RedisSnapshot, type KeyState } from './redis-snapshot.js';
 
 /** The reply of PTTL for a key that does not exist. */
@@ -39,6 +48,7 @@ class RedisConnection implements Connection {
   /** How the last script changed its first key. The reply alone does not show whether it took or released a lock. */
   #change: Result['change'];
   #isOfAllKeys = false;
+  #hasChanged = false;
   /** The commands since MULTI. */
   #transaction: string[][] | null = null;
 
@@ -84,12 +94,7 @@ class RedisConnection implements Connection {
     const all = commands.map((words) => this.gate.accessOf(words)).filter((one) => one !== null);
     if (all.length === 0) return null;
     const verb = [...new Set(all.map((one) => one.verb))].join(', ');
-    return {
-      verb,
-      target: all[0]!.target,
-      reads: all.flatMap(({ reads }) => reads),
-      writes: all.flatMap(({ writes }) => writes),
-    };
+    return { ...joinedAccess(all), verb };
   }
 
   send(request: GateRequest): void {
@@ -101,7 +106,10 @@ class RedisConnection implements Connection {
     const [verb = '', , count, key, ...others] = commands[0] ?? [];
     const ttlOf = (): number => (/^(eval|fcall)/i.test(verb) && Number(count) > 0 ? this.gate.ttlOf(key!) : missing);
     const existed = ttlOf() !== missing;
+    const mayWrite = commands.some(([name]) => !this.gate.isReading(name!));
+    const before = mayWrite && this.gate.changeCount();
     this.gate.run(() => this.gate.network.receive(this.socket, bytes, nobody));
+    this.#hasChanged = mayWrite && this.gate.changeCount() !== before;
     const ttlMs = ttlOf();
     this.#change = (ttlMs !== missing) === existed ? undefined : existed ? 'deleted' : { ttlMs };
     this.#isOfAllKeys =
@@ -127,7 +135,9 @@ class RedisConnection implements Connection {
       text: `${text}${effect}`,
       ...(change !== undefined && { change, isOfAllKeys: this.#isOfAllKeys }),
       error: null,
-      isEmpty: /^(nil|0|empty)$/.test(text),
+      isEmpty: value === null || value === '0' || (Array.isArray(value) && value.length === 0),
+      value,
+      hasChanged: this.#hasChanged,
       row: noRow,
     };
   }
@@ -213,6 +223,20 @@ export class RedisGate implements Gate {
     return Number(this.#call('PTTL', key));
   }
 
+  /** Returns the server's count of its changes. A reply does not tell: HSET answers 0 for a field that it has overwritten. */
+  changeCount(): string {
+    return /rdb_changes_since_last_save:(\d+)/.exec(this.network.call('INFO', 'persistence'))![1]!;
+  }
+
+  isReading(verb: string): boolean {
+    if (!this.#isReading.has(verb))
+      this.#isReading.set(
+        verb,
+        /^watch$/i.test(verb) || /^\+?readonly\r$/m.test(this.network.call('COMMAND', 'INFO', verb)),
+      );
+    return this.#isReading.get(verb)!;
+  }
+
   accessOf(words: readonly string[]): Access | null {
     const verb = words[0]!.toLowerCase();
     if (/^(time|unwatch|wait|echo|config|[ps]?unsubscribe)$/.test(verb)) return null;
@@ -220,11 +244,6 @@ export class RedisGate implements Gate {
     const isChannel = /^[ps]?(publish|subscribe)$/.test(verb);
     const found = isChannel ? [words[1]] : this.#call('COMMAND', 'GETKEYS', ...words);
     const keys = (Array.isArray(found) ? (found as string[]) : []).map((key) => Buffer.from(key, 'latin1').toString());
-    if (!this.#isReading.has(verb))
-      this.#isReading.set(
-        verb,
-        verb === 'watch' || /^\+?readonly\r$/m.test(this.network.call('COMMAND', 'INFO', verb)),
-      );
     // Adds `anything`, because a script can touch keys that it was not given, and a pattern can match any channel.
     const names = keys.length === 0 || isScript || verb === 'psubscribe' ? [...keys, anything] : keys;
     const options = verb === 'set' ? words.slice(3).filter((word) => /^[NX]X$/i.test(word)) : [];
@@ -232,12 +251,14 @@ export class RedisGate implements Gate {
       keys[0] === undefined ? '' : shortText(Buffer.from(keys[0]).toString('latin1'), 32),
       ...options,
     ].join(' ');
-    const isReading = this.#isReading.get(verb)!;
+    const isReading = this.isReading(verb);
     return {
       verb: isScript ? 'script' : verb,
       target,
       reads: names,
       writes: isReading ? [] : keys.length > 0 ? keys : names,
+      queries: isReading ? keys : [],
+      changes: isReading || isChannel ? [] : keys,
     };
   }
 

@@ -209,6 +209,18 @@ export class RedisSnapshot {
     return lines.filter((line) => /^\S+ \[\d+ lua\]/.test(line)).map(monitoredWords);
   }
 
+  /** Deletes a key in all databases. */
+  delete(name: string): void {
+    const bytes = Buffer.from(name).toString('latin1');
+    this.#batch([
+      ...this.#loading([bytes]),
+      ...[...this.databases].flatMap((one) => [
+        ['SELECT', one],
+        ['DEL', bytes],
+      ]),
+    ]);
+  }
+
   changes(): readonly KeyChange[] {
     const keys = this.#withDumps(this.#list());
     const left = new Set(keys.map(idOf));

@@ -14,7 +14,7 @@ export interface Item {
   /** The table, the call, or the whole name of the effect or key. */
   readonly name: string;
   readonly change: 'added' | 'changed' | 'removed';
-  /** The primary key of a row that `setup` has created, such as "id 1". Empty for all other items. */
+  /** The primary key of a row that `setup` has created, such as "id 1". For a key, its words that are `*` in `source`. Otherwise empty. */
   readonly row: string;
   /**
    * For a changed row, only the fields that have changed. For an effect or a key, the words that are `*` in `source`
@@ -27,7 +27,12 @@ export interface Item {
   readonly id?: string;
   /** The partition that has the row. `name` is then the partitioned table. */
   readonly partition?: string;
+  /** The time that a key has left, if it expires. */
+  readonly ttlMs?: number;
+  readonly isThrown?: true;
 }
+
+export const generalPath = (path: string): string => path.replace(/\[\d+\]/g, '');
 
 export function fieldsOf(value: unknown, path = '', fields = new Map<string, string>()): Fields {
   if (typeof value === 'string' && /^[[{]/.test(value))
@@ -37,6 +42,13 @@ export function fieldsOf(value: unknown, path = '', fields = new Map<string, str
       // The string only looks like JSON, so it stays a plain value.
     }
   const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+  // Names that look like ids or times become values, so that they can be learned as noise.
+  if (entries.length > 0 && entries.every(([name]) => /\d{6}|^(?=.{16})(.*?[\dA-Z]){6}/.test(name)))
+    return fieldsOf(
+      entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, inner]) => ({ name, value: inner as unknown })),
+      path,
+      fields,
+    );
   for (const [name, inner] of entries)
     fieldsOf(inner, Array.isArray(value) ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`, fields);
   if (entries.length === 0 && value != null) fields.set(path, JSON.stringify(value));
@@ -84,16 +96,37 @@ function namedItem(kind: 'effect' | 'key', name: string, content: unknown): Item
 
 export const effectItem = (name: string): Item => namedItem('effect', name, null);
 
-export function keyItem({ name, value }: KeyChange): Item {
-  return { ...namedItem('key', name, value), change: value === null ? 'removed' : 'added' };
+export function keyItem({ name, value, expiresInMs }: KeyChange): Item {
+  return {
+    ...namedItem('key', name, value),
+    change: value === null ? 'removed' : 'added',
+    ...(expiresInMs !== null && { ttlMs: expiresInMs }),
+  };
+}
+
+/** Splits the content of a key into an item for each entry of its list. */
+export function entriesOf(item: Item): readonly Item[] {
+  const entries = new Map<string, Map<string, string>>();
+  for (const [path, value] of [...item.fields].filter(([one]) => !one.startsWith('#'))) {
+    const [at] = /^(\[\d+\])?/.exec(path)!;
+    entries.set(at, (entries.get(at) ?? new Map<string, string>()).set(path.slice(at.length), value));
+  }
+  return [...entries.values()].map((fields) => ({ ...item, fields }));
 }
 
 export function answerItem(name: string, { value, error }: Answer): Item {
   const fields = fieldsOf(error === null ? value : { error });
-  return { kind: 'answer', source: name, name, change: 'added', row: '', fields };
+  return {
+    kind: 'answer',
+    source: name,
+    name,
+    change: 'added',
+    row: '',
+    fields,
+    ...(error !== null && { isThrown: true }),
+  };
 }
 
-/** Returns the rows and effects of a run. */
-export function itemsOf({ rows, effects }: Run): readonly Item[] {
-  return [...effects.map(effectItem), ...rows.flatMap(rowItems)];
+export function itemsOf({ rows, effects, keys }: Run): readonly Item[] {
+  return [...effects.map(effectItem), ...rows.flatMap(rowItems), ...keys.map(keyItem)];
 }

@@ -4,10 +4,11 @@
  * refused. So it compares only if all calls have succeeded, or more calls than in the sequential run.
  */
 import type { Run } from '../record.js';
-import { contrastOf, differenceOf } from './difference.js';
+import { contrastOf } from './contrast.js';
+import { differenceOf, differingPaths, isNumber } from './difference.js';
 import type { Item } from './items.js';
 import type { Noise } from './noise.js';
-import { bookkeeping, changesOf, lookOf } from './refusals.js';
+import { kindOf, writesIn } from './refusals.js';
 import type { Suspicion } from './suspicion.js';
 
 /**
@@ -17,18 +18,27 @@ import type { Suspicion } from './suspicion.js';
 const slowerMs = 500;
 
 /**
- * Returns the number of calls that made the same changes and gave the same kind of answer as a call that runs alone. It
- * counts the changes of all calls together, because a full pool sends the request of one call in the async context of
- * another call.
+ * Returns how many calls have made the changes of a call that runs alone, and how many of them also answer like it. It counts
+ * the changes of all calls together, because a full pool sends the request of one call in the async context of another.
  */
-function successesOf(run: Run, alone: Run, noise: Noise): number {
-  const look = lookOf(noise.outcomeOf(alone).answers[0]!);
-  const answers = noise.outcomeOf(run).answers.filter((answer) => answer !== null && lookOf(answer) === look);
-  const [all, own] = [changesOf(run.steps), changesOf(alone.steps)];
-  const countIn = (changes: readonly string[], change: string): number =>
-    changes.filter((one) => one === change).length;
-  const counts = own.map((change) => Math.floor(countIn(all, change) / countIn(own, change)));
-  return own.length === 0 ? 0 : Math.min(answers.length, ...counts);
+function successesOf(run: Run, alone: Run, noise: Noise): readonly [changed: number, answered: number] {
+  const usual = noise.outcomeOf(alone).answers[0]!;
+  // A number from 400 to 599 can be the status of a refusal.
+  const isAmount = (value?: string): boolean => isNumber(value) && !/^[45]\d\d$/.test(value!);
+  const answers = noise
+    .outcomeOf(run)
+    .answers.filter(
+      (answer) =>
+        answer !== null &&
+        differingPaths(answer, usual).every((path) => path.includes('[') || isAmount(answer.fields.get(path))),
+    );
+  const [all, own] = [run, alone].map(({ steps }) =>
+    writesIn(steps.filter(({ server }) => server !== 'Redis')).map(kindOf),
+  );
+  const countIn = (kinds: readonly string[], kind: string): number => kinds.filter((one) => one === kind).length;
+  const changed =
+    own!.length === 0 ? 0 : Math.min(...own!.map((kind) => Math.floor(countIn(all!, kind) / countIn(own!, kind))));
+  return [changed, Math.min(changed, answers.length)];
 }
 
 /**
@@ -41,11 +51,11 @@ export async function crowdSuspicion(
   noise: Noise,
   inRow: (isReversed: boolean) => Promise<Run>,
 ): Promise<Suspicion | null> {
-  const successes = successesOf(run, alone, noise);
+  const [changed, successes] = successesOf(run, alone, noise);
   if (successes < 2) return null;
   const forward = await inRow(false);
-  const usual = successesOf(forward, alone, noise);
-  const isComparable = successes > usual || successes === run.calls.length;
+  const [usuallyChanged, usual] = successesOf(forward, alone, noise);
+  const isComparable = (successes > usual && changed >= usuallyChanged) || successes === run.calls.length;
   if (!isComparable || forward.hanging !== null || run.ms > forward.ms + slowerMs) return null;
   const [story, order] = [noise.outcomeOf(run).items, noise.outcomeOf(forward).items];
   const countOf = (items: readonly Item[], { source, change }: Item): number =>
@@ -57,15 +67,10 @@ export async function crowdSuspicion(
       item.change === 'changed'
         ? [...item.fields].some(([path, value]) => {
             const others = new Set(orders.map((items) => valueOf(items, item, path)));
-            return (
-              /^"?-?[\d.]+"?$/.test(value) &&
-              !bookkeeping.test(path) &&
-              others.size === 1 &&
-              !others.has(value) &&
-              !others.has(undefined)
-            );
+            return isNumber(value) && others.size === 1 && !others.has(value) && !others.has(undefined);
           })
-        : successes > usual &&
+        : item.kind !== 'key' &&
+          successes > usual &&
           countOf(noise.outcomeOf(alone).items, item) > 0 &&
           orders.every((items) => countOf(story, item) > countOf(items, item)),
     );

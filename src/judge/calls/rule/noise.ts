@@ -3,13 +3,14 @@
  * file learns which columns and fields have noise, and hides it from comparisons.
  */
 import type { Run } from '../record.js';
-import { answerItem, effectItem, itemsOf, keyItem, type Item } from './items.js';
+import { isNumber, isPresentTime, isSameValue, itemText, sizeOf, timeValue, unmatched } from './difference.js';
+import { answerItem, effectItem, generalPath, itemsOf, type Item } from './items.js';
 
 /** The results of a run, without the values that differ from run to run. */
 export interface Outcome {
-  /** Rows and effects. */
+  readonly run: Run;
+  /** Effects, rows and keys. */
   readonly items: readonly Item[];
-  readonly keys: readonly Item[];
   /** The answer of each caller. Null for a call that did not run, or did not end. */
   readonly answers: readonly (Item | null)[];
   readonly later: readonly { readonly answers: readonly Item[]; readonly effects: readonly Item[] }[];
@@ -18,31 +19,28 @@ export interface Outcome {
 /**
  * Levels that say how much of a value is compared. Each field starts at 0, which compares the value itself. Its level
  * rises until the field is equal in two runs of the same calls in the same order.
- * - 1: the content of a new row instead of its id, and the day of a timestamp instead of the exact time
+ * - 1: the content of a new row instead of its id, and a number as a time
  * - 2: only whether there is a value
  * - 3: nothing
  */
-const [byMeaning, byPresence, hidden] = [1, 2, 3];
+const [byPresence, hidden] = [2, 3];
 export const unknownValue = '?';
-const dayMs = 86_400_000;
-const nowToleranceMs = 2000;
+/** A random text in an answer that a row or a key has, too. */
+export const storedValue = '?stored';
 
-export const generalPath = (path: string): string => path.replace(/\[\d+\]/g, '');
 const pathKey = ({ kind, source }: Item, path: string): string => JSON.stringify([kind, source, generalPath(path)]);
 
-export function itemText({ kind, source, change, row, fields }: Item): string {
-  return JSON.stringify([kind, source, change, row, [...fields].sort(([a], [b]) => (a < b ? -1 : 1))]);
-}
-
-/** Returns the time that a value stands for, in ms since 1970. Null if it is no time. */
-function timeOf(json: string, nearMs: number): number | null {
+/** Returns a date, or a number that can be a time since 1970, in the form that counts from the clock of its story. */
+function asTime(json: string, [fromMs, toMs]: Run['clock']): string | undefined {
   const [, date, zone] = /^"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[+-][\d:]+)?"$/.exec(json) ?? [];
   const number = Number(json.replaceAll('"', ''));
   const times =
     date === undefined
-      ? [number, 1000 * number].filter((ms) => Math.abs(ms - nearMs) < 400 * dayMs)
+      ? [number / 1000, number, 1000 * number].filter((ms) => Math.abs(ms - fromMs) < fromMs / 2)
       : (zone === undefined ? ['Z', ''] : [zone]).map((one) => Date.parse(`${date}${one}`));
-  return times.filter(Number.isFinite).sort((a, b) => Math.abs(a - nearMs) - Math.abs(b - nearMs))[0] ?? null;
+  const [ms] = times.filter(Number.isFinite).sort((a, b) => Math.abs(a - fromMs) - Math.abs(b - fromMs));
+  const roundedMs = ms! % 1000 === 0 ? 1000 : 2;
+  return ms === undefined ? undefined : timeValue([ms, ms - toMs - roundedMs, ms - fromMs + roundedMs]);
 }
 
 function patternOf(text: string): RegExp {
@@ -50,17 +48,15 @@ function patternOf(text: string): RegExp {
   return new RegExp(`^${escaped.replaceAll('*', '.*')}($|\\.)`, 'i');
 }
 
-function everyItem({ items, keys, answers, later }: Outcome): readonly Item[] {
+function everyItem({ items, answers, later }: Outcome): readonly Item[] {
   const others = later.flatMap((call) => [...call.answers, ...call.effects]);
-  return [...items, ...keys, ...answers.filter((one) => one !== null), ...others];
+  return [...items, ...answers.filter((one) => one !== null), ...others];
 }
 
 /** Describes the new rows of a run, by their id and then by their table. */
 type Labels = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 export class Noise {
-  /** Keys without an expiry whose content fits no sequential run, but has changed no later call. */
-  readonly unjudgedKeys = new Set<string>();
   readonly #levels = new Map<string, number>();
   /** The tables whose ids each field has held. Two tables can give the same number to their new rows. */
   readonly #targets = new Map<string, Set<string>>();
@@ -77,7 +73,7 @@ export class Noise {
       if (kind === 'row') return `${source}.${path}`;
       return kind === 'answer' ? `${path || 'the value'} in the answer of ${source}` : `parts of the ${kind} ${source}`;
     });
-    return [...new Set([...this.ignore, ...learned, ...[...this.unjudgedKeys].map((name) => `the key ${name}`)])];
+    return [...new Set([...this.ignore, ...learned])];
   }
 
   #isIgnored(...names: readonly string[]): boolean {
@@ -90,7 +86,7 @@ export class Noise {
     return [...(rows ?? [])].find(([table]) => targets?.has(table) ?? true)?.[1];
   }
 
-  #mask(item: Item, { clock: [fromMs, toMs] }: Run, labels: Labels | null): Item | [] {
+  #mask(item: Item, { clock }: Run, labels: Labels | null, stored?: ReadonlySet<string>): Item | [] {
     if (item.kind !== 'answer' && this.#isIgnored(item.name, item.partition ?? item.name)) return [];
     const fields = new Map<string, string>();
     for (const [path, value] of item.fields) {
@@ -98,18 +94,37 @@ export class Noise {
       if (level === hidden || (level > 0 && labels === null)) continue;
       if (this.#ignored.length > 0 && this.#isIgnored(`${item.source}.${general}`, general, general.split('.').at(-1)!))
         continue;
-      const ms = timeOf(value, fromMs);
-      const isNow = ms !== null && ms > fromMs - nowToleranceMs && ms < toMs + nowToleranceMs;
-      const days = ms === null ? null : Math.round((ms - fromMs) / dayMs);
-      const meaning =
-        days === null ? this.#labelOf(pathKey(item, path), value, labels) : days === 0 ? 'now' : `in ${days} days`;
-      const masked = level === byPresence ? unknownValue : isNow ? 'now' : level === byMeaning ? meaning : value;
-      // Leaves out a field that was only refreshed, such as `updated_at`, because a timestamp in whole seconds changes
-      // only in some runs.
-      const isRefreshed = (masked === unknownValue || masked === 'now') && item.before?.has(path) === true;
-      if (!isRefreshed) fields.set(path, masked ?? value);
+      const time = asTime(value, clock);
+      if (level < byPresence)
+        fields.set(
+          path,
+          (level > 0
+            ? (this.#labelOf(pathKey(item, path), value, labels) ?? time)
+            : isNumber(value) && !isPresentTime(time)
+              ? value
+              : time) ?? value,
+        );
+      else if (item.before?.has(path) !== true)
+        fields.set(path, stored?.has(value) === true ? storedValue : unknownValue);
     }
-    return item.change === 'changed' && fields.size === 0 ? [] : { ...item, fields };
+    if (item.kind === 'key')
+      return {
+        ...item,
+        fields,
+        row: itemText({
+          ...item,
+          change: 'added',
+          fields: new Map([...fields].filter(([path]) => path.startsWith('#'))),
+        }),
+      };
+    if (item.before === undefined) return { ...item, fields };
+    const before = new Map(
+      [...item.before].map(([path, value]) => [
+        path,
+        (isNumber(value) && !fields.get(path)?.startsWith('@') ? value : asTime(value, clock)) ?? value,
+      ]),
+    );
+    return fields.size === 0 ? [] : { ...item, fields, before };
   }
 
   outcomeOf(run: Run): Outcome {
@@ -120,10 +135,18 @@ export class Noise {
       labels.set(item.id!, (labels.get(item.id!) ?? new Map<string, string>()).set(item.name, label));
     }
     const masked = (all: readonly Item[]): readonly Item[] => all.flatMap((item) => this.#mask(item, run, labels));
+    const stored = new Set(
+      items.flatMap(({ kind, fields }) =>
+        kind === 'effect' ? [] : [...fields.values()].filter((one) => one.length > 9 && !isNumber(one)),
+      ),
+    );
     return {
+      run,
       items: masked(items),
-      keys: masked(run.keys.map(keyItem)),
-      answers: run.answers.map((answer, caller) => answer && masked([answerItem(run.calls[caller]!.name, answer)])[0]!),
+      answers: run.answers.map(
+        (answer, caller) =>
+          answer && (this.#mask(answerItem(run.calls[caller]!.name, answer), run, labels, stored) as Item),
+      ),
       later: run.later.map(({ name, answers, effects }) => ({
         answers: masked(answers.map((answer) => answerItem(name, answer))),
         effects: masked(effects.map(effectItem)),
@@ -131,15 +154,12 @@ export class Noise {
     };
   }
 
-  /** Returns all values of each path, as one text. */
-  #valuesOf(run: Run): ReadonlyMap<string, string> {
+  #valuesOf(run: Run): ReadonlyMap<string, readonly string[]> {
     const values = new Map<string, string[]>();
     for (const item of everyItem(this.outcomeOf(run)))
-      for (const [path, value] of item.fields) {
-        const key = pathKey(item, path);
-        values.set(key, [...(values.get(key) ?? []), `${item.row} ${value}`]);
-      }
-    return new Map([...values].map(([key, all]) => [key, all.sort().join('\n')]));
+      for (const [path, value] of item.fields)
+        values.set(pathKey(item, path), [...(values.get(pathKey(item, path)) ?? []), value]);
+    return values;
   }
 
   /**
@@ -147,20 +167,31 @@ export class Noise {
    * added or removed rows, of effects or of errors differ.
    * @returns The rows, effect or error whose number differs, in words. Null if only values differ.
    */
-  learn(one: Run, other: Run, mayHide: (key: string) => boolean = () => true): string | null {
+  learn(
+    one: Run,
+    other: Run,
+    mayHide: (key: string, values: readonly string[]) => boolean = () => true,
+  ): string | null {
     const kindsOf = (run: Run): readonly string[] => [
       ...this.outcomeOf(run).items.flatMap(({ kind, source, change }) =>
-        change === 'changed' ? [] : kind === 'row' ? `the rows of ${source}` : `the effect "${source}"`,
+        change === 'changed' || kind === 'key'
+          ? []
+          : kind === 'row'
+            ? `the rows of ${source}`
+            : `the effect "${source}"`,
       ),
       ...run.answers.flatMap((answer, at) => (answer?.error == null ? [] : `the error of ${run.calls[at]!.name}`)),
     ];
-    const [here, there] = [kindsOf(one), kindsOf(other)];
-    const countIn = (all: readonly string[], kind: string): number => all.filter((it) => it === kind).length;
-    const unstable = [...here, ...there].find((kind) => countIn(here, kind) !== countIn(there, kind));
+    const { extra, missing } = unmatched(kindsOf(one), kindsOf(other));
+    const unstable = extra[0] ?? missing[0];
     if (unstable !== undefined) return unstable;
     for (;;) {
       const [a, b] = [this.#valuesOf(one), this.#valuesOf(other)];
-      const keys = [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key) && mayHide(key));
+      const keys = [...new Set([...a.keys(), ...b.keys()])].filter(
+        (key) =>
+          sizeOf(unmatched(a.get(key) ?? [], b.get(key) ?? [], isSameValue)) > 0 &&
+          mayHide(key, a.get(key) ?? b.get(key)!),
+      );
       if (keys.length === 0) return null;
       // The lowest level rises first, because the meaning of an id depends on the other fields of its row.
       const lowest = Math.min(...keys.map((key) => this.#levels.get(key) ?? 0));
@@ -201,10 +232,8 @@ export class Noise {
     const values = rounds.map((runs) => runs.map((run) => this.#valuesOf(run)));
     for (const key of new Set(values.flatMap(([first]) => [...first!.keys()]))) {
       const [kind, source, path] = JSON.parse(key) as [Item['kind'], string, string];
-      const pairs = values.map((both) => both.map((all) => all.get(key) ?? ''));
-      const isTime = pairs.some(
-        ([text]) => timeOf(text!.split(/[ \n](?=["\d])/).at(-1)!, rounds[0]![0].clock[0]) !== null,
-      );
+      const pairs = values.map((both) => both.map((all) => all.get(key)?.toSorted().join() ?? ''));
+      const isTime = pairs.some(([text]) => text!.startsWith('@') || asTime(text!, rounds[0]![0].clock) !== undefined);
       // Requires a different value in every round, because a measured duration can be equal in both processes by
       // chance.
       const isCounting =
@@ -215,3 +244,6 @@ export class Noise {
     return null;
   }
 }
+
+/** For `learn`: random texts are ids, which say nothing. Random numbers, such as amounts, are still compared. */
+export const onlyTexts = (_: string, values: readonly string[]): boolean => !values.every(isNumber);

@@ -1,160 +1,191 @@
+/** Each rule gets a story that it excuses, and a similar one that it must not. The sentences of races are pinned here. */
 import { describe, expect, it } from 'vitest';
-import type { Relation } from '../../../backends/postgres/snapshot/app-catalog.js';
-import type { Row } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
-import type { Run, Step } from '../record.js';
 import { Noise } from './noise.js';
 import { judgePair } from './rule.js';
+import { runOf, startMs, type Written } from './written.testing.js';
 
-interface Written {
-  /** The balance of the wallet, which starts at 100. */
-  readonly balance?: number;
-  readonly log?: readonly Row[];
-  readonly effects?: readonly string[];
-  readonly answers: readonly unknown[];
+type Data = Partial<Written>;
+
+/** An app as it behaves one after the other. */
+interface App {
+  /** The data after one call, and after two. */
+  readonly data: readonly [Data, Data];
+  /** Of the first call, and of the second. */
+  readonly answers: readonly [unknown, unknown];
+  readonly steps: readonly [string, string];
+  /** Plays a later call that finds this content in the key. */
+  later?(key: unknown): Data;
+  readonly ignore?: readonly string[];
 }
 
-const tableOf = (name: string): Relation => ({ name, primaryKey: ['id'] }) as unknown as Relation;
-const result = { text: '1 row', error: null, isEmpty: false, row: new Map() };
-const updateBy = (caller: number): Step =>
-  ({
-    caller,
-    server: 'PostgreSQL',
-    commands: [],
-    access: { verb: 'update', target: 'wallets', reads: [], writes: ['wallets'] },
-    result,
-  }) as never;
-
-/** Returns a run of two calls `pay`. A call has written unless its answer is undefined, an error or "busy". */
-function runOf({ balance, log = [], effects = [], answers }: Written): Run {
-  const wallets = { table: tableOf('wallets'), before: [{ id: 1, balance: 100 }], after: [{ id: 1, balance }] };
-  return {
-    calls: [0, 1].map(() => ({ name: 'pay', id: 1 })),
-    answers: answers.map((one) =>
-      one === undefined
-        ? null
-        : one instanceof Error
-          ? { value: null, error: one.message }
-          : { value: one, error: null },
-    ),
-    effects,
-    rows: [...(balance === undefined ? [] : [wallets]), { table: tableOf('log'), before: [], after: log }],
-    steps: answers.flatMap((one, caller) =>
-      one === undefined || one === 'busy' || one instanceof Error ? [] : updateBy(caller),
-    ),
-    keys: [],
-    later: [],
-    forks: [],
-    standstills: [],
-    switchedAt: [],
-    retriedAt: null,
-    failedCheck: null,
-    hanging: null,
-    crash: null,
-    fault: null,
-    hasBackground: false,
-    isHolding: false,
-    usesSequences: false,
-    connections: 1,
-    ms: 0,
-    clock: [1.8e12, 1.8e12],
-  };
+/** The story has the data, answers and steps of A before B, unless it says otherwise. */
+async function verdictOf(app: App, story: Data): Promise<string> {
+  const noise = new Noise(app.ignore ?? []);
+  const inOrder = (order: readonly number[]): Written => ({
+    ...app.data[order.length - 1],
+    answers: [0, 1].map((caller) => app.answers[order.indexOf(caller)]),
+    steps: [0, 1].map((caller) => app.steps[order.indexOf(caller)] ?? ''),
+  });
+  const excused: string[] = [];
+  const found = await judgePair(runOf({ ...inOrder([0, 1]), ...story }), {
+    noise,
+    postgres: null,
+    inOrder: (order) => Promise.resolve(noise.outcomeOf(runOf(inOrder(order)))),
+    afterwards: ({ run }, only) =>
+      Promise.resolve(
+        noise.outcomeOf(runOf({ answers: [], ...app.later?.(only?.deleted ? undefined : run.keys[0]?.value) })),
+      ),
+    isQueried: ({ name }) => new RegExp(`(get|select) ${name}`).test(app.steps.join()),
+    excuse: ({ rule }) => void excused.push(rule),
+  });
+  return [
+    ...found.map(({ name, rule, atOnce, inTurn }) => (rule ? `${rule}?` : `${name}: ${atOnce} | ${inTurn}`)),
+    ...excused,
+  ].join('; ');
 }
 
-/** Each payment takes 40, and answers with the rest. */
-function inOrder(order: readonly number[]): Promise<Run> {
-  const answers = [0, 1].map((caller) =>
-    order.includes(caller) ? { left: 60 - 40 * order.indexOf(caller), cached: order[0] !== caller } : undefined,
+const judges = (
+  app: App,
+  cases: readonly (readonly [what: string, story: Data, verdict: string, change?: Partial<App>])[],
+): void =>
+  it.for(cases)('judges %s', async ([, story, verdict, change]) =>
+    expect(await verdictOf({ ...app, ...change }, story)).toBe(verdict),
   );
-  const balance = order.length > 0 && { balance: 100 - 40 * order.length };
-  return Promise.resolve(runOf({ ...balance, effects: order.map(() => 'charge'), answers }));
-}
 
-const [first, second] = [60, 20].map((left) => ({ left, cached: false }));
-const twice = ['charge', 'charge'];
+const pays = 'set lock, select wallets, update wallets, del lock';
+const once = { wallet: { balance: 60 }, effects: ['charge'] };
+const lostUpdate = 'race: leave wallets (id 1) with balance 60 | leave balance 20';
 
-describe('the rule for two calls', () => {
-  it.each<[string, Written, string, string[]?]>([
-    ['one of the orders', { balance: 20, effects: twice, answers: [second, first] }, ''],
+describe.each(['left', 'retries', 'cached'])('payments that answer with the field %s', (field) => {
+  const [first, second] = [{ [field]: 60 }, { [field]: 20 }];
+  const busy = { ...once, answers: [first, 'busy'], steps: [pays, 'set lock!'] };
+  judges(
+    {
+      data: [once, { wallet: { balance: 20 }, effects: ['charge', 'charge'] }],
+      answers: [first, second],
+      steps: [pays, pays],
+    },
     [
-      'a lost update',
-      { balance: 60, effects: twice, answers: [first, first] },
-      'race: leave wallets (id 1) with balance 60',
+      ['the other order', { answers: [second, first] }, ''],
+      ['a lost update', { wallet: once.wallet }, lostUpdate],
+      ['an ignored column', { wallet: once.wallet }, '', { ignore: ['wallets.balance'] }],
+      ['a missing effect', { effects: ['charge'] }, 'race: cause "charge" once | cause it twice'],
+      ['an effect before data', once, 'race: cause "charge" once | cause it twice'],
+      [
+        'two first answers',
+        { answers: [first, first] },
+        `race: both answer ${field}: 60 | let the second one answer ${field}: 20`,
+      ],
+      ['two second answers', { answers: [second, second] }, 'other-answer?'],
+      ['a refusal', busy, 'refusal'],
+      ['a refusal with an effect', { ...busy, effects: ['charge', 'charge'] }, lostUpdate],
+      [
+        'a refusal that claims success',
+        { ...busy, answers: [first, first] },
+        'race: cause "charge" once | cause it twice',
+      ],
+      ['a row that no order has', { log: [{ id: 7 }] }, 'only-at-once?'],
+      ['an error', { ...busy, answers: [first, new Error('no')] }, 'throws: let B throw "no" | never let it fail'],
+      [
+        'a status of 500',
+        { ...busy, answers: [first, { status: 500 }] },
+        'throws: let B answer status 500 | never let it fail',
+      ],
     ],
-    ['an ignored column', { balance: 60, effects: twice, answers: [first, second] }, '', ['wallets.balance']],
-    ['a missing effect', { balance: 20, effects: ['charge'], answers: [first, second] }, 'race: cause "charge" once'],
-    ['two first answers', { balance: 20, effects: twice, answers: [first, first] }, 'race: both answer left: 60'],
-    ['two second answers', { balance: 20, effects: twice, answers: [second, second] }, ''],
-    ['a refusal', { balance: 60, effects: ['charge'], answers: [first, 'busy'] }, ''],
-    [
-      'a refusal with an effect',
-      { balance: 60, effects: twice, answers: [first, 'busy'] },
-      'race: leave wallets (id 1) with balance 60',
-    ],
-    [
-      'a refusal with a row',
-      { balance: 60, log: [{ id: 7 }], effects: ['charge'], answers: [first, 'busy'] },
-      'leftovers: add 1 row to log, although B is refused',
-    ],
-    [
-      'a refusal that undoes the other call',
-      { effects: ['charge'], answers: [first, 'busy'] },
-      'race: cause "charge" once',
-    ],
-    ['an error', { balance: 60, effects: ['charge'], answers: [new Error('no'), first] }, 'throws: let A throw "no"'],
-  ])('judges %s', async (_, written, verdict, ignore = []) => {
-    const run = runOf(written);
-    const found = await judgePair(run, {
-      noise: new Noise(ignore),
-      postgres: null,
-      inOrder,
-      withLater: () => Promise.resolve(run),
-    });
-    expect(found === null ? '' : `${found.name}: ${found.atOnce}`).toBe(verdict);
-  });
-
-  const judgeLog = (log: readonly Row[], logOf: (order: readonly number[]) => readonly Row[]): Promise<unknown> =>
-    judgePair(runOf({ log, answers: [1, 1] }), {
-      noise: new Noise([]),
-      postgres: null,
-      inOrder: (order) => Promise.resolve(runOf({ log: logOf(order), answers: [1, 1] })),
-      withLater: () => expect.unreachable(),
-    });
-
-  it('blames a row that both orders lack only if a call adds such a row alone', async () => {
-    const row = [{ id: 7 }];
-    expect(await judgeLog(row, (order) => (order.join() === '0' ? row : []))).toMatchObject({ name: 'race' });
-    expect(await judgeLog(row, () => [])).toMatchObject({ name: 'leftovers' });
-  });
-
-  it('tells once that both calls have added the row of the first', async () => {
-    expect(await judgeLog([{ id: 0 }, { id: 1 }], ([id]) => [{ id }])).toMatchObject({
-      atOnce: 'add 2 rows to log',
-      inTurn: 'add 1 row',
-    });
-  });
+  );
 });
 
-describe('noise', () => {
-  const logged = (id: number, parent: number, token: string): Run =>
-    runOf({
-      log: [
-        { id, text: 'one' },
-        { id: id + 1, text: 'two' },
-        { id: id + 2, parent, token },
+describe('calls that answer nothing', () => {
+  const [one, two] = [{ wallet: { balance: 60 } }, { wallet: { balance: 20 } }];
+  const stamped = (ms: number): Data => ({ wallet: { balance: 20, at: new Date(startMs + ms).toISOString() } });
+  judges({ data: [one, two], answers: [null, null], steps: [pays, pays] }, [
+    ['a skipped turn', { ...one, steps: [pays, 'set lock!'] }, 'refusal'],
+    ['work without the lock', { ...one, steps: [pays, 'set lock!, update wallets'] }, lostUpdate],
+    ['a further time stamp', stamped(0), 'time-stamp'],
+    ['a lost time stamp', two, 'time-stamp?', { data: [one, stamped(0)] }],
+    [
+      'a lost hour',
+      stamped(3.6e6),
+      'race: leave wallets (id 1) with at now + 60 min | leave at now + 120 min',
+      { data: [one, stamped(7.2e6)] },
+    ],
+  ]);
+});
+
+describe('a ticket that is booked once', () => {
+  const booked = { wallet: { balance: 0 }, log: [{ amount: 10 }] };
+  const books = 'insert log, update wallets';
+  const twice = { log: [...booked.log, ...booked.log], answers: ['ok', 'busy'] };
+  judges({ data: [booked, booked], answers: ['ok', new Error('sold')], steps: [books, ''] }, [
+    ['a row of a refused call', { ...twice, steps: [books, `${books}!`] }, 'leftover?; refusal'],
+    [
+      'such a row in a table that it has read',
+      { ...twice, steps: [books, `select log, ${books}!`] },
+      'race: add 2 rows to log | add 1 row',
+    ],
+    [
+      'two successes',
+      { answers: ['ok', 'ok'], steps: [books, books] },
+      'race: both answer "ok" | let the second one throw "sold"',
+    ],
+  ]);
+});
+
+describe.each(['', 'select wallets, '])('a key with a TTL, beside the query "%s"', (query) => {
+  const fills = `get k, ${query}set k`;
+  const cached = { key: 7, ttlMs: 5000 };
+  const answerOf = (key: unknown): unknown => ({ price: key ?? 7, flag: key !== undefined });
+  judges(
+    {
+      data: [cached, cached],
+      answers: [answerOf(undefined), answerOf(7)],
+      steps: [fills, 'get k'],
+      later: (key) => ({
+        key: key ?? 7,
+        later: { steps: key === undefined ? fills : 'get k', answers: [answerOf(key), answerOf(key ?? 7)] },
+      }),
+    },
+    [
+      ['an empty cache', { key: undefined }, 'cache'],
+      ['two misses', { answers: [answerOf(undefined), answerOf(undefined)], steps: [fills, fills] }, 'other-answer?'],
+      ['a stale cache', { key: 6 }, 'race: leave the key k with 6 | leave it with 7'],
+    ],
+  );
+  judges(
+    {
+      data: [
+        { key: ['a'], ttlMs: 5000 },
+        { key: ['a', 'b'], ttlMs: 5000 },
       ],
-      answers: [1, 1],
-    });
+      answers: [null, null],
+      steps: [fills, fills],
+      later: (key = []) => ({ key: [key, 'c'].flat(), later: { steps: fills, answers: [null, null] } }),
+    },
+    [
+      ['a cart that loses an item', { key: ['a'] }, 'race: leave the key k with 1 entry | leave it with 2 entries'],
+      ['a cart that has expired', { key: ['b'], ms: 6000 }, 'expiry'],
+      ['another order of its entries', { key: ['b', 'a'] }, 'list-order?'],
+    ],
+  );
+});
 
-  it('hides a random column, but not a row that points to another new row', () => {
-    const noise = new Noise([]);
-    expect(noise.learn(logged(10, 10, 'a'), logged(20, 20, 'b'))).toBeNull();
-    const fieldsOf = (run: Run): unknown => noise.outcomeOf(run).items.map(({ fields }) => fields);
-    expect(fieldsOf(logged(30, 30, 'c'))).toEqual(fieldsOf(logged(10, 10, 'a')));
-    expect(fieldsOf(logged(30, 31, 'c'))).not.toEqual(fieldsOf(logged(10, 10, 'a')));
-    expect(noise.notCompared).toEqual(['log.token']);
-  });
+describe('a key that no call reads', () => {
+  const wrong = 'race: leave the key k with 2 | leave it with 1';
+  judges({ data: [{ key: 1 }, { key: 1 }], answers: [null, null], steps: ['incr k', ''] }, [
+    ['a counter', { key: 2, steps: ['incr k', 'incr k'] }, 'unread-key?'],
+    [
+      'a counter that later calls answer with',
+      { key: 2, steps: ['incr k', 'incr k'] },
+      wrong,
+      { later: (key) => ({ later: { steps: 'incr k', answers: [key, key] } }) },
+    ],
+    ['a queue', { key: 2, steps: ['lpush k', 'lpush k'] }, wrong, { steps: ['lpush k', ''] }],
+  ]);
+});
 
-  it('never learns that a row may be missing', () => {
-    expect(new Noise([]).learn(logged(10, 10, 'a'), runOf({ answers: [1, 1] }))).toBe('the rows of log');
-  });
+describe('a key that one call writes, and that both orders lack', () => {
+  judges({ data: [{ key: 1 }, {}], answers: [null, null], steps: ['sadd k', 'del k'] }, [
+    ['a session', { key: 1 }, 'race: leave the key k with 1 | leave it as it was at the start'],
+    ['a counter', { key: 1 }, 'unread-key?', { steps: ['incr k', 'del k'] }],
+  ]);
 });

@@ -1,207 +1,134 @@
 /**
- * The rule for two calls: running them at once must give the same outcome as running them one after the other, in
- * either order. The outcome is mainly the rows and the effects (outside actions, such as a mail). If a call was
- * refused, the outcome may also match a run without that call.
+ * The rule for two calls: at once, they must end as they can one after the other. A refused call may be missing from that
+ * order. Everything is compared, and a difference counts unless a named rule excuses it.
  */
 import { isCallMistake } from '../../../contract/finding-names.js';
+import type { Excuse } from '../../../contract/index.js';
 import type { Run } from '../record.js';
 import { letterOf } from '../story.js';
-import { contrastOf, differenceOf, differingPaths, either, fieldText, sizeOf, type Difference } from './difference.js';
-import { effectItem, type Item } from './items.js';
-import { judgeKeys } from './keys.js';
+import { answerSuspicions } from './answers.js';
+import { contrastOf } from './contrast.js';
+import { differenceOf, isSameItem, isSameThing, sizeOf } from './difference.js';
+import { excuses, type Gap } from './excuses.js';
+import { laterSuspicion } from './experiments.js';
 import type { Outcome } from './noise.js';
-import { bookkeeping, hasWritten, isRefused } from './refusals.js';
+import { isRefused } from './refusals.js';
 import type { Evidence, Suspicion } from './suspicion.js';
 import { waitSuspicion } from './waits.js';
-
-interface Candidate {
-  readonly order: readonly number[];
-  readonly run: Run;
-  readonly outcome: Outcome;
-  readonly difference: Difference;
-}
 
 export const bothOrders = [
   [0, 1],
   [1, 0],
 ] as const;
 
-/** Returns the most serious problem in a run of two calls. Null if the run passes. */
-export async function judgePair(run: Run, evidence: Evidence): Promise<Suspicion | null> {
-  const { noise, postgres } = evidence;
-  const story = noise.outcomeOf(run);
-  const candidateOf = async (order: readonly number[]): Promise<Candidate> => {
-    const single = await evidence.inOrder(order, false);
-    const outcome = noise.outcomeOf(single);
-    return { order, run: single, outcome, difference: differenceOf(story.items, outcome.items) };
-  };
-  const whole = [await candidateOf(bothOrders[0]), await candidateOf(bothOrders[1])] as const;
-  const usualOf = (caller: number): readonly [Item, Item] => [
-    whole[caller]!.outcome.answers[caller]!,
-    whole[1 - caller]!.outcome.answers[caller]!,
-  ];
-  const refused = [0, 1].filter((caller) =>
-    isRefused(run, caller, story.answers[caller]!, usualOf(caller), whole[caller]!.run),
-  );
-  const aloneMs = Math.max(...whole.map((one) => one.run.ms)) + (run.fault?.forMs ?? 0);
-  // A call that finds its work already done writes nothing, but has not failed. So a refused call counts as failed only
-  // if its answer differs from its answers in both sequential runs.
-  const hasFailed = (caller: number): boolean =>
-    refused.includes(caller) &&
-    usualOf(caller).every(
-      (one) => story.answers[caller] == null || differingPaths(one, story.answers[caller]).length > 0,
-    );
-  const waited = waitSuspicion(run, { aloneMs, postgres, isRefused: hasFailed });
-  if (waited !== null && isCallMistake(waited.name)) return waited;
-  const candidates: Candidate[] = [...whole];
-  const hasKeys = run.keys.length > 0 || (run.fault !== null && whole.some((one) => one.run.keys.length > 0));
-  if (whole.every(({ difference }) => sizeOf(difference) > 0) || hasKeys) {
-    for (const caller of refused) candidates.push(await candidateOf([1 - caller]));
-    if (refused.length === 2) candidates.push(await candidateOf([]));
+type Context = Omit<Gap, 'item' | 'extra' | 'missing' | 'order'>;
+type Ruled = Gap & { readonly rule?: Excuse['rule']; readonly isQuestion?: boolean };
+
+/** Returns each difference from a sequential run, with the rule that excuses it. Skips keys if something else is wrong. */
+async function gapsTo(order: Outcome, context: Context): Promise<readonly Ruled[]> {
+  const { extra, missing } = differenceOf(context.story.items, order.items);
+  const gaps: Ruled[] = [];
+  for (const item of [...extra, ...missing].sort((a, b) => Number(a.kind === 'key') - Number(b.kind === 'key'))) {
+    if (gaps.some((one) => isSameThing(one.item, item) || (item.kind === 'key' && one.rule === undefined))) continue;
+    const [here, there] = [extra, missing].map((all) => all.filter((one) => isSameThing(one, item)));
+    let gap: Ruled = { ...context, order, item, extra: here!, missing: there! };
+    for (const [rule, judge] of excuses) {
+      const ruling = gap.rule === undefined && (await judge(gap));
+      if (ruling !== false) gap = { ...gap, rule, isQuestion: ruling === 'question' };
+    }
+    gaps.push(gap);
   }
-  const fitting = candidates.filter(({ difference }) => sizeOf(difference) === 0);
-  let leftover = fitting.length > 0 ? null : leftoverOf(run, story, candidates, refused);
-  // A row that a call adds when it runs alone is its work, even if the other call removes or prevents it in both orders.
-  if (leftover !== null)
-    leftover = leftoverOf(run, story, candidates, refused, [await candidateOf([0]), await candidateOf([1])]);
-  const isBroken = run.fault !== null && run.fault.kind !== 'pause-holder';
-  if (fitting.length === 0 && leftover === null) {
-    const nearest = whole.toSorted((a, b) => sizeOf(a.difference) - sizeOf(b.difference));
-    const orders = nearest.map(({ outcome }) => outcome.items);
-    const contrast = contrastOf(nearest[0]!.difference, story.items, orders);
-    if (!isBroken) return { name: 'race', ...contrast };
-    return { name: 'half-done', ...contrast, atOnce: contrast.atOnce + keptEffects(story, candidates, contrast.focus) };
-  }
-  const inKeys = async (): Promise<Suspicion | null> => {
-    const found = await judgeKeys(run, story, candidates, refused.length > 0 ? candidates : fitting, evidence);
-    return isBroken && found?.name === 'race' ? { ...found, name: 'half-done' } : found;
-  };
-  return (
-    checkSuspicion(run) ??
-    (refused.length > 0 ? null : answerSuspicion(story, whole)) ??
-    (leftover === null ? await inKeys() : null) ??
-    crashSuspicion(run, whole) ??
-    (run.fault === null ? leftover : null) ??
-    waited ??
-    errorSuspicion(run, whole)
-  );
+  return gaps;
 }
 
-/** If a call was rolled back except for its effects, returns a clause about them, unless `focus` has them already. */
-function keptEffects(story: Outcome, all: readonly Candidate[], focus: readonly string[]): string {
-  const without = all.find(
-    ({ order, difference: { extra, missing } }) =>
-      order.length < 2 &&
-      missing.length === 0 &&
-      extra.every(({ kind, source }) => kind === 'effect' && !focus.includes(source)),
+/** Tells the gravest difference from the two whole orders that has no excuse. */
+async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspicion> {
+  const { story, usual, allowed, evidence } = context;
+  const open = gaps.filter(({ rule, order }) => rule === undefined && usual.slice(0, 2).includes(order));
+  const [here, ...orders] = [story, usual[0]!, usual[1]!].map(({ items }) =>
+    items.filter((item) => open.some((one) => isSameThing(one.item, item))),
   );
-  if (without === undefined) return '';
-  return `, although they ${contrastOf(without.difference, story.items, [without.outcome.items]).atOnce}`;
+  orders.sort((a, b) => sizeOf(differenceOf(here!, a)) - sizeOf(differenceOf(here!, b)));
+  const contrast = contrastOf(differenceOf(here!, orders[0]!), here!, orders, (item) => evidence.isQueried(item));
+  // What a later call makes of a stale key says more than the key.
+  const isStale = open.every(({ item }) => item.kind === 'key') && open.some(({ missing }) => missing.length === 0);
+  const found: Suspicion = {
+    name: 'race',
+    ...contrast,
+    ...(isStale && (await laterSuspicion(story, allowed, evidence))),
+  };
+  if (story.run.fault === null || story.run.fault.kind === 'pause-holder' || found.name !== 'race') return found;
+  // The interrupted call may be rolled back, except for its effects.
+  const [kept, ...more] = gaps.filter(({ rule, order }) => rule === undefined && order === allowed[2]);
+  const isKept = kept?.item.kind === 'effect' && more.length === 0 && found.harm !== 'effects';
+  const although = isKept ? `, although they ${contrastOf(kept, story.items, [kept.order.items]).atOnce}` : '';
+  return { ...found, name: 'half-done', atOnce: found.atOnce + although };
+}
+
+function questionsOf({ rule, isQuestion, ...gap }: Ruled): readonly Suspicion[] {
+  const { story, order, item, evidence } = gap;
+  const { inTurn, ...contrast } = contrastOf(gap, story.items, [order.items]);
+  const missing = order.answers.flatMap((one, caller) => (one === null ? letterOf(caller) : []));
+  if (isQuestion && story.run.fault === null) {
+    const although = `${contrast.atOnce}, although ${missing.length === 2 ? 'both are' : `${missing[0]} is`} refused`;
+    return [
+      { ...contrast, name: 'leftovers', rule: rule!, ...(missing.length === 0 ? { inTurn } : { atOnce: although }) },
+    ];
+  }
+  evidence.excuse({
+    rule: rule!,
+    what: `${item.kind === 'row' ? '' : `the ${item.kind} `}${contrast.ignore.join(', ')}`,
+  });
+  return [];
 }
 
 export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
   return failedCheck === null ? null : { name: 'check-fails', atOnce: `fail the check: ${failedCheck}`, focus: [] };
 }
 
-/**
- * Returns a note if the outcome equals that of a sequential run, except for leftovers. Otherwise returns null.
- * There are two kinds of leftovers:
- * - New rows in a table that no sequential run changes, and effects of a refused call that no sequential run has.
- * - Other rows that a refused call has written, if the effects and the rows of the other call are right.
- *
- * After a fault, only the first kind is accepted, because the user wants to know what an interrupted call has written.
- * @param alone Runs of single calls. Their tables and effects are not new either.
- */
-function leftoverOf(
-  run: Run,
-  story: Outcome,
-  all: readonly Candidate[],
-  refused: readonly number[],
-  alone: readonly Candidate[] = [],
-): Suspicion | null {
-  const known = all.flatMap(({ outcome }) => outcome.items);
-  const isOfRefused = ({ source }: Item): boolean =>
-    run.steps.some(
-      ({ caller, server, text }) => server === null && refused.includes(caller) && effectItem(text).source === source,
-    );
-  const isNewKind = (item: Item): boolean =>
-    [...all, ...alone].every(({ outcome }) => outcome.items.every(({ source }) => source !== item.source)) &&
-    (item.kind === 'row' ? item.change === 'added' : isOfRefused(item));
-  const isSameRow = (one: Item, other: Item): boolean =>
-    one.change === 'changed' && one.source === other.source && one.row === other.row;
-  /**
-   * Returns whether the story has made the row change `wanted`. A refused call may have changed the same row, so each
-   * field may have its value from any of the sequential runs.
-   */
-  const isThere = (wanted: Item): boolean => {
-    const found = story.items.find((one) => isSameRow(one, wanted));
-    const values = (path: string): unknown[] =>
-      known.filter((one) => isSameRow(one, wanted)).map(({ fields }) => fields.get(path));
-    return (
-      found !== undefined &&
-      [...wanted.fields.keys()].every((path) => found.fields.has(path) && values(path).includes(found.fields.get(path)))
-    );
-  };
-  const near = all
-    .toSorted((a, b) => sizeOf(a.difference) - sizeOf(b.difference))
-    .find(({ order, difference: { extra, missing } }) =>
-      order.length === 2 || run.fault !== null
-        ? missing.length === 0 && extra.every(isNewKind)
-        : missing.every(isThere) && extra.every((item) => item.kind === 'row' || isNewKind(item)),
-    );
-  if (near === undefined) return null;
-  const { atOnce, focus } = contrastOf(near.difference, story.items, [near.outcome.items]);
-  const [failed] = [0, 1].filter((caller) => !near.order.includes(caller));
-  const although = failed === undefined ? '' : `, although ${letterOf(failed)} is refused`;
-  return { name: 'leftovers', atOnce: `${atOnce}${although}`, focus };
-}
-
-/** Returns a race if each call has given the answer that it gives only when it runs first and makes its change. */
-function answerSuspicion(story: Outcome, whole: readonly Candidate[]): Suspicion | null {
-  const [a, b] = [0, 1].map((caller) => {
-    const [first, second] = [whole[caller]!, whole[1 - caller]!].map(({ outcome }) => outcome.answers[caller]!);
-    const answer = story.answers[caller]!;
-    const paths = differingPaths(first!, second!).filter((path) => !bookkeeping.test(path));
-    const isFirst =
-      hasWritten(whole[caller]!.run, caller) &&
-      paths.every((path) => answer.fields.get(path) === first!.fields.get(path));
-    const path = paths.find((one) => answer.fields.has(one) && second!.fields.has(one)) ?? paths[0];
-    return isFirst && path !== undefined
-      ? { here: fieldText(answer, path), there: fieldText(second!, path), path }
-      : null;
+/** Returns the problems of a run of two calls, the gravest one first. */
+export async function judgePair(run: Run, evidence: Evidence): Promise<readonly Suspicion[]> {
+  const story = evidence.noise.outcomeOf(run);
+  const whole = [await evidence.inOrder(bothOrders[0]), await evidence.inOrder(bothOrders[1])];
+  const isExact = ({ items }: Outcome): boolean => sizeOf(differenceOf(story.items, items)) === 0;
+  const answersLike = ({ answers }: Outcome, caller: number): boolean =>
+    story.answers[caller] != null && isSameItem(answers[caller]!, story.answers[caller]);
+  const isPlain = whole.some((one) => isExact(one) && answersLike(one, 0) && answersLike(one, 1));
+  const usual = isPlain ? whole : [...whole, await evidence.inOrder([0]), await evidence.inOrder([1])];
+  const refused = isPlain ? [] : [0, 1].filter((caller) => isRefused(story, caller, usual));
+  const waited = waitSuspicion(run, {
+    aloneMs: Math.max(...whole.map((one) => one.run.ms)) + (run.fault?.forMs ?? 0),
+    postgres: evidence.postgres,
+    // A call that finds its work already done writes nothing, but has not failed.
+    isRefused: (caller) => refused.includes(caller) && !whole.some((one) => answersLike(one, caller)),
   });
-  if (a == null || b == null) return null;
-  // Two calls that each count the other's work may both miss it, so answers about different fields are allowed. But if
-  // neither call writes when it runs second, they exclude each other, and only one may answer as the first.
-  const excludes = [0, 1].every((caller) => !hasWritten(whole[1 - caller]!.run, caller));
-  if (a.path !== b.path && !excludes) return null;
-  const same = a.here === 'error: null' ? 'without an error' : a.here;
-  return {
-    name: 'race',
-    atOnce: a.here === b.here ? `both answer ${same}` : `answer ${a.here} and ${b.here}`,
-    inTurn: `give the second one ${either([b.there, a.there])}`,
-    focus: [],
-    showsAnswers: true,
-  };
-}
-
-function crashSuspicion({ crash }: Run, whole: readonly Candidate[]): Suspicion | null {
-  if (crash === null || whole.some(({ run }) => run.crash !== null)) return null;
-  return { name: 'crashes', atOnce: `crash the process with an error that nobody handles: ${crash}`, focus: [] };
-}
-
-/**
- * Returns a note if a call throws here, but in neither sequential run. The data are right, but the app must be ready
- * for this error.
- */
-function errorSuspicion({ answers, fault }: Run, whole: readonly Candidate[]): Suspicion | null {
-  const caller = answers.findIndex(
-    (one, at) => one?.error != null && whole.every(({ run }) => run.answers[at]!.error === null),
-  );
-  if (caller < 0 || fault !== null) return null;
-  return {
-    name: 'throws',
-    atOnce: `let ${letterOf(caller)} throw "${answers[caller]!.error!.slice(0, 100)}"`,
-    focus: [],
-  };
+  if (waited !== null && (run.hanging !== null || (isCallMistake(waited.name) && run.fault !== null))) return [waited];
+  const allowed = [
+    ...whole,
+    ...refused.map((caller) => usual[3 - caller]!),
+    ...(refused.length === 2 ? [await evidence.inOrder([])] : []),
+  ];
+  const context = { story, usual, allowed, refused, evidence };
+  let fitting = allowed.filter(isExact);
+  const gaps: Ruled[] = [];
+  if (fitting.length === 0) {
+    for (const order of allowed) gaps.push(...(await gapsTo(order, context)));
+    const doubtsOf = (order: Outcome): number => gaps.filter((one) => one.order === order && one.isQuestion).length;
+    fitting = allowed
+      .filter((order) => gaps.every((one) => one.order !== order || one.rule))
+      .sort((a, b) => doubtsOf(a) - doubtsOf(b));
+  }
+  const isNewCrash = run.crash !== null && whole.every((one) => one.run.crash === null);
+  const found: readonly (Suspicion | null)[] = [
+    waited,
+    fitting.length === 0 ? await raceOf(context, gaps) : checkSuspicion(run),
+    fitting.length > 0 && run.isHolding ? await laterSuspicion(story, allowed, evidence) : null,
+    ...gaps.filter(({ order }) => order === fitting[0]).flatMap(questionsOf),
+    ...(fitting.length === 0 || isPlain ? [] : await answerSuspicions(context, fitting)),
+    isNewCrash
+      ? { name: 'crashes', atOnce: `crash the process with an error that nobody handles: ${run.crash}`, focus: [] }
+      : null,
+  ];
+  const all = found.filter((one) => one !== null);
+  return all.some(({ name }) => isCallMistake(name)) ? all.filter(({ name }) => isCallMistake(name)) : all;
 }

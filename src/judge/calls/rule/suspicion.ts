@@ -1,16 +1,20 @@
 import type { CallFindingName } from '../../../contract/finding-names.js';
 import type { PostgresGate } from '../gates/postgres-gate.js';
-import type { Run } from '../record.js';
-import type { Noise } from './noise.js';
+import type { CallPlan, Excuse } from '../../../contract/index.js';
+import type { Item } from './items.js';
+import type { Noise, Outcome } from './noise.js';
 
 /** The data and the extra runs that are available for judging a run. */
 export interface Evidence {
   readonly noise: Noise;
   readonly postgres: Pick<PostgresGate, 'readsClock' | 'hasTimeouts'> | null;
   /** Returns a run in which only these callers run, one after the other. */
-  inOrder(order: readonly number[], hasLater: boolean): Promise<Run>;
-  /** Plays the story again, followed by extra calls that reveal what it has left behind. */
-  withLater(): Promise<Run>;
+  inOrder(order: readonly number[]): Promise<Outcome>;
+  /** Plays a run again, followed by all calls. With `only`, by one call, whose rows and keys then count too. */
+  afterwards(of: Outcome, only?: { readonly call: CallPlan; readonly deleted?: string }): Promise<Outcome>;
+  /** Returns whether any call has asked for the content of this table or key. */
+  isQueried(item: Item): boolean;
+  excuse(excuse: Excuse): void;
 }
 
 /** A suspected problem in one run. It becomes a finding only if replays confirm it. */
@@ -28,6 +32,14 @@ export interface Suspicion {
   readonly until?: number;
   /** The caller that has a connection, and waits for a second one. */
   readonly holder?: number;
-  /** True if only the answers of the calls are wrong, so that the report must show them. */
-  readonly showsAnswers?: true;
+  /** What is wrong in a race. */
+  readonly harm?: 'effects' | 'data' | 'answers';
+  /** True if an effect is missing altogether. */
+  readonly isLack?: true;
+  /** The name of the call that fails. */
+  readonly call?: string;
+  /** The entries for `ignore` that lift it. */
+  readonly ignore?: readonly string[];
+  /** The rule that makes it a question. */
+  readonly rule?: Excuse['rule'];
 }

@@ -1,0 +1,37 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { simulateLock, type SimulateOptions } from '../../src/api/simulate.js';
+import { seededRandom } from '../../src/base/random.js';
+import { drawApp, labelOf } from './model.js';
+import { writeApp } from './write-app.js';
+
+export const verdicts = ['mistake', 'question', 'no mistake', 'no verdict'] as const;
+
+export interface Judged {
+  readonly label: ReturnType<typeof labelOf>;
+  readonly verdict: (typeof verdicts)[number];
+  readonly message: string;
+}
+
+/** Writes the app with this number into `folder`, and returns the label of the model and the verdict of the search. */
+export async function judgeApp(
+  seed: number,
+  number: number,
+  folder: string,
+  options?: SimulateOptions,
+): Promise<Judged> {
+  const random = seededRandom(seed, `app ${number}`);
+  const app = drawApp(random);
+  const [label, file] = [labelOf(app), join(folder, `${seed}-${number}.mjs`)];
+  writeFileSync(file, writeApp(app, random));
+  try {
+    const { isBroken, findings, message } = await simulateLock(file, options);
+    return {
+      label,
+      message,
+      verdict: isBroken ? 'mistake' : findings.some(({ isQuestion }) => isQuestion) ? 'question' : 'no mistake',
+    };
+  } catch (error) {
+    return { label, verdict: 'no verdict', message: String(error) };
+  }
+}

@@ -1,0 +1,105 @@
+/** Collects the findings about calls: each problem once, the gravest one first. */
+import { hideSecrets } from '../../base/passwords.js';
+import { isCallMistake } from '../../contract/finding-names.js';
+import type { Excuse, LockFinding } from '../../contract/index.js';
+import type { Confirmed } from './pair.js';
+import { callsOf, callStoryText, narrowName, type CallFault, type CallStory } from './story.js';
+import { findingOf } from './tell.js';
+
+type Draft = Pick<Confirmed, 'story' | 'suspicion'>;
+
+const mostFaultNotes = 5;
+const mostExcusesOfRule = 50;
+
+/** Effects come first, then data, then waits and checks, and then answers. */
+const gravityOf = ({ suspicion: { harm } }: Draft): number => ['effects', 'data', undefined, 'answers'].indexOf(harm);
+
+export class CallFindings {
+  readonly excused: Excuse[] = [];
+  #entries: (Draft & { readonly finding: LockFinding })[] = [];
+
+  /** @param faults The faults after which a wrong outcome is a mistake. */
+  constructor(
+    private readonly accepted: readonly string[],
+    private readonly faults: readonly CallFault[],
+  ) {}
+
+  get all(): readonly LockFinding[] {
+    const rankOf = (one: Draft): number =>
+      this.isMistake(one)
+        ? gravityOf(one)
+        : one.suspicion.rule
+          ? 4 + gravityOf(one)
+          : 8 + Number(one.story.fault !== null);
+    return this.#entries.toSorted((a, b) => rankOf(a) - rankOf(b)).map(({ finding }) => finding);
+  }
+
+  get hasMistake(): boolean {
+    return this.#entries.some(({ finding }) => finding.isMistake);
+  }
+
+  /** Returns the mistakes of the calls of a story. */
+  mistakesOf(story: CallStory): readonly Draft[] {
+    return this.#entries.filter((one) => one.finding.isMistake && callsOf(one.story) === callsOf(story));
+  }
+
+  isAccepted({ story, suspicion: { name } }: Draft): boolean {
+    return [name, `${name}:${callsOf(story)}`, narrowName(name, story)].some((one) => this.accepted.includes(one));
+  }
+
+  isMistake(found: Draft): boolean {
+    const { fault } = found.story;
+    return (
+      isCallMistake(found.suspicion.name) &&
+      !this.isAccepted(found) &&
+      (fault === null || this.faults.includes(fault.kind))
+    );
+  }
+
+  /** Returns whether `found` adds nothing to `known`. */
+  #covers(known: Draft, found: Draft): boolean {
+    const [one, other] = [known.suspicion, found.suspicion];
+    const isSamePair = callsOf(known.story) === callsOf(found.story);
+    const isInFocus = other.focus.length === 0 || one.focus.includes(other.focus[0]!);
+    if (this.isMistake(known)) {
+      if (other.rule !== undefined) return isSamePair && isInFocus && one.name === 'race';
+      return isSamePair && one.name === other.name && isInFocus && gravityOf(known) <= gravityOf(found);
+    }
+    if (this.isMistake(found) || (known.story.fault === null) !== (found.story.fault === null)) return false;
+    if (found.story.fault !== null)
+      return (one.focus[0] ?? one.name) === (other.focus[0] ?? other.name) && one.isLack === other.isLack;
+    if (isCallMistake(other.name)) return narrowName(one.name, known.story) === narrowName(other.name, found.story);
+    return one.name === other.name && one.call === other.call && one.ignore?.join() === other.ignore?.join();
+  }
+
+  isKnown(found: Draft): boolean {
+    const isFaultNote = (one: Draft): boolean => one.story.fault !== null && !this.isMistake(one);
+    return (
+      (isFaultNote(found) && this.#entries.filter(isFaultNote).length >= mostFaultNotes) ||
+      this.#entries.some((known) => this.#covers(known, found))
+    );
+  }
+
+  /** @param isOfAllIds True if the story fails with one id and with two. */
+  add(found: Confirmed, isOfAllIds: boolean): void {
+    const { story, suspicion } = found;
+    const { isQuestion, ...told } = findingOf(found, callStoryText(story));
+    const finding = {
+      ...told,
+      ...(isOfAllIds && { accept: `${suspicion.name}:${callsOf(story)}` }),
+      isMistake: this.isMistake(found),
+      ...(this.isAccepted(found) ? { isAccepted: true as const } : isQuestion && { isQuestion }),
+    };
+    if (suspicion.rule !== undefined) this.excuse({ rule: suspicion.rule, what: suspicion.ignore!.join(', ') });
+    this.#entries = [
+      ...this.#entries.filter((known) => known.finding.isAccepted || !this.#covers(found, known)),
+      { story, suspicion, finding },
+    ];
+  }
+
+  excuse({ rule, what }: Excuse): void {
+    const own = this.excused.filter((one) => one.rule === rule);
+    const text = own.length < mostExcusesOfRule ? hideSecrets(what) : 'further ones';
+    if (own.every((one) => one.what !== text)) this.excused.push({ rule, what: text });
+  }
+}

@@ -1,0 +1,192 @@
+/** Says how a concurrent run differs from the sequential runs of its calls. No verdict depends on these words. */
+import { shortText } from '../gates/gate.js';
+import {
+  differenceOf,
+  differingPaths,
+  isPresentTime,
+  isSameItem,
+  isSameThing,
+  itemText,
+  timeIn,
+  type Difference,
+} from './difference.js';
+import { entriesOf, generalPath, type Item } from './items.js';
+import { storedValue, unknownValue } from './noise.js';
+import type { Suspicion } from './suspicion.js';
+
+type Contrast = Required<Pick<Suspicion, 'atOnce' | 'inTurn'>> & Pick<Suspicion, 'columns' | 'isLack'>;
+
+const units = [
+  ['days', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+  ['s', 1000],
+] as const;
+
+function valueText(json = 'null'): string {
+  const time = timeIn(json);
+  if (time !== null) {
+    const ms = (time[1] + time[2]) / 2;
+    const [unit, size] = units.find(([, one]) => ms >= 2.5 * one) ?? units[3];
+    return isPresentTime(json)
+      ? 'now'
+      : ms < 0
+        ? new Date(time[0]).toISOString()
+        : `now + ${Number((ms / size).toFixed(size > 60_000 ? 2 : 1))} ${unit}`;
+  }
+  if (json === unknownValue || json === storedValue) return json === storedValue ? 'the stored value' : 'a new value';
+  return /^a new row of \S+/.exec(json)?.[0] ?? shortText(Buffer.from(json).toString('latin1'), 48);
+}
+
+/** Returns a field of a key, such as `price: 100`. For an answer, begins with "answer" or "throw". */
+export function fieldText({ kind, fields, isThrown }: Item, path: string): string {
+  if (isThrown)
+    return `throw ${
+      fields.get('error')?.startsWith('"') === true
+        ? fields
+            .get('error')!
+            .replaceAll('\\"', '"')
+            .replace(/(?<=.{100}).+/, '…"')
+        : 'an error'
+    }`;
+  const shown = fields.has(path) || fields.size > 1 ? path : [...fields.keys()][0];
+  const text =
+    shown === undefined
+      ? 'nothing'
+      : `${shown === '' ? '' : `${shown}: `}${fields.has(shown) ? valueText(fields.get(shown)) : 'nothing'}`;
+  return kind === 'answer' ? `answer ${text}` : text;
+}
+
+export const either = (texts: readonly string[]): string => [...new Set(texts)].join(' or ');
+const timesText = (count: number): string => ['never', 'once', 'twice'][count] ?? `${count} times`;
+const rowsText = (count: number): string => ['no row', '1 row'][count] ?? `${count} rows`;
+const isAlike = (one: Item, other: Item): boolean => isSameThing(one, other) && one.change === other.change;
+
+function effectContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+  const countsOf = (isCounted: (one: Item) => boolean): number[] =>
+    [story, ...orders].map((items) => items.filter(isCounted).length);
+  const alike = countsOf((one) => isAlike(one, item));
+  const isOneName =
+    new Set([story, ...orders].flat().flatMap((one) => (isAlike(one, item) ? itemText(one) : []))).size === 1;
+  const isByKind = !isOneName && !alike.slice(1).includes(alike[0]!);
+  const [count, ...usual] = isByKind ? alike : countsOf((one) => isSameItem(one, item));
+  const name = `"${isByKind ? item.source : item.name}"`;
+  return {
+    ...(count === 0 && { isLack: true }),
+    atOnce: count === 0 ? `never cause ${name}` : `cause ${name} ${timesText(count!)}`,
+    inTurn: usual.every((one) => one === 0) ? 'never cause it' : `cause it ${either(usual.map(timesText))}`,
+  };
+}
+
+/** Returns a whole column of a changed row, such as `["a", "b"]` for a list. */
+function columnText(item: Item | undefined, before: Item['before'], column: string): string {
+  const all = new Map([...(before ?? []), ...(item?.fields ?? [])]);
+  const listed = [...all].filter(([path, value]) => path.startsWith(`${column}[`) && value !== 'null');
+  return valueText(listed.length === 0 ? all.get(column) : `[${listed.map(([, value]) => value).join(', ')}]`);
+}
+
+function rowContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+  const { name, row, change, before } = item;
+  const [mine, ...others] = [story, ...orders].map((items) => items.filter((one) => isAlike(one, item)));
+  const isRemoved = (items: readonly Item[]): boolean =>
+    items.some((one) => one.change === 'removed' && one.source === item.source && one.row === row);
+  if (change === 'changed' && isRemoved(story)) return { atOnce: `delete ${name} (${row})`, inTurn: 'keep it' };
+  if (change === 'changed' && orders.every(isRemoved)) return { atOnce: `keep ${name} (${row})`, inTurn: 'delete it' };
+  if (change === 'changed') {
+    const paths = [mine!, ...others].flat().flatMap(({ fields }) => [...fields.keys()]);
+    const columns = [...new Set(paths.map((path) => path.replace(/\[\d+\].*/, '')))];
+    const isLike = (items: readonly Item[], column: string): boolean =>
+      differingPaths(items[0], mine![0]).every((path) => path.replace(/\[\d+\].*/, '') !== column);
+    const wrong = columns.filter((column) => !others.some((items) => isLike(items, column)));
+    const shown = (wrong.length > 0 ? wrong : columns.filter((column) => !isLike(others[0]!, column))).slice(0, 2);
+    const textOf = (items: readonly Item[]): string =>
+      shown.map((column) => `${column} ${columnText(items[0], before, column)}`).join(' and ');
+    return {
+      atOnce: `leave ${name} (${row}) with ${textOf(mine!)}`,
+      inTurn: `leave ${either(others.map((items, at) => (isRemoved(orders[at]!) ? 'no such row' : textOf(items))))}`,
+      columns: shown,
+    };
+  }
+  const [verb, where] = change === 'added' ? ['add', `to ${name}`] : ['delete', `from ${name}${row && ` (${row})`}`];
+  if (others[0]!.length !== mine!.length) {
+    const usual = others.map(({ length }) => length).filter((count) => count !== mine!.length);
+    return {
+      atOnce: `${verb} ${rowsText(mine!.length)} ${where}`,
+      inTurn: `${verb} ${either(usual.map(rowsText))}`,
+    };
+  }
+  const { extra, missing } = differenceOf(mine!, others[0]!);
+  const isLink = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith('a new row of ') === true;
+  const isOwnId = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith(`a new row of ${name} `) === true;
+  const orderOf = (path: string): number => Number(isLink(path)) + Number(isOwnId(path));
+  const [paths = []] = missing
+    .map((one) => differingPaths(extra[0]!, one).toSorted((a, b) => orderOf(a) - orderOf(b)))
+    .sort((a, b) => a.length - b.length);
+  const textOf = (items: readonly Item[]): string => {
+    const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!)));
+    return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} ${values.sort().join(' and ')}`;
+  };
+  const [, parent] = /^a new row of (\S+)/.exec(extra[0]?.fields.get(paths[0]!) ?? '') ?? [];
+  if (parent !== undefined)
+    return {
+      atOnce: `add a row to ${name} whose ${paths[0]} points to a new row of ${parent}`,
+      inTurn: 'let it point to another one',
+    };
+  const [here, there] = (mine!.length > 3 ? [extra, missing] : [mine!, others[0]!]).map(textOf);
+  return { atOnce: `${verb} ${here} ${where}`, inTurn: `${verb} ${here === there ? 'other rows' : there}` };
+}
+
+function keyContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+  const [mine, ...all] = [story, ...orders].map((items) => items.filter((one) => isSameThing(one, item)));
+  const others = all.filter((keys) => keys.length !== mine!.length || differenceOf(mine!, keys).extra.length > 0);
+  const [path = ''] = differingPaths(mine![0], others[0]?.[0]).filter((one) => !one.startsWith('#'));
+  const countOf = (keys: readonly Item[] = []): number => keys.flatMap(entriesOf).length;
+  const textOf = (keys: readonly Item[]): string => {
+    if (keys.length !== 1) return keys.length === 0 ? 'as it was at the start' : `${keys.length} times`;
+    if (keys[0]!.change === 'removed') return 'deleted';
+    const isLonger = path.startsWith('[') && countOf(mine) !== countOf(others[0]);
+    return `with ${isLonger ? `${countOf(keys)} ${countOf(keys) === 1 ? 'entry' : 'entries'}` : fieldText(keys[0]!, path)}`;
+  };
+  return { atOnce: `leave the key ${item.name} ${textOf(mine!)}`, inTurn: `leave it ${either(others.map(textOf))}` };
+}
+
+/**
+ * Describes the gravest difference: effects first, then data that calls read, and then other data, such as a log.
+ * @param orders The items of each sequential run. The run that is most similar to `story` comes first.
+ */
+export function contrastOf(
+  { extra, missing }: Difference,
+  story: readonly Item[],
+  orders: readonly (readonly Item[])[],
+  isQueried: (item: Item) => boolean = () => true,
+): Contrast & Required<Pick<Suspicion, 'focus' | 'harm' | 'ignore'>> {
+  const extras = orders.map((items) => differenceOf(story, items).extra);
+  const isUnique = (item: Item): boolean => extras.every((one) => one.includes(item));
+  const rankOf = (item: Item): number =>
+    (item.kind === 'effect' ? 0 : (isQueried(item) ? 2 : 6) + 2 * Number(item.change !== 'changed')) +
+    Number(!isUnique(item));
+  // At equal rank, a second payment matters more than a third row in a log.
+  const usualCount = (item: Item): number => orders[0]!.filter((one) => isAlike(one, item)).length;
+  const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b) || usualCount(a) - usualCount(b));
+  const tell = (item: Item, against: typeof orders): ReturnType<typeof contrastOf> => {
+    const told = (item.kind === 'effect' ? effectContrast : item.kind === 'key' ? keyContrast : rowContrast)(
+      item,
+      story,
+      against,
+    );
+    // A pattern without a word would ignore everything.
+    const name = /\p{L}/u.test(item.source) ? item.source : item.name.replace(/(?<=\W).+/, '*');
+    return {
+      ...told,
+      focus: [...new Set([item, ...all].map(({ source }) => source))],
+      harm: item.kind === 'effect' ? 'effects' : 'data',
+      ignore: told.columns?.map((column) => `${name}.${generalPath(column)}`) ?? [name],
+    };
+  };
+  const [first, second] = extras.map((one) => one.toSorted((a, b) => rankOf(a) - rankOf(b))[0]);
+  if (first === undefined || second === undefined || extra.some(isUnique)) return tell(all[0]!, orders);
+  // The outcome mixes results of both sequential runs, and matches neither. So one difference from each is described.
+  const [one, other] = [tell(first, orders.slice(0, 1)), tell(second, orders.slice(1))];
+  if (one.atOnce === other.atOnce) return tell(first, orders);
+  return { ...one, atOnce: `${one.atOnce}, and also ${other.atOnce}`, inTurn: 'do only one of the two' };
+}
