@@ -184,26 +184,30 @@ describe('the output', { timeout: 180_000 }, () => {
 });
 
 describe('the output of a comparison', { timeout: 180_000 }, () => {
-  it('finds no regression in a calibration, and the stored file matches its schema, too', async () => {
-    const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
-    const document = JSON.parse((await ended).out) as CompareDocument;
-    expect(problems('compare', document)).toEqual([]);
-    const [written] = runFolders(room)
-      .map((run) => join(run, 'compare.json'))
-      .filter(existsSync);
-    expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
-    const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
-    expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
-    const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
-    // On a busy machine, the undisturbed windows can have too few locks for a median.
-    expect(totals!.baseline.cycleP50Us === null).toBe(totals!.baseline.cycles < 2 * minSamplesAbove);
-    expect(pairs[0].baseline.loopDelayMs).toEqual(expect.any(Number));
-    const stored = join(room, 'results', 'calibration.json');
-    expect(document.verdict).not.toBe('regression');
-    expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
-    expect([existsSync(stored), document.exitCode]).toEqual(whyDisturbed(document) === null ? [true, 0] : [false, 6]);
-    if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
-  });
+  it(
+    'finds no regression in a calibration, and the stored file matches its schema, too',
+    { tags: ['long'] },
+    async () => {
+      const { ended, room } = bench('calibrate --strategy single --budget 10s --format json --quiet'.split(' '));
+      const document = JSON.parse((await ended).out) as CompareDocument;
+      expect(problems('compare', document)).toEqual([]);
+      const [written] = runFolders(room)
+        .map((run) => join(run, 'compare.json'))
+        .filter(existsSync);
+      expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
+      const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
+      expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
+      const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
+      // On a busy machine, the undisturbed windows can have too few locks for a median.
+      expect(totals!.baseline.cycleP50Us === null).toBe(totals!.baseline.cycles < 2 * minSamplesAbove);
+      expect(pairs[0].baseline.loopDelayMs).toEqual(expect.any(Number));
+      const stored = join(room, 'results', 'calibration.json');
+      expect(document.verdict).not.toBe('regression');
+      expect(document.exact.candidate).toMatchObject({ commandsPerGrant: 2, roundTripsPerGrant: 2 });
+      expect([existsSync(stored), document.exitCode]).toEqual(whyDisturbed(document) === null ? [true, 0] : [false, 6]);
+      if (existsSync(stored)) expect(problems('calibration', JSON.parse(readFileSync(stored, 'utf8')))).toEqual([]);
+    },
+  );
 
   it('matches its schema if the comparison is not valid', { tags: ['long'] }, async () => {
     const room = makeTempFolder();

@@ -48,7 +48,7 @@ describe('the code of an app', { timeout: 180_000 }, () => {
 
   eachCase(
     [
-      ['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks'],
+      long(['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks']),
       long(['the leader of a process', lock('loading/leader-of-a-process'), 'only two callers in one process']),
       long([
         'a truthy result for a busy lock',
@@ -72,7 +72,7 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     await expect(simulateLock(path, { env, loadTimeout: '1s' })).rejects.toThrow('took longer than 1 s');
   });
 
-  it('logs into a file of the results', async () => {
+  it('logs into a file of the results', { tags: ['long'] }, async () => {
     const path = lockWith("console.error('APPLOG'); (await import('node:fs')).writeSync(1, 'PINO\\n');");
     const { ended, room } = bench(['--strategy', path, '--env', env, '--keys', '1', '--duration', '300ms']);
     const { out, err } = await ended;

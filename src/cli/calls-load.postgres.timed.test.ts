@@ -32,13 +32,17 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     const times = join(makeTempFolder(), 'times.jsonl');
     const { code, out, err, result, folder } = await run(
       timed,
-      '--operations 100 --contenders 4 --keys 3 --threshold overruns==0',
+      '--operations 100 --contenders 4 --keys 3 --threshold overruns==0 --threshold hold.max<1us',
       { APP: 'long-job', TIMES: times },
     );
     expect([code, flat(out)], err).toEqual([
       4,
       expect.stringMatching(/^timed: \d+ of \d+ calls held order:\* for longer than its TTL of 500ms\./),
     ]);
+    expect(result.runs[0].thresholds[1]).toMatchObject({
+      ok: false,
+      observed: result.runs[0].calls!.locks[0].holdUs.max,
+    });
     const rows = readFileSync(times, 'utf8')
       .trim()
       .split('\n')
@@ -115,7 +119,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* Besides, calls spent .* pool of pg/);
   });
 
-  it('names a row that UPDATE waits for, and a rate that was not reached', async () => {
+  it('names a row that UPDATE waits for, and a rate that was not reached', { tags: ['long'] }, async () => {
     const file = join(makeTempFolder(), 'stock.mjs');
     writeFileSync(file, stock);
     const { code, out, err } = await run(file, '--env DATABASE_URL --rate 50 --duration 3s --keys 1');

@@ -32,7 +32,7 @@ const wordsOf = (value: unknown): readonly string[] =>
     .filter((word) => !/^(and)?$/.test(word));
 
 function checked<Name extends string>(option: string, name: string, known: readonly Name[]): Name {
-  const found = known.find((one) => one === name.toLowerCase());
+  const found = known.find((one) => one.toLowerCase() === name.toLowerCase());
   if (found !== undefined) return found;
   const [near] = nearest(name, known);
   throw new LockbenchError(
@@ -43,19 +43,20 @@ function checked<Name extends string>(option: string, name: string, known: reado
 }
 
 /** Parses a value of `--accept`. The name of a call may have spaces and commas, or be encoded as in a URL. */
-function acceptedIn(value: string): readonly string[] {
-  const beforeFinding = new RegExp(`[\\s,]+(?:and\\s+)?(?=\\[?(?:${callFindingNames.join('|')})\\b)`, 'i');
+function acceptedIn(value: string, known: readonly string[]): readonly string[] {
+  const beforeFinding = new RegExp(`[\\s,]+(?:and\\s+)?(?=\\[?(?:${known.join('|')})\\b)`, 'i');
   const parts = value.replaceAll('`', ' ').split(beforeFinding);
   return parts
     .flatMap((part) => (part.includes(':') ? part.replace(/^\s+|[\s,]+$/g, '') : wordsOf(part)))
     .map((text) => {
       const [, name, names, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/s.exec(text)!;
       const calls = names?.split('+').map((one) => ({ name: unescape(one) }));
-      return `${checked('--accept', name!, callFindingNames)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}`;
+      return `${checked('--accept', name!, known)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}`;
     });
 }
 
-export function planCalls(path: string, options: RawOptions): CallsSettings {
+/** @param costs Further names that `--accept` takes. */
+export function planCalls(path: string, options: RawOptions, costs: readonly string[] = []): CallsSettings {
   if (['redis', 'postgres'].some((name) => options[name] !== undefined) || options['servers'] === 'external')
     throw ownServersError();
   const other = onlyForLocks.find((name) => options[name] !== undefined);
@@ -79,7 +80,9 @@ export function planCalls(path: string, options: RawOptions): CallsSettings {
     variables,
     sql: sql === null ? null : resolve(sql),
     faults,
-    accepted: [options['accept'] ?? []].flat().flatMap((text) => acceptedIn(String(text))),
+    accepted: [options['accept'] ?? []]
+      .flat()
+      .flatMap((text) => acceptedIn(String(text), [...callFindingNames, ...costs])),
     seed: Number(parsedOption(options, 'seed') ?? 0),
     ...(story !== undefined && { story }),
     ...(stories != null && { stories }),

@@ -95,7 +95,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect(flat(out), err).toMatch(/dies at app\.mjs:8, .* with n 1, although they cause "mail" twice/);
   });
 
-  it('keep their own lines while they wait in a full pool', async () => {
+  it('keep their own lines while they wait in a full pool', { tags: ['long'] }, async () => {
     const { code, out, err } = await run(lockOnPool, '--story', 'add:1x25');
     expect(code, out + err).toBe(5);
     const lines = [...out.matchAll(/(select|update) counts →.*\(:(\d+)\)/g)].map(([, verb, line]) => `${verb} ${line}`);

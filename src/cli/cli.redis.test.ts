@@ -235,7 +235,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(json(ended).warnings.join(' ')).toContain('times per second');
   });
 
-  it('extends leases while they are held', async () => {
+  it('extends leases while they are held', { tags: ['long'] }, async () => {
     const ended = await run(
       '--strategy',
       'redlock',
@@ -375,7 +375,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(json(ended).runs[0].incidents.join(' ')).toContain('the strategy threw Error: boom');
   });
 
-  it('moves all files of a run to another folder if the disk is full', (test) =>
+  it('moves all files of a run to another folder if the disk is full', { tags: ['long'] }, (test) =>
     withSmallDisk(test, async (small) => {
       const run = (strategy: string, env: NodeJS.ProcessEnv = {}): Promise<Ended> =>
         bench(['--strategy', strategy, '--out', small, '--duration', '3s', '--keys', '20'], { env }).ended;
@@ -391,7 +391,8 @@ describe('bench', { timeout: 180_000 }, () => {
       expect(nowhere.err).toMatch(/there is no space left|ENOSPC: no space left on device/);
       expect(nowhere.err).not.toMatch(/^\s+at /m);
       expect(nowhere.code).toBe(3);
-    }));
+    }),
+  );
 
   it('names the limit if a process may not open enough files', async () => {
     const args = ['--strategy', 'redlock', '--nodes', '25', '--duration', '1s'];

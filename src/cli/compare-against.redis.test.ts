@@ -93,7 +93,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     );
   });
 
-  it('says at once that the versions are identical, and still judges thresholds', async () => {
+  it('says at once that the versions are identical, and still judges thresholds', { tags: ['long'] }, async () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
     expect(same.code, same.out + same.err).toBe(0);

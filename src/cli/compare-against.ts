@@ -21,6 +21,7 @@ import { chooseComparison } from './compare-options.js';
 import { givenOptions } from './make-plan.js';
 import type { PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
+import { isCallsFile } from '../base/user-code/calls-file.js';
 
 const example = (): string => `Example: ${commandLine('compare ./our-lock.mjs --against main --env REDIS_URL')}`;
 const usualBudgetMs = 30_000;
@@ -28,6 +29,11 @@ const usualBudgetMs = 30_000;
 export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   const lock = lockOf(args);
   const name = onlyText(args, 'against')!;
+  if (isCallsFile(lock.name))
+    return (await import('./compare-calls.js')).prepareCallsAgainst(lock.name, name, args, {
+      build: onlyText(args, 'build'),
+      onPhase,
+    });
   const reports = await chooseReports(args, false);
   const { threshold, ...given } = givenOptions(args);
   const raw = { ...given, strategy: strategyText(lock) };

@@ -37,7 +37,7 @@ it('a lock file can have any name', { timeout: 180_000 }, async () => {
   expect(basename(dirname(plan))).toMatch(/^[\w.+-]+$/);
 });
 
-it('a run whose folder is renamed says so', { timeout: 180_000 }, async () => {
+it('a run whose folder is renamed says so', { tags: ['long'], timeout: 180_000 }, async () => {
   const running = bench(['--strategy', 'single', '--duration', '60s', '--keys', '1', '--verbose']);
   await running.says('0 violations');
   const [folder] = runFolders(running.room);

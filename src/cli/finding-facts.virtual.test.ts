@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import { eachCase } from '../base/cases.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -70,11 +70,11 @@ eachCase(
 
 eachCase(
   [
-    [
+    long([
       'a read before and after the write',
       "!(await redis.get(key)) && (await redis.set(key, token, 'PX', ttlMs)) && (await redis.get(key)) === token",
       /This needs no fault \[overwrites-lock]/,
-    ],
+    ]),
     [
       'callers that share an attempt',
       "(await (redis[key] ??= redis.set(key, token, 'PX', ttlMs, 'NX').finally(() => delete redis[key])))",

@@ -72,7 +72,10 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [['SIGTERM', 'lockbench worker was stopped there', '2s'], long(['SIGKILL', 'it sent nothing for 5 s', '10s'])],
+    [
+      long(['SIGTERM', 'lockbench worker was stopped there', '2s']),
+      long(['SIGKILL', 'it sent nothing for 5 s', '10s']),
+    ],
     'is not valid if a machine is lost by %s, and keeps what the others measured',
     async (signal, reason, duration) => {
       const machines = [startWorker(), startWorker()];

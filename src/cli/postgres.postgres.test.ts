@@ -62,7 +62,7 @@ describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_0
     ).toEqual([null, null, null]);
   });
 
-  it('runs on an external server, and leaves no locks there', async () => {
+  it('runs on an external server, and leaves no locks there', { tags: ['long'] }, async () => {
     const own = await postgres();
     try {
       const { port } = own.servers.endpoints[0];

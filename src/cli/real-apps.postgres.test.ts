@@ -75,7 +75,7 @@ describe.skipIf(!runsPostgres)('an app', () => {
     expect(await run(room, `simulate a.calls.mjs ${oneStory}`)).toMatchObject({ code: 0 });
   });
 
-  it('on Nest is told in the lines of its source, also after a build', async () => {
+  it('on Nest is told in the lines of its source, also after a build', { tags: ['long'] }, async () => {
     const compilerOptions = {
       module: 'nodenext',
       experimentalDecorators: true,

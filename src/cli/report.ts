@@ -16,6 +16,8 @@ import { currentComparison } from '../measure/compare/stored.js';
 import { parseStudy, studyFile } from '../measure/studies/study.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
+import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/calls/document.js';
+import { callsAgainstPage } from '../reports/comparison/calls-page.js';
 
 export async function reportCommand(args: Args): Promise<number> {
   const folders = [runFolder(args, 'report'), ...args._.slice(2)];
@@ -39,7 +41,7 @@ function isStudy(folder: string): boolean {
 }
 
 function isComparison(folder: string): boolean {
-  return ['compare.json', againstFile].some((file) => existsSync(join(folder, file)));
+  return ['compare.json', againstFile, callsAgainstFile].some((file) => existsSync(join(folder, file)));
 }
 
 /** Returns the report of a stored run, comparison or study. */
@@ -50,6 +52,11 @@ export function pageOf(folder: string): Page {
     const against = readStored(join(folder, againstFile), JSON.parse) as AgainstDocument;
     if (against.schemaVersion !== 1) throw unreadable(folder, against.schemaVersion, 1);
     return againstPage({ ...against, folder });
+  }
+  if (existsSync(join(folder, callsAgainstFile))) {
+    const against = readStored(join(folder, callsAgainstFile), JSON.parse) as CallsAgainstDocument;
+    if (against.schemaVersion !== 1) throw unreadable(folder, against.schemaVersion, 1);
+    return callsAgainstPage({ ...against, folder });
   }
   const stored = readStored(join(folder, 'compare.json'), JSON.parse) as CompareDocument;
   const document = currentComparison(stored);

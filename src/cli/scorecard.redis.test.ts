@@ -104,7 +104,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('--full continues after the finished tests', async () => {
+  it('--full continues after the finished tests', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
     const first = bench(args, { room });

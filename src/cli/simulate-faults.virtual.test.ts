@@ -18,7 +18,7 @@ it('the tables of the manual have every fault of the search', () => {
 it.for([
   [plain, { topology: 'replicated' }],
   [`${locksFolder}postgres/advisory.mjs`, { backend: 'postgres' }],
-] as const)('each name in the tables selects its own fault for %s', async ([lock, options]) => {
+] as const)('each name in the tables selects its own fault for %s', { tags: ['long'] }, async ([lock, options]) => {
   for (const fault of inTables) expect((await planSimulation(lock, { ...options, fault })).kinds).toEqual([fault]);
 });
 

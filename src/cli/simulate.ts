@@ -100,7 +100,7 @@ function exitCodeOf({ findings, isDecided }: Simulation, interruption: Interrupt
 const progressEveryMs = 5_000;
 
 /** Returns a function that shows the number of stories, at most once per `progressEveryMs`. */
-function showStories(progress: Progress): (played: number, leftMs: number) => void {
+export function showStories(progress: Progress): (played: number, leftMs: number) => void {
   let shownMs = nowMs();
   return (played, leftMs) => {
     if (played < 2 || nowMs() < shownMs + progressEveryMs) return;

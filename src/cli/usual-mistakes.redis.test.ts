@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { eachCase } from '../base/cases.testing.js';
+import { eachCase, long } from '../base/cases.testing.js';
 import { splitReport } from './report-files.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
@@ -44,7 +44,7 @@ export default { acquire: () => pool.query('SELECT 1'), release: () => {} };`;
       ['fails while it loads', 'Add --env LOCKS_URL,', parsesUrl],
       ['has another variable', 'Add --env LOCKS_URL,', parsesUrl, '--env', 'LOCKS_ULR'],
       ['fails later', 'Add --env LOCKS_URL,', parsesLater],
-      ['fails later in real time', 'Add --env LOCKS_URL,', parsesLater, '--real-time'],
+      long(['fails later in real time', 'Add --env LOCKS_URL,', parsesLater, '--real-time']),
       [
         'exits',
         'Add --env LOCKS_HOST,LOCKS_PORT,',

@@ -593,7 +593,7 @@ export const configFile = 'bench.config.json';
 export const comparisonOptions: Readonly<Record<string, Option>> = group('Comparing two locks', {
   against: {
     ...text,
-    help: 'git revision with which your own lock is compared, such as main. lockbench uses all files and packages of this revision',
+    help: 'git revision with which your own lock or your calls are compared, such as main. lockbench uses all files and packages of this revision',
     commands: ['compare'],
   },
   build: {

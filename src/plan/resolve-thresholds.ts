@@ -31,6 +31,40 @@ export function resolveThresholds(
   return texts.flatMap((text) => resolveThreshold(text, plan, problems) ?? []);
 }
 
+/** Parses thresholds on the costs of calls, such as `pay:cost.hold<10ms`. */
+export function resolveCostThresholds(
+  texts: readonly string[],
+  costs: Readonly<Record<string, { readonly unit: MetricUnit }>>,
+  problems: Problems,
+): readonly ThresholdPlan[] {
+  return texts.flatMap((text): ThresholdPlan | [] => {
+    const parsed = parseThreshold(text);
+    if (parsed === null || !Object.hasOwn(costs, parsed.metric)) {
+      problems.add(
+        option,
+        text,
+        `a cost of calls, such as pay:cost.hold<10ms. The costs are ${Object.keys(costs).join(', ')}`,
+      );
+      return [];
+    }
+    const { label, metric, operator, value } = parsed;
+    const { unit } = costs[metric];
+    const limit = parseLimit(value, unit);
+    if ('value' in limit)
+      return {
+        text,
+        strategy: null,
+        metric,
+        operator,
+        limit: limit.value,
+        unit,
+        ...(label !== null && { call: label }),
+      };
+    problems.add(option, text, `${limit.expected} for ${metric}`);
+    return [];
+  });
+}
+
 function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems): ThresholdPlan | null {
   const parsed = parseThreshold(text);
   if (parsed === null) {

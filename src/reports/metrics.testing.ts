@@ -10,7 +10,7 @@ export const commandMetrics = ['commandsPerGrant', 'roundTripsPerGrant'] as cons
 /** Event counters, which may be 0. For a working lock, every other measured metric must be positive. */
 const mayBeZero = /^(violations|starved|unknown|errors|handoffs|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
-const mayBeMissing = /^(trialsViolated|overruns|(cost|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
+const mayBeMissing = /^(trialsViolated|overruns|(cost|hold|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
 /**
  * Asserts that threshold checks and the CSV report see the same value for each metric.

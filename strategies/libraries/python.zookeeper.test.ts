@@ -23,7 +23,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
   eachCase(
     [
       ['redis-py', []],
-      ['kazoo,zookeeper', []],
+      long(['kazoo,zookeeper', []]),
       long(['redis-py,kazoo', ['--fault', 'crash-holder']]),
       long(['redis-py,kazoo', ['--fault', 'pause-holder']]),
       long(['kazoo', ['--fault', 'isolate-follower'], '4s']),

@@ -14,14 +14,22 @@ const mostExcusesOfRule = 50;
 /** Effects come first, then data, then waits and checks, and then answers. */
 const gravityOf = ({ suspicion: { harm } }: Draft): number => ['effects', 'data', undefined, 'answers'].indexOf(harm);
 
+export function isAcceptedBy(accepted: readonly string[], name: string, story: CallStory): boolean {
+  return [name, `${name}:${callsOf(story)}`, narrowName(name, story)].some((one) => accepted.includes(one));
+}
+
 export class CallFindings {
   readonly excused: Excuse[] = [];
   #entries: (Draft & { readonly finding: LockFinding })[] = [];
 
-  /** @param faults The faults after which a wrong outcome is a mistake. */
+  /**
+   * @param faults The faults after which a wrong outcome is a mistake.
+   * @param isCompared True to keep a mistake for each set of harms.
+   */
   constructor(
     private readonly accepted: readonly string[],
     private readonly faults: readonly CallFault[],
+    private readonly isCompared: boolean,
   ) {}
 
   get all(): readonly LockFinding[] {
@@ -44,7 +52,7 @@ export class CallFindings {
   }
 
   isAccepted({ story, suspicion: { name } }: Draft): boolean {
-    return [name, `${name}:${callsOf(story)}`, narrowName(name, story)].some((one) => this.accepted.includes(one));
+    return isAcceptedBy(this.accepted, name, story);
   }
 
   isMistake(found: Draft): boolean {
@@ -63,6 +71,11 @@ export class CallFindings {
     const isInFocus = other.focus.length === 0 || one.focus.includes(other.focus[0]!);
     if (this.isMistake(known)) {
       if (other.rule !== undefined) return isSamePair && isInFocus && one.name === 'race';
+      if (this.isCompared)
+        return (
+          narrowName(one.name, known.story) === narrowName(other.name, found.story) &&
+          one.harms?.join() === other.harms?.join()
+        );
       return isSamePair && one.name === other.name && isInFocus && gravityOf(known) <= gravityOf(found);
     }
     if (this.isMistake(found) || (known.story.fault === null) !== (found.story.fault === null)) return false;

@@ -92,7 +92,8 @@ export class Player {
    */
   async #startApps(between: (first: App) => Promise<void>): Promise<void> {
     const { stage, servers } = this;
-    const apps = [new App(servers.variables), new App(servers.variables)] as const;
+    const variables = { ...this.plan.env, ...servers.variables };
+    const apps = [new App(variables), new App(variables)] as const;
     const load: Task = {
       kind: 'load',
       file: this.plan.file,
@@ -215,6 +216,7 @@ export class Player {
       switchedAt,
       retriedAt,
       steps: [...stage.steps],
+      trips: [...stage.trips],
       effects: [...stage.effects],
       crash: stage.crash?.error ?? null,
       hasBackground: stage.backgroundSteps.some(({ access }) => access.writes.length > 0 || access.verb === 'effect'),

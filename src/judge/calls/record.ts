@@ -32,6 +32,13 @@ export interface Step {
   answeredAt?: number;
 }
 
+/** Any request or effect of a call, also one that is no step, such as BEGIN. */
+export interface Trip extends Pick<Step, 'server' | 'connection' | 'commands' | 'places' | 'atMs'> {
+  readonly step: Step | null;
+  /** The number of round trips, one after the other, that the call has needed when the reply comes. */
+  readonly depth: number;
+}
+
 /** A point in a run at which the scheduler could have switched to the other call. */
 export interface Fork {
   readonly caller: number;
@@ -84,6 +91,7 @@ export interface Run {
   /** The message of `check`. Null if it passed or did not run. */
   readonly failedCheck: string | null;
   readonly steps: readonly Step[];
+  readonly trips: readonly Trip[];
   readonly forks: readonly Fork[];
   readonly standstills: readonly Standstill[];
   /** The name of a call that never ended. */

@@ -13,6 +13,7 @@ import { Undecided, Untestable } from './gates/gate.js';
 import { Pair, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
 import { failureOf, type Run } from './record.js';
+import { subjectsOf } from './rule/items.js';
 import { Noise } from './rule/noise.js';
 import { writesIn } from './rule/refusals.js';
 import { bothOrders } from './rule/rule.js';
@@ -35,6 +36,10 @@ export interface SearchOptions {
   readonly stories?: number;
   /** Limits the time of the whole search. Only the replays that confirm a mistake can take longer. */
   readonly forMs?: number;
+  /** True for a comparison of two versions: a mistake shortens no search, and no fault is tried. Default: false */
+  readonly isCompared?: boolean;
+  /** Searches only the pairs of these calls, in all orders with up to this number of switches. Default: no such limit */
+  readonly only?: { readonly calls: readonly string[]; readonly mostSwitches: number };
   onNote?(text: string): void;
   onProgress?(played: number, leftMs: number): void;
 }
@@ -65,6 +70,8 @@ export class CallSearch {
   readonly played: Record<string, number> = {};
   /** Number of planned stories with a fault, including those that were not played. */
   faultStories = 0;
+  /** With `isCompared`: all that the calls have changed. */
+  readonly changed = new Set<string>();
   readonly #noise: Noise;
   readonly #alone = new Map<string, Run>();
   readonly #pairs = new Set<Pair>();
@@ -89,11 +96,15 @@ export class CallSearch {
     private readonly options: SearchOptions,
   ) {
     this.#noise = new Noise(player.loaded.ignore);
-    this.findings = new CallFindings(options.accepted, options.faults);
+    this.findings = new CallFindings(options.accepted, options.faults, options.isCompared === true);
   }
 
   get stories(): number {
     return Object.values(this.played).reduce((sum, count) => sum + count, 0);
+  }
+
+  get isComplete(): boolean {
+    return this.#open.length + this.#unfinished.size === 0;
   }
 
   get #hasMistake(): boolean {
@@ -204,6 +215,7 @@ export class CallSearch {
       else if (this.#pairsLeftOut.length > 0) ended('each pair of calls had run at once');
       else if (options.faults.some((kind) => this.played[kind] === undefined)) ended('each fault was tried');
     });
+    player.stage.endMs = Infinity;
     this.#noteThrowing([...this.#alone.keys()]);
   }
 
@@ -226,8 +238,8 @@ export class CallSearch {
 
   async #searchAll(): Promise<void> {
     const { player, options } = this;
-    const { names } = player.loaded;
-    await this.#warmUp(names);
+    const names = options.only?.calls ?? player.loaded.names;
+    await this.#warmUp(player.loaded.names);
     const doAllFail = this.#checkAlone();
     const mostOrders = options.stories ?? (doAllFail ? ordersIfAllFail * names.length : Infinity);
     for (const isOneProcess of [false, true])
@@ -280,9 +292,10 @@ export class CallSearch {
       }
     this.#unfinished.delete('crowds');
     if (!this.#hasMistake && options.forMs !== undefined) this.#notTested = await untestedWork(player, this.#alone);
-    await this.#playFaults(starts.filter((pair) => this.#rankOfPair(pair) === 0));
+    if (!options.isCompared) await this.#playFaults(starts.filter((pair) => this.#rankOfPair(pair) === 0));
     this.#unfinished.delete('faults');
     await playOrders(Infinity);
+    if (options.isCompared) return;
     const random = seededRandom(options.seed, 'orders');
     const sample = isLimited ? Math.max(leastSample, (this.played['orders'] ?? 0) / 4) : Infinity;
     for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
@@ -305,7 +318,7 @@ export class CallSearch {
   /** Counts a story of calls that already have a mistake. Returns true if they get no further one. */
   #hasHadEnough(story: CallStory): boolean {
     const mistakes = this.findings.mistakesOf(story);
-    if (mistakes.length === 0) return false;
+    if (mistakes.length === 0 || (this.options.isCompared && !this.player.isSpoiled)) return false;
     // A story that hangs costs a new start of the app.
     const cost = this.player.isSpoiled ? ordersAfterMistake / 3 : 1;
     const count = (this.#afterMistake.get(narrowName('', story)) ?? 0) + cost;
@@ -335,7 +348,11 @@ export class CallSearch {
       const turn = counts.set(own, (counts.get(own) ?? 0) + 1).get(own)!;
       const rank = own + 3 * switches.length + this.#rankOfPair(pair) + Math.min(0.9, turn / 50);
       const next = { ...story, switches: [...switches, { caller: fork.caller, step: fork.step }] };
-      (switches.length < 2 ? this.#open : this.#deeper).push({ rank, pair, story: next });
+      (switches.length < (this.options.only?.mostSwitches ?? 2) ? this.#open : this.#deeper).push({
+        rank,
+        pair,
+        story: next,
+      });
     }
   }
 
@@ -360,6 +377,9 @@ export class CallSearch {
   #play(pair: Pair, story: CallStory, kind: string): Promise<Run | null> {
     return this.#counted(kind, async () => {
       const run = await this.player.play(story);
+      if (this.options.isCompared)
+        for (const name of this.#noise.outcomeOf(run).items.flatMap((item) => subjectsOf(item, item.fields.keys())))
+          this.changed.add(name);
       const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ story, suspicion });
       for (const suspicion of story.fault !== null && run.fault === null ? [] : await pair.judge(story, run)) {
         if (!isNew(suspicion)) continue;
@@ -407,7 +427,9 @@ export class CallSearch {
     const untilWork = this.#work + (faults.length > 0 ? orderWork : faultWork);
     const costly = new Set<CallFault>();
     this.faultStories = tasks.length;
-    for (const { pair, story } of tasks.sort((a, b) => a.rank - b.rank)) {
+    for (const { pair, story } of tasks
+      .sort((a, b) => a.rank - b.rank)
+      .slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
       // Notes about faults are of no use while calls fail without one.
       const isBroken = faults.length === 0 ? this.#hasMistake : this.findings.mistakesOf(story).length > 0;
       if (isBroken || this.#work > untilWork || costly.has(story.fault.kind)) continue;
@@ -445,9 +467,9 @@ export class CallSearch {
     if (found === null || findings.isKnown(found)) return;
     const isMistake = findings.isMistake(found);
     // Postpones this pair of calls, because its other interleavings would mostly show the same finding.
-    if ((isMistake || findings.isAccepted(found)) && found.story.fault === null)
+    if (((isMistake && !this.options.isCompared) || findings.isAccepted(found)) && found.story.fault === null)
       this.#postponed.add(narrowName('', found.story));
-    if (isMistake && !this.#hasMistake && this.#open.length > 0)
+    if (isMistake && !this.#hasMistake && this.#open.length > 0 && !this.options.isCompared)
       this.options.onNote?.(`found a mistake in ${callsOf(found.story)}. The search goes on`);
     findings.add(found, isMistake && (await this.#failsWithOtherIds(found)));
   }

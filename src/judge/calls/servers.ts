@@ -22,6 +22,8 @@ export interface CallsPlan {
   /** The names of the environment variables for each server. A server without any is not started. */
   readonly variables: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
   readonly sql: string | null;
+  /** Further environment variables of the app. Default: none */
+  readonly env?: Readonly<Record<string, string>>;
   /** The path of the `GuardFolder` of the test. */
   readonly folder: string;
 }

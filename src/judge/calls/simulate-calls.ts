@@ -16,6 +16,16 @@ export interface CallsRequest extends Omit<CallsPlan, 'folder'>, SearchOptions {
 }
 
 export function simulateCalls(request: CallsRequest): Promise<Simulation> {
+  return withPlayer(request, async (player, noting) => {
+    checkNames(request, player.loaded.names);
+    return resultOf(request, await searchWith(player, noting), player.stage.servers);
+  });
+}
+
+type Use<T> = (player: Player, request: CallsRequest) => Promise<T>;
+
+/** Starts the servers and the app for `use`. It is called again if the servers must be restored in another way. */
+export function withPlayer<T>(request: CallsRequest, use: Use<T>): Promise<T> {
   // A test that starts again with a fallback would repeat its notes.
   const shown = new Set<string>();
   const onNote = (text: string): void => {
@@ -24,11 +34,11 @@ export function simulateCalls(request: CallsRequest): Promise<Simulation> {
   };
   const guard = new GuardFolder(onNote);
   return withFallbacks((fallbacks) =>
-    simulateOn({ ...request, onNote, folder: guard.path }, new CallServers(fallbacks, onNote)),
+    playOn({ ...request, onNote, folder: guard.path }, new CallServers(fallbacks, onNote), use),
   ).finally(() => guard.close());
 }
 
-function checkNames({ label, story, accepted }: CallsRequest, names: readonly string[]): void {
+export function checkNames({ label, story, accepted }: CallsRequest, names: readonly string[]): void {
   const wanted = [
     ...(story?.calls.map(({ name }) => name) ?? []),
     ...accepted.flatMap(
@@ -45,19 +55,22 @@ function checkNames({ label, story, accepted }: CallsRequest, names: readonly st
     throw new LockbenchError('BAD_ARGUMENT', `${label} has no call ${unknown}`, `Its calls are ${names.join(', ')}.`);
 }
 
-async function simulateOn(request: CallsRequest & CallsPlan, servers: CallServers): Promise<Simulation> {
+export async function searchWith(player: Player, request: CallsRequest): Promise<CallSearch> {
   const { signal, story } = request;
-  const player = new Player(request, servers, signal);
+  const search = new CallSearch(player, request);
+  await (story === undefined ? search.search() : search.replay(story)).catch((error: unknown) => {
+    if (!(error instanceof Undecided) && !signal.aborted) throw error;
+    search.undecided.unshift(error instanceof Undecided ? error.message : 'the search was interrupted');
+  });
+  return search;
+}
+
+async function playOn<T>(request: CallsRequest & CallsPlan, servers: CallServers, use: Use<T>): Promise<T> {
+  const player = new Player(request, servers, request.signal);
   try {
     await servers.start(request);
     await player.open();
-    checkNames(request, player.loaded.names);
-    const search = new CallSearch(player, request);
-    await (story === undefined ? search.search() : search.replay(story)).catch((error: unknown) => {
-      if (!(error instanceof Undecided) && !signal.aborted) throw error;
-      search.undecided.unshift(error instanceof Undecided ? error.message : 'the search was interrupted');
-    });
-    return resultOf(request, search, servers);
+    return await use(player, request);
   } catch (error) {
     throw error instanceof Undecided
       ? new LockbenchError('BAD_PLAN', `${request.label} cannot be tested: ${error.message}`)

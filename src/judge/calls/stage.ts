@@ -26,7 +26,7 @@ import {
   type Gate,
   type GateRequest,
 } from './gates/gate.js';
-import type { Step } from './record.js';
+import type { Step, Trip } from './record.js';
 import type { CallServers } from './servers.js';
 import type { Thrown } from '../../base/user-code/app-errors.js';
 
@@ -73,6 +73,8 @@ export type Held = {
   readonly app: App;
   readonly owner: Owner;
   readonly order: number;
+  /** The round trips that its owner had behind it. */
+  readonly depth: number;
   readonly places: readonly Place[];
 } & ({ readonly line: Line; readonly request: GateRequest } | { readonly effect: number; readonly name: string });
 
@@ -93,6 +95,7 @@ export class Stage {
   readonly callers = new Map<Owner, number>();
   readonly answers = new Map<Owner, Answer>();
   steps: Step[] = [];
+  trips: Trip[] = [];
   effects: string[] = [];
   /** The steps of work that no call has caused. */
   backgroundSteps: Step[] = [];
@@ -104,6 +107,7 @@ export class Stage {
   #seed: number | null = null;
   #startMs = 0;
   readonly #starts = new Map<number, number>();
+  readonly #depths = new Map<Owner, number>();
   #heldEffects: Held[] = [];
   #count = 0;
 
@@ -131,6 +135,8 @@ export class Stage {
   begin(seed: number | null = null, aheadMs = 0): void {
     [this.storyMs, this.#startMs, this.#seed] = [0, aheadMs, seed];
     this.#starts.clear();
+    this.#depths.clear();
+    this.trips = [];
     this.servers.redis?.setClock(this.clockMs);
     this.callers.clear();
     [this.steps, this.effects, this.backgroundSteps, this.crash] = [[], [], [], null];
@@ -168,6 +174,7 @@ export class Stage {
 
   #absorb(app: App, event: AppEvent): void {
     const { owner } = event;
+    const depth = this.#depths.get(owner) ?? 0;
     switch (event.kind) {
       case 'open': {
         const { socket, library } = event;
@@ -178,17 +185,33 @@ export class Stage {
       case 'write': {
         const line = app.lines.get(event.socket);
         for (const request of line?.connection.split(event.bytes) ?? [])
-          line!.queue.push({ app, owner, order: (this.#count += 1), places: event.places, line: line!, request });
+          line!.queue.push({
+            app,
+            owner,
+            depth,
+            order: (this.#count += 1),
+            places: event.places,
+            line: line!,
+            request,
+          });
         return;
       }
       case 'close': {
         // Requests that are still queued must reach the server first. So the close is queued too, as an empty request.
         const line = app.lines.get(event.socket);
         if (line?.queue.length === 0) return this.#drop(line);
-        return void line?.queue.push({ app, owner, order: 0, places: [], line, request: { bytes: '', commands: [] } });
+        return void line?.queue.push({
+          app,
+          owner,
+          depth,
+          order: 0,
+          places: [],
+          line,
+          request: { bytes: '', commands: [] },
+        });
       }
       case 'effect':
-        return void this.#heldEffects.push({ ...event, app, order: (this.#count += 1) });
+        return void this.#heldEffects.push({ ...event, app, depth, order: (this.#count += 1) });
       case 'end':
         return void this.answers.set(owner, event.answer);
       case 'kept-away':
@@ -253,6 +276,21 @@ export class Stage {
       });
     if (step !== null && repeated === null) (caller === undefined ? this.backgroundSteps : this.steps).push(step);
     this.requests += 1;
+    const commands = 'line' in held ? held.request.commands : [];
+    // The messages of a handshake have no command, and take no time.
+    const depth = held.depth + Number(commands.length > 0 && repeated === null);
+    if (caller !== undefined && (line === null || depth > held.depth)) {
+      this.trips.push({
+        server: line?.gate.server ?? null,
+        connection: line?.id ?? 0,
+        commands,
+        places,
+        atMs: this.storyMs,
+        step,
+        depth,
+      });
+      this.#depths.set(owner, Math.max(depth, this.#depths.get(owner) ?? 0));
+    }
     if ('effect' in held) {
       this.#heldEffects = this.#heldEffects.filter((one) => one !== held);
       this.effects.push(held.name);

@@ -134,6 +134,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     name: suspicion.name,
     calls: [...new Set(story.calls.map(({ name }) => name))],
     accept: narrowName(suspicion.name, story),
+    ...(suspicion.harm !== undefined && { harms: suspicion.harms ?? ['answers'] }),
     ...(suspicion.ignore !== undefined && { ignore: suspicion.ignore }),
     ...(suspicion.rule !== undefined && { isQuestion: true, excuse: suspicion.rule }),
     text: hideSecrets(sentenceOf(found, place)),

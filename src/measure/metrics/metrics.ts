@@ -166,6 +166,7 @@ const allMetrics: readonly Metric[] = [
         ? calls.locks.reduce((total, { overruns }) => total + overruns, 0)
         : 'this run has no calls with a recognised lock that has a TTL',
   },
+  ...(['mean', 'p50', 'p90', 'p99', 'max'] as const).map(holdMetric),
   ...costNames.map(costMetric),
 ];
 
@@ -269,6 +270,24 @@ function refused(why: keyof RunResult['refused'], help: string): Metric {
     field: null,
     of: ({ attempts, refused: { [why]: count } }) =>
       attempts === 0 ? 'no client tried to get the lock' : count === null ? unknownCause : count / attempts,
+  };
+}
+
+function holdMetric(statistic: (typeof statistics)[number]): Metric {
+  return {
+    name: `hold.${statistic}`,
+    help: 'for a file of calls: how long a lock is held. The kind of lock with the highest value counts',
+    unit: 'us',
+    field: null,
+    of({ calls }) {
+      const locks = calls?.locks ?? [];
+      const rare = locks.find(({ holdUs }) => holdUs[statistic] === null);
+      if (rare !== undefined)
+        return `${rare.pattern} was released only ${formatCount(rare.holdUs.count)} times. Use a longer run, or hold.max`;
+      return locks.length === 0
+        ? 'this run has no calls with a recognised lock'
+        : Math.max(...locks.map(({ holdUs }) => holdUs[statistic]!));
+    },
   };
 }
 

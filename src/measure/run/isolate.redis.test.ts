@@ -134,7 +134,7 @@ describe('worker processes', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(run);
   });
 
-  it('make the run invalid if one of them is killed', async () => {
+  it('make the run invalid if one of them is killed', { tags: ['long'] }, async () => {
     const run = bench([...args.slice(0, -1), '10s', '--format', 'json']);
     const [victim] = await waitForWorkers(run);
     await run.says(locksPerSecond);

@@ -87,7 +87,7 @@ export default ({ urls }) => {
 };`,
   );
 
-  it('has a valid run without errors if clients still wait at the end', async () => {
+  it('has a valid run without errors if clients still wait at the end', { tags: ['long'] }, async () => {
     const options = { strategy, keys: '1', contenders: '3', ttl: '200ms', wait: '100ms', duration: '500ms' };
     const { exitCode, runs } = await measure(options);
     const [{ errors, incidents, verdicts, nodeFailures }] = runs;

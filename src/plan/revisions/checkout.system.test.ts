@@ -229,21 +229,25 @@ describe('the files of a revision', () => {
     expect(await Promise.all(found)).toEqual([join(checkout.tree, 'a.mjs'), join(checkout.tree, 'b.mjs'), null]);
   });
 
-  it.each(['patches', 'fixes'])('have the patches that the revision keeps in %s', async (folder) => {
-    const app = new App(makeTempFolder());
-    const file = 'node_modules/tiny-lock/index.js';
-    app.install('2.0.0', 'original\n');
-    const script = folder === 'patches' ? 'patch-package' : `patch-package --patch-dir "${folder}"`;
-    app.replace('{', `{ "scripts": { "postinstall": ${JSON.stringify(script)} },`, 'package.json');
-    app.commit('No patch');
-    for (const text of ['first', 'second']) {
-      const patch = `diff --git a/${file} b/${file}\n--- a/${file}\n+++ b/${file}\n@@ -1 +1 @@\n-original\n+${text}\n`;
-      app.write({ [file]: `${text}\n`, [`${folder}/tiny-lock+2.0.0.patch`]: patch });
-      app.commit(text);
-    }
-    const copies = await Promise.all(['HEAD~2', 'HEAD~1', 'HEAD'].map((one) => checkOut(app.folder, one, quiet)));
-    expect(copies.map(({ tree }) => textIn(tree, file))).toEqual(['original\n', 'first\n', 'second\n']);
-  });
+  it.each(['patches', 'fixes'])(
+    'have the patches that the revision keeps in %s',
+    { tags: ['long'] },
+    async (folder) => {
+      const app = new App(makeTempFolder());
+      const file = 'node_modules/tiny-lock/index.js';
+      app.install('2.0.0', 'original\n');
+      const script = folder === 'patches' ? 'patch-package' : `patch-package --patch-dir "${folder}"`;
+      app.replace('{', `{ "scripts": { "postinstall": ${JSON.stringify(script)} },`, 'package.json');
+      app.commit('No patch');
+      for (const text of ['first', 'second']) {
+        const patch = `diff --git a/${file} b/${file}\n--- a/${file}\n+++ b/${file}\n@@ -1 +1 @@\n-original\n+${text}\n`;
+        app.write({ [file]: `${text}\n`, [`${folder}/tiny-lock+2.0.0.patch`]: patch });
+        app.commit(text);
+      }
+      const copies = await Promise.all(['HEAD~2', 'HEAD~1', 'HEAD'].map((one) => checkOut(app.folder, one, quiet)));
+      expect(copies.map(({ tree }) => textIn(tree, file))).toEqual(['original\n', 'first\n', 'second\n']);
+    },
+  );
 });
 
 describe('a command in the copy', () => {

@@ -118,7 +118,7 @@ async function copy(folder: string, name: string, options: CheckoutOptions): Pro
  * Returns the environment variables that point to the user's files, changed so that they point to the copy. For example,
  * npx puts the user's node_modules/.bin into PATH, and a generator from there would write next to its own files.
  */
-function movedVariables(trees: Trees): Readonly<Record<string, string>> {
+export function movedVariables(trees: Trees): Readonly<Record<string, string>> {
   const moved = (path: string): string => {
     if (!isAbsolute(path) || !existsSync(path)) return path;
     const real = realPath(path);

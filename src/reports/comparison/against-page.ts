@@ -210,7 +210,7 @@ function realTimeText({ keys, metrics }: RealTimePart): string {
   return `with ${keys} keys: ${gatedWords(metrics, 'regression')}`;
 }
 
-function thresholdText({ text, observed, unit, why }: ThresholdResult): string {
+export function thresholdText({ text, observed, unit, why }: ThresholdResult): string {
   return `The threshold ${text} is not met: ${observed === null ? why : `the value is ${formatFigure(observed, unit)}`}`;
 }
 
@@ -282,7 +282,11 @@ function placeOf(change: CostChange, document: AgainstDocument): string {
   return origin == null ? 'worse' : originText(origin);
 }
 
-function versionSentences({ revision, workTree, packages }: AgainstDocument): readonly string[] {
+export function versionSentences({
+  revision,
+  workTree,
+  packages,
+}: Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>): readonly string[] {
   const now = `${workTree.commit?.slice(0, 8) ?? 'no commit'}${workTree.hasChanges ? ' with uncommitted changes' : ''}`;
   const commit = revision.commit.slice(0, 8);
   // Lists updated packages before added and removed ones, because an update is more likely to explain a change.

@@ -119,7 +119,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   ];
 }
 
-function lanesOf({ lanes = [], events, stepsLeftOut = 0 }: Story, title: string, isDetail: boolean): Lanes {
+export function lanesOf({ lanes = [], events, stepsLeftOut = 0 }: Story, title: string, isDetail: boolean): Lanes {
   const files = new Set(events.flatMap(({ file }) => file ?? []));
   const [only] = files.size === 1 ? files : [];
   const remarks = [

@@ -10,7 +10,7 @@ import {
   timeIn,
   type Difference,
 } from './difference.js';
-import { entriesOf, generalPath, type Item } from './items.js';
+import { entriesOf, generalPath, subjectsOf, type Item } from './items.js';
 import { storedValue, unknownValue } from './noise.js';
 import type { Suspicion } from './suspicion.js';
 
@@ -159,7 +159,7 @@ export function contrastOf(
   story: readonly Item[],
   orders: readonly (readonly Item[])[],
   isQueried: (item: Item) => boolean = () => true,
-): Contrast & Required<Pick<Suspicion, 'focus' | 'harm' | 'ignore'>> {
+): Contrast & Required<Pick<Suspicion, 'focus' | 'harm' | 'harms' | 'ignore'>> {
   const extras = orders.map((items) => differenceOf(story, items).extra);
   const isUnique = (item: Item): boolean => extras.every((one) => one.includes(item));
   const rankOf = (item: Item): number =>
@@ -168,6 +168,12 @@ export function contrastOf(
   // At equal rank, a second payment matters more than a third row in a log.
   const usualCount = (item: Item): number => orders[0]!.filter((one) => isAlike(one, item)).length;
   const all = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b) || usualCount(a) - usualCount(b));
+  const pathsOf = (item: Item): readonly string[] =>
+    differingPaths(
+      item,
+      (extra.includes(item) ? missing : extra).find((one) => isAlike(one, item)),
+    );
+  const harms = [...new Set(all.flatMap((item) => subjectsOf(item, pathsOf(item))))].sort();
   const tell = (item: Item, against: typeof orders): ReturnType<typeof contrastOf> => {
     const told = (item.kind === 'effect' ? effectContrast : item.kind === 'key' ? keyContrast : rowContrast)(
       item,
@@ -180,6 +186,7 @@ export function contrastOf(
       ...told,
       focus: [...new Set([item, ...all].map(({ source }) => source))],
       harm: item.kind === 'effect' ? 'effects' : 'data',
+      harms,
       ignore: told.columns?.map((column) => `${name}.${generalPath(column)}`) ?? [name],
     };
   };

@@ -130,3 +130,9 @@ export function answerItem(name: string, { value, error }: Answer): Item {
 export function itemsOf({ rows, effects, keys }: Run): readonly Item[] {
   return [...effects.map(effectItem), ...rows.flatMap(rowItems), ...keys.map(keyItem)];
 }
+
+/** Names an item, or some columns of a changed row. */
+export function subjectsOf({ kind, source, change }: Item, paths: Iterable<string>): readonly string[] {
+  if (change !== 'changed') return [kind === 'row' ? source : `the ${kind} ${source}`];
+  return [...new Set([...paths].map((path) => `${source}.${generalPath(path)}`))];
+}

@@ -34,6 +34,8 @@ export interface Suspicion {
   readonly holder?: number;
   /** What is wrong in a race. */
   readonly harm?: 'effects' | 'data' | 'answers';
+  /** All that is wrong in its data and effects, in the words of `subjectsOf`. */
+  readonly harms?: readonly string[];
   /** True if an effect is missing altogether. */
   readonly isLack?: true;
   /** The name of the call that fails. */

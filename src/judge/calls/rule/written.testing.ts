@@ -68,6 +68,7 @@ export function runOf({
       later === undefined
         ? []
         : [{ ...call, answers: later.answers.map(answerOf), effects: [], steps: stepsOf(later.steps, 2) }],
+    trips: [],
     forks: [],
     standstills: [],
     switchedAt: [],

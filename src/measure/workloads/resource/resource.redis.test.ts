@@ -153,7 +153,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
     expect(ended.err).toContain('with single, because this strategy does not create fencing tokens');
   });
 
-  it('completes the record when the run is interrupted, and leaves no process behind', async () => {
+  it('completes the record when the run is interrupted, and leaves no process behind', { tags: ['long'] }, async () => {
     const args = [
       '--strategy',
       'single',
@@ -180,38 +180,42 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
     expect(processesIn(running.room)).toEqual([]);
   });
 
-  it('ends the resource if lockbench is killed, and reports the run as invalid if the resource is killed', async () => {
-    const args = [
-      '--strategy',
-      'single',
-      '--workload',
-      'inventory',
-      '--resource',
-      'server',
-      '--keys',
-      '1',
-      '--format',
-      'json',
-    ];
-    const isResource = (pid: number): boolean => commandOf(pid).includes('resource/server-main');
-    const killed = bench([...args, '--duration', '30s']);
-    await killed.says('measuring');
-    await expect.poll(() => processesIn(killed.room).some(isResource), { timeout: 30_000 }).toBe(true);
-    const [pid] = processesIn(killed.room).filter(isResource);
-    killed.kill('SIGKILL');
-    await killed.ended;
-    expect(await processesLeftIn(killed.room)).toEqual([]);
-    expect(commandOf(pid)).toBe('');
+  it(
+    'ends the resource if lockbench is killed, and reports the run as invalid if the resource is killed',
+    { tags: ['long'] },
+    async () => {
+      const args = [
+        '--strategy',
+        'single',
+        '--workload',
+        'inventory',
+        '--resource',
+        'server',
+        '--keys',
+        '1',
+        '--format',
+        'json',
+      ];
+      const isResource = (pid: number): boolean => commandOf(pid).includes('resource/server-main');
+      const killed = bench([...args, '--duration', '30s']);
+      await killed.says('measuring');
+      await expect.poll(() => processesIn(killed.room).some(isResource), { timeout: 30_000 }).toBe(true);
+      const [pid] = processesIn(killed.room).filter(isResource);
+      killed.kill('SIGKILL');
+      await killed.ended;
+      expect(await processesLeftIn(killed.room)).toEqual([]);
+      expect(commandOf(pid)).toBe('');
 
-    const invalid = bench([...args, '--duration', '6s']);
-    // The first progress line with figures shows that the measurement has begun.
-    await invalid.says('violations');
-    process.kill(processesIn(invalid.room).find(isResource)!, 'SIGKILL');
-    const ended = await invalid.ended;
-    expect(ended.code).toBe(6);
-    const result = JSON.parse(ended.out) as Result;
-    expect(result.partial).toBe(true);
-    expect(verdict(result.runs[0], 'contiguity')).toBe('undecided');
-    expect(verdict(result.runs[0], 'lost-updates')).toBe('undecided');
-  });
+      const invalid = bench([...args, '--duration', '6s']);
+      // The first progress line with figures shows that the measurement has begun.
+      await invalid.says('violations');
+      process.kill(processesIn(invalid.room).find(isResource)!, 'SIGKILL');
+      const ended = await invalid.ended;
+      expect(ended.code).toBe(6);
+      const result = JSON.parse(ended.out) as Result;
+      expect(result.partial).toBe(true);
+      expect(verdict(result.runs[0], 'contiguity')).toBe('undecided');
+      expect(verdict(result.runs[0], 'lost-updates')).toBe('undecided');
+    },
+  );
 });

@@ -1,0 +1,269 @@
+/** Compares the calls of an app with their version at a git revision: their costs, and their mistakes. */
+import { wallClock } from '../../../base/clock.js';
+import { folderInRevision } from '../../../base/user-code/revision-folder.js';
+import {
+  exitCodes,
+  LockbenchError,
+  type LockFinding,
+  type ThresholdPlan,
+  type ThresholdResult,
+} from '../../../contract/index.js';
+import { isAcceptedBy } from '../../../judge/calls/call-findings.js';
+import { Undecided } from '../../../judge/calls/gates/gate.js';
+import type { Player } from '../../../judge/calls/player.js';
+import { checkNames, searchWith, withPlayer, type CallsRequest } from '../../../judge/calls/simulate-calls.js';
+import { callsOf, parseCallStory } from '../../../judge/calls/story.js';
+import { judgeFigure } from '../../metrics/thresholds.js';
+import { RunStore } from '../../record/run-folder.js';
+import type { AgainstOptions } from '../against.js';
+import { countCosts } from './costs.js';
+import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument, type Regression } from './document.js';
+import { ageOf, harmsLike, hasTwoIds, type Searched } from './mistake-age.js';
+import { regressionsOf } from './regressions.js';
+
+type Settings = Omit<CallsRequest, 'signal'>;
+type Found = Omit<
+  CallsAgainstDocument,
+  keyof CallsAgainstPlan['facts'] | 'schemaVersion' | 'kind' | 'startedAt' | 'folder' | 'partial' | 'exitCode'
+>;
+
+export interface CallsAgainstPlan {
+  readonly facts: Pick<
+    CallsAgainstDocument,
+    'strategy' | 'revision' | 'workTree' | 'packages' | 'whyNoBaseline' | 'accepted' | 'isIdentical' | 'replay'
+  >;
+  readonly baseline: Settings | null;
+  readonly candidate: Settings;
+  readonly thresholds: readonly ThresholdPlan[];
+  /** True if a mistake that may be old fails the comparison. */
+  readonly inconclusiveFails: boolean;
+}
+
+const isOfCalls = (one: LockFinding, calls: readonly string[]): boolean =>
+  one.calls!.every((name) => calls.includes(name));
+
+function thresholdOf(threshold: ThresholdPlan, costs: readonly CallCosts[]): ThresholdResult {
+  const { of } = callCosts[threshold.metric as keyof typeof callCosts];
+  const figures = costs.filter(({ name }) => name === (threshold.call ?? name)).map((call) => of(call));
+  const judged = figures.sort((a, b) => b - a).map((figure) => judgeFigure(threshold, figure));
+  return judged.find(({ ok }) => !ok) ?? judged[0] ?? judgeFigure(threshold, 'the costs could not be counted');
+}
+
+async function testWorkTree(
+  player: Player,
+  request: CallsRequest,
+  { facts, thresholds }: CallsAgainstPlan,
+  found: Found,
+): Promise<Searched> {
+  const named = thresholds.flatMap(({ call }) =>
+    call === undefined ? [] : `:${callsOf({ calls: [{ name: call }] })}`,
+  );
+  checkNames({ ...request, accepted: [...facts.accepted, ...named] }, player.loaded.names);
+  Object.assign(found, { candidate: await countCosts(player, '') });
+  if (facts.isIdentical) return { mistakes: [], changed: new Set(), isComplete: true };
+  const { findings, changed, undecided, coverage } = await searchWith(player, request);
+  const mistakes = findings.all.filter(({ isMistake }) => isMistake);
+  Object.assign(found, {
+    orders: coverage.orders,
+    whyUndecided: undecided[0] ?? null,
+    notes: findings.all.filter(({ isMistake }) => !isMistake),
+    unclearMistakes: mistakes,
+  });
+  return { mistakes, changed, isComplete: undecided.length === 0 };
+}
+
+/** Searches the baseline only for the calls that have a mistake or a regression in the work tree. */
+async function testBaseline(player: Player, request: CallsRequest, now: Searched, found: Found): Promise<void> {
+  const baseline = await countCosts(player, folderInRevision(request.file) ?? '');
+  const { names } = player.loaded;
+  const gone = names.filter((name) => found.candidate.every((one) => one.name !== name));
+  const searches = new Map<string, Searched>();
+  const search = async (calls: readonly string[], mostSwitches: number): Promise<Searched> => {
+    const key = JSON.stringify([calls.toSorted(), mostSwitches]);
+    if (!searches.has(key)) {
+      const done = calls.length === 0 ? null : await searchWith(player, { ...request, only: { calls, mostSwitches } });
+      const isComplete = done === null || (done.undecided.length === 0 && done.isComplete);
+      searches.set(key, {
+        mistakes: done?.findings.all.filter(({ isMistake }) => isMistake) ?? [],
+        changed: done?.changed ?? new Set(),
+        isComplete,
+      });
+    }
+    return searches.get(key)!;
+  };
+  const byAge = { new: [] as LockFinding[], old: [] as LockFinding[], unclear: [] as LockFinding[] };
+  for (const mistake of now.mistakes) {
+    const kept = mistake.calls!.filter((name) => names.includes(name));
+    // A new call can be an old one with another name.
+    const calls = kept.length === mistake.calls!.length ? kept : [...kept, ...gone];
+    const switches = parseCallStory(mistake.story!.text!).switches.length;
+    const usual = await search(calls, Math.max(2, switches));
+    // In a large app, only the orders with one switch may all have been played.
+    const isComplete = usual.isComplete || (switches < 2 && (await search(calls, 1)).isComplete);
+    const isSamePair = (one: LockFinding): boolean => calls !== kept || one.calls!.length === kept.length;
+    const old = { ...usual, isComplete, mistakes: usual.mistakes.filter(isSamePair) };
+    const age = ageOf(mistake, old, { ...now, mistakes: now.mistakes.filter((one) => isOfCalls(one, mistake.calls!)) });
+    const added = mistake.harms?.filter((one) => !harmsLike(mistake, old.mistakes).includes(one));
+    const isBesideOld = age === 'new' && added !== undefined && added.length < mistake.harms!.length;
+    byAge[age].push(
+      isBesideOld ? { ...mistake, text: `${mistake.text}. New is the harm to ${added.join(', ')}` } : mistake,
+    );
+  }
+  const regressions: Regression[] = [];
+  for (const one of regressionsOf(baseline, found.candidate)) {
+    const old = await search(names, 2);
+    const isRepaired = (race: LockFinding): boolean => {
+      const left = now.mistakes.filter((other) => isOfCalls(other, race.calls!));
+      const isGone = left.every(
+        (other) =>
+          other.name !== race.name ||
+          (byAge.old.includes(other) &&
+            !harmsLike(race, [race]).some((harm) => harmsLike(race, [other]).includes(harm))),
+      );
+      return (
+        isGone &&
+        race.calls!.includes(one.call) &&
+        !race.calls!.some((name) => gone.includes(name)) &&
+        (one.cost !== 'cost.sharedLocks' || hasTwoIds(race))
+      );
+    };
+    regressions.push(now.isComplete && old.mistakes.some(isRepaired) ? { ...one, excuse: 'repair' } : one);
+  }
+  const failing = found.candidate.find(
+    ({ name, failure }) => failure !== null && baseline.some((one) => one.name === name && one.failure === null),
+  );
+  Object.assign(found, {
+    baseline,
+    regressions,
+    newMistakes: byAge.new,
+    oldMistakes: byAge.old,
+    unclearMistakes: byAge.unclear,
+  });
+  if (failing !== undefined)
+    Object.assign(found, { whyUndecided: `${failing.name} now fails even if it runs alone: ${failing.failure}` });
+}
+
+/** Keeps one mistake for each set of calls and harms. A story that harms less tells more. */
+function distinct(mistakes: readonly LockFinding[]): readonly LockFinding[] {
+  const kept: LockFinding[] = [];
+  for (const one of mistakes.toSorted((a, b) => (a.harms?.length ?? 0) - (b.harms?.length ?? 0))) {
+    const at = kept.findIndex(
+      (other) =>
+        other.name === one.name &&
+        isOfCalls(one, other.calls!) &&
+        (one.harms?.some((harm) => other.harms?.includes(harm)) ?? true),
+    );
+    if (at < 0) kept.push(one);
+  }
+  return mistakes.filter((one) => kept.includes(one));
+}
+
+function withAccepted(found: Found, accepted: readonly string[]): Found {
+  const isAccepted = ({ name, story }: LockFinding): boolean =>
+    isAcceptedBy(accepted, name, parseCallStory(story!.text!));
+  const [newMistakes, unclearMistakes] = [found.newMistakes, found.unclearMistakes].map((all) =>
+    distinct(all.filter((one) => !isAccepted(one))),
+  );
+  return {
+    ...found,
+    newMistakes: newMistakes!,
+    unclearMistakes: unclearMistakes!,
+    oldMistakes: distinct(found.oldMistakes),
+    notes: [
+      ...distinct([...found.newMistakes, ...found.unclearMistakes].filter(isAccepted)).map((one) => ({
+        ...one,
+        isMistake: false,
+        isAccepted: true as const,
+      })),
+      ...found.notes,
+    ],
+    regressions: found.regressions.map((one) =>
+      [one.cost, `${one.cost}:${callsOf({ calls: [{ name: one.call }] })}`].some((name) => accepted.includes(name))
+        ? { ...one, excuse: 'accepted' }
+        : one,
+    ),
+  };
+}
+
+function exitCodeOf(
+  { newMistakes, unclearMistakes, whyUndecided, regressions, thresholds }: Found,
+  inconclusiveFails: boolean,
+): number {
+  if (newMistakes.length > 0) return exitCodes.violation;
+  if (whyUndecided !== null) return exitCodes.invalid;
+  const fails =
+    regressions.some(({ excuse }) => excuse === null) ||
+    thresholds.some(({ ok }) => !ok) ||
+    (inconclusiveFails && unclearMistakes.length > 0);
+  return fails ? exitCodes.threshold : exitCodes.ok;
+}
+
+export async function compareCalls(
+  plan: CallsAgainstPlan,
+  options: AgainstOptions & Pick<CallsRequest, 'onProgress'>,
+): Promise<CallsAgainstDocument> {
+  const { observer, signal } = options;
+  const { facts, baseline } = plan;
+  const startedAt = wallClock();
+  const onNote = (text: string): void => observer.note(text);
+  const requestOf = (settings: Settings): CallsRequest => ({
+    ...options,
+    ...settings,
+    accepted: [],
+    isCompared: true,
+    onNote,
+  });
+  /** Is filled step by step, so that an interruption keeps what is known. */
+  const found: Found = {
+    whyUndecided: null,
+    baseline: null,
+    candidate: [],
+    regressions: [],
+    thresholds: [],
+    orders: [0, 0],
+    newMistakes: [],
+    oldMistakes: [],
+    unclearMistakes: [],
+    notes: [],
+  };
+  const giveUp = (error: unknown): null => {
+    if (!(error instanceof Undecided) && !signal.aborted) throw error;
+    Object.assign(found, {
+      whyUndecided: signal.aborted ? 'the comparison was interrupted' : (error as Error).message,
+    });
+    return null;
+  };
+  observer.phase(`${facts.strategy}: counting costs${facts.isIdentical ? '' : ' and looking for mistakes'}`);
+  const now = await withPlayer(requestOf(plan.candidate), (player, request) =>
+    testWorkTree(player, request, plan, found).catch(giveUp),
+  ).catch(giveUp);
+  if (facts.isIdentical) Object.assign(found, { baseline: found.candidate });
+  else if (baseline !== null && now !== null && !signal.aborted) {
+    observer.phase(`${facts.strategy}: comparing with ${facts.revision.name}`);
+    await withPlayer(requestOf(baseline), (player, request) => testBaseline(player, request, now, found)).catch(
+      (error: unknown) => {
+        if (!(error instanceof LockbenchError)) return giveUp(error);
+        const explained = options.explain(error);
+        if (error.code !== 'BAD_PLUGIN' && error.code !== 'BAD_PLAN') throw explained;
+        return giveUp(new Undecided(`${explained.message}. ${explained.hint}`.replace(/[. ]+$/, '')));
+      },
+    );
+  }
+  const judged = withAccepted(
+    { ...found, thresholds: plan.thresholds.map((one) => thresholdOf(one, found.candidate)) },
+    facts.accepted,
+  );
+  const store = RunStore.named(options.out, `against-${facts.strategy}`, startedAt, onNote);
+  const document: CallsAgainstDocument = {
+    schemaVersion: 1,
+    kind: 'calls-against',
+    ...facts,
+    startedAt: startedAt.toISOString(),
+    folder: store.where,
+    partial: signal.aborted,
+    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeOf(judged, plan.inconclusiveFails),
+    ...judged,
+  };
+  store.writeJson(callsAgainstFile, document);
+  return document;
+}

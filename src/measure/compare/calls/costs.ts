@@ -1,0 +1,147 @@
+/** Counts the costs of each call in virtual time, so a busy machine gets the same figures. */
+import { relative } from 'node:path';
+import { hideSecrets } from '../../../base/passwords.js';
+import { shortText, Undecided } from '../../../judge/calls/gates/gate.js';
+import type { Player } from '../../../judge/calls/player.js';
+import { failureOf, hasTakenEffect, type Run, type Trip } from '../../../judge/calls/record.js';
+import { effectItem, itemsOf } from '../../../judge/calls/rule/items.js';
+import { placeFinder, stepText } from '../../../judge/calls/step-lines.js';
+import { ids } from '../../../judge/calls/story.js';
+import { commonPattern } from '../../calls/commands.js';
+import { heldMs, type CallCosts, type Hold, type Sent, type SourceLine } from './document.js';
+import { spansIn, type Span } from './spans.js';
+
+const calm = { isOneProcess: false, switches: [], fault: null } as const;
+
+const spansOf = (run: Run): readonly Span[] =>
+  spansIn(
+    run.trips,
+    itemsOf(run).map(({ name }) => name),
+  );
+const isEffect = ({ server }: Trip): boolean => server === null;
+const textOf = ({ step, server, commands }: Trip): string =>
+  hideSecrets(
+    step === null
+      ? shortText(commands[0]![0]!)
+      : server === 'PostgreSQL'
+        ? stepText(step)
+        : effectItem(stepText(step)).source,
+  );
+
+function holdOf(run: Run, { kind, from, to }: Span, folder: string): Omit<Hold, 'name' | 'blocks'> {
+  const { trips, ms } = run;
+  const find = placeFinder(run);
+  const placeOf = ({ step, places }: Trip): SourceLine | null => {
+    const place = step === null ? places[0] : find(step);
+    return place === undefined ? null : { file: relative(folder, place.file), line: place.line };
+  };
+  const sentIn = (some: readonly Trip[]): readonly Sent[] => {
+    const all = new Map<string, Sent>();
+    for (const [text, place] of some.map((one) => [textOf(one), placeOf(one)] as const)) {
+      const key = JSON.stringify([text, place]);
+      all.set(key, { text, place, count: (all.get(key)?.count ?? 0) + 1 });
+    }
+    return [...all.values()];
+  };
+  const inside = trips.slice(from + 1, to);
+  return {
+    kind,
+    place: placeOf(trips[from]!),
+    roundTrips: Math.max(0, (trips[to]?.depth ?? trips.at(-1)!.depth + 1) - trips[from]!.depth - 1),
+    sleepMs: Math.round((trips[to]?.atMs ?? ms) - trips[from]!.atMs),
+    requests: sentIn(inside.filter((one) => !isEffect(one))),
+    effects: sentIn(inside.filter(isEffect)),
+  };
+}
+
+/** Holds a call just before it releases a lock, and returns whether a call for the other id cannot get past that lock. */
+async function blocks(player: Player, holder: Run, { from, to }: Span, other: Run): Promise<boolean> {
+  const step = holder.trips.slice(0, to).filter((one) => one.step !== null).length;
+  // The second switch lets the other call sleep.
+  const switches = [0, 1].map(() => ({ caller: 0, step }));
+  const { steps } = await player.play({ ...calm, calls: [holder.calls[0]!, other.calls[0]!], switches });
+  const take = holder.trips[from]!.step!;
+  const isUsual = (text: string): boolean => other.steps.some((one) => stepText(one) === text && !hasTakenEffect(one));
+  return steps.some(
+    (one) =>
+      one.caller === 1 &&
+      [...one.access.reads, ...one.access.writes].some((name) => take.access.writes.includes(name)) &&
+      (one.answeredAt !== undefined ||
+        (one.access.writes.length > 0 && !hasTakenEffect(one) && !isUsual(stepText(one)))),
+  );
+}
+
+function connectionsOf({ trips }: Run, spans: readonly Span[]): number {
+  const held = spans.filter(
+    ({ from, kind }) => kind === 'transaction' || trips[from]!.step!.access.changes.length === 0,
+  );
+  const counts = trips.map(({ depth }, at) => {
+    const used = [
+      ...trips.filter((one) => one.depth === depth),
+      ...held.flatMap(({ from, to }) => (from <= at && at <= to ? trips[from]! : [])),
+    ];
+    return new Set(used.flatMap(({ server, connection }) => (server === 'PostgreSQL' ? connection : []))).size;
+  });
+  return Math.max(0, ...counts);
+}
+
+/** @param folder The working directory of this version of the app. */
+export async function countCosts(player: Player, folder: string): Promise<readonly CallCosts[]> {
+  const alone = async (name: string, id: number, seed: number, process = 0): Promise<Run> => {
+    const run = await player.play(
+      { ...calm, calls: [{ name, id }], isOneProcess: true },
+      { order: [0], isTraced: seed === 0, seed },
+      process,
+    );
+    if (run.hanging !== null) throw new Undecided(`${name} never ends, even if it runs alone`);
+    return run;
+  };
+  const runs: (readonly [Run, Run])[] = [];
+  for (const name of player.loaded.names) {
+    // A first call also opens connections and loads scripts.
+    for (const process of [0, 1]) await alone(name, ids[0], process + 1, process);
+    runs.push([await alone(name, ids[0], 0), await alone(name, ids[1], 3)]);
+  }
+  const costs: CallCosts[] = [];
+  for (const [run, withOtherId] of runs) {
+    const [spans, others] = [spansOf(run), spansOf(withOtherId)];
+    const holds = new Map<string, Hold>();
+    for (const [at, span] of spans.entries()) {
+      const otherName = others.length === spans.length ? others[at]!.name : span.name;
+      const [one, other] = [span.name, otherName].map((text) => effectItem(text).source);
+      const name = hideSecrets(span.name === otherName ? span.name : commonPattern(one!, other!));
+      const [hold, known] = [{ name, ...holdOf(run, span, folder), blocks: [] as string[] }, holds.get(name)];
+      if (known === undefined && span.kind === 'lock')
+        for (const [, rival] of runs)
+          if (await blocks(player, run, span, rival)) hold.blocks.push(rival.calls[0]!.name);
+      // Of several holds with one name, the longest counts.
+      holds.set(
+        name,
+        known === undefined
+          ? hold
+          : {
+              ...(heldMs(hold) > heldMs(known) ? hold : known),
+              blocks: known.blocks,
+              effects: [...known.effects, ...hold.effects],
+            },
+      );
+    }
+    const failure = failureOf(run.answers[0]!);
+    costs.push({
+      name: run.calls[0]!.name,
+      roundTrips: Math.max(0, ...run.trips.map(({ depth }) => depth)),
+      connections: connectionsOf(run, spans),
+      holds: [...holds.values()],
+      effects: run.trips.flatMap((trip, at) =>
+        isEffect(trip)
+          ? {
+              text: textOf(trip),
+              within: [...new Set(spans.flatMap(({ kind, from, to }) => (from < at && at < to ? kind : [])))],
+            }
+          : [],
+      ),
+      failure: failure && hideSecrets(failure),
+    });
+  }
+  return costs;
+}
