@@ -6,17 +6,17 @@
  * part is a value for `--accept`.
  * Needs Linux, because it reads the memory of processes from /proc.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { every, nowMs } from '../src/base/clock.js';
 import type { Simulation } from '../src/contract/index.js';
+import { appsFolder as folder, installPackages } from '../src/cli/apps.testing.js';
 
 const root = join(import.meta.dirname, '..', '..');
-const folder = join(root, 'test-data', 'calls');
 
 /** Returns the memory of a process and of all its descendants in MB. Shared pages count once. */
 function memoryOf(pid: string): number {
@@ -34,7 +34,16 @@ async function simulated(
   path: string,
   ...more: readonly string[]
 ): Promise<Simulation & { seconds: number; mb: number }> {
-  const words = [join(root, 'src', 'bin.mjs'), 'simulate', path, '--format', 'json', '--quiet', ...more];
+  const words = [
+    join(root, 'src', 'bin.mjs'),
+    'simulate',
+    path,
+    '--format',
+    'json',
+    '--quiet',
+    ...faultOf(path),
+    ...more,
+  ];
   const startMs = nowMs();
   const child = spawn(process.execPath, words, { cwd: dirname(path), stdio: ['ignore', 'pipe', 'inherit'] });
   let mb = 0;
@@ -47,7 +56,14 @@ async function simulated(
 const verdictOf = ({ findings, isDecided }: Simulation): string =>
   findings.find(({ isMistake }) => isMistake)?.name ?? (isDecided ? 'none' : 'not decided');
 
-execFileSync('npm', ['install', '--no-package-lock', '--no-audit', '--no-fund'], { cwd: folder, stdio: 'inherit' });
+await installPackages();
+const stored = JSON.parse(readFileSync(join(folder, 'stories.json'), 'utf8')) as Record<
+  string,
+  readonly string[] | undefined
+>;
+/** Some mistakes are only notes without their fault. */
+const faultOf = (path: string): readonly string[] =>
+  stored[basename(path, '.mjs')]?.[1]!.includes('error@') ? ['--fault', 'error'] : [];
 const own = ['broken', 'correct'].flatMap((kind) =>
   readdirSync(join(folder, kind)).map((file) => [
     kind,
@@ -66,7 +82,7 @@ for (const [kind, label, path, accept] of [...own, ...process.argv.slice(2).map(
     kind === 'broken' ? found !== null : [result, longer ?? result].every((one) => verdictOf(one) === 'none');
   right += Number(isRight);
   const cells = [
-    `${label}${accept === undefined ? '' : `, with \`--accept ${accept}\``}`,
+    `${label}${faultOf(path!).length === 0 ? '' : ', with `--fault error`'}${accept === undefined ? '' : `, with \`--accept ${accept}\``}`,
     `${verdictOf(result)}${isRight ? '' : ' **(wrong)**'}`,
     found === null ? '' : found.events.length + 1,
     stories,
@@ -88,7 +104,7 @@ made with them in view, so expect misses with other apps. The other rows are unm
 Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers. The last column is a search with ten times the
 orders, which ends earlier if no order with up to six switches is left.
 
-The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, redlock and redis-semaphore.
+The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, BullMQ, node-cron, cron, redlock and redis-semaphore.
 
 A fairer figure comes from 71 further apps that a model wrote and labelled without a look at the rules. At the first try, the search missed 6 of 34 mistakes, and blamed
 none of 37 correct apps. That trial cannot be repeated: the apps are not in this repository, and the rules have changed since.

@@ -110,7 +110,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 const restricted: readonly { readonly use: RegExp; readonly allowed: readonly string[] }[] = [
   {
     use: /\bMath\.random\b|\bDate\.now\b|\bnew Date\b|\bperformance\.now\b|\bprocess\.hrtime\b/,
-    allowed: ['src/base', 'src/judge/virtual-time/virtual-globals.ts', 'src/judge/calls/app/app-main.ts'],
+    allowed: ['src/base', 'src/judge/virtual-time/virtual-globals.ts', 'src/judge/calls/app'],
   },
   {
     use: /\bset(Timeout|Interval|Immediate)\(/,

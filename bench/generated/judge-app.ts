@@ -18,10 +18,10 @@ export async function judgeApp(
   seed: number,
   number: number,
   folder: string,
-  options?: SimulateOptions,
+  { hasTime = false, ...options }: SimulateOptions & { readonly hasTime?: boolean },
 ): Promise<Judged> {
   const random = seededRandom(seed, `app ${number}`);
-  const app = drawApp(random);
+  const app = drawApp(random, hasTime);
   const [label, file] = [labelOf(app), join(folder, `${seed}-${number}.mjs`)];
   writeFileSync(file, writeApp(app, random));
   try {

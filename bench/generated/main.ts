@@ -1,23 +1,32 @@
 /**
- * `npm run bench:generated -- SEED [COUNT]`: compares the verdicts about generated apps with the labels of their model.
+ * `npm run bench:generated -- SEED [COUNT] [--time]`: compares the verdicts about generated apps with the labels of their model.
  * Keeps the apps in results/generated/. Without COUNT, judges 200 and writes results/published/generated.md.
+ * With `--time`, the apps also sleep, have leases, and queue jobs. That judges 100, and writes generated-time.md.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { freshSeed } from '../../src/base/random.js';
 import { judgeApp, verdicts, type Judged } from './judge-app.js';
+import { appsFolder, installPackages } from '../../src/cli/apps.testing.js';
 
-const [seed = freshSeed(), count] = process.argv.slice(2).map(Number) as (number | undefined)[];
+const hasTime = process.argv.includes('--time');
+const [seed = freshSeed(), count] = process.argv
+  .slice(2)
+  .filter((word) => word !== '--time')
+  .map(Number) as (number | undefined)[];
 const results = join(import.meta.dirname, '../../../results');
-const folder = join(results, 'generated');
+const folder = join(results, hasTime ? 'generated-time' : 'generated');
 mkdirSync(folder, { recursive: true });
-const queue = Array.from({ length: count ?? 200 }, (_, number) => number);
+if (hasTime) await installPackages();
+if (hasTime && !existsSync(join(folder, 'node_modules')))
+  symlinkSync(join(appsFolder, 'node_modules'), join(folder, 'node_modules'));
+const queue = Array.from({ length: count ?? (hasTime ? 100 : 200) }, (_, number) => number);
 const all: Judged[] = [];
 await Promise.all(
   Array.from({ length: availableParallelism() }, async () => {
     for (let number; (number = queue.shift()) !== undefined;) {
-      const judged = await judgeApp(seed, number, folder);
+      const judged = await judgeApp(seed, number, folder, { hasTime });
       const { label, verdict, message } = judged;
       const isWrong =
         verdict === 'no verdict' || (label !== 'neither' && (label === 'broken') !== (verdict === 'mistake'));
@@ -32,13 +41,13 @@ const rows = ['broken', 'correct', 'neither'].map((label) => {
   const own = all.filter((one) => one.label === label);
   return `| ${[label, own.length, ...verdicts.map((verdict) => own.filter((one) => one.verdict === verdict).length)].join(' | ')} |`;
 });
-const page = `# Verdicts about generated apps
+const page = `# Verdicts about generated apps${hasTime ? ' with sleeps, leases and queued jobs' : ''}
 
 | label of the model | apps | mistake (exit 5) | question (exit 0) | no mistake (exit 0) | no verdict |
 | --- | --: | --: | --: | --: | --: |
 ${rows.join('\n')}
 
-Made by \`npm run bench:generated -- ${seed}\`, with the default search.
+Made by \`npm run bench:generated -- ${seed}${hasTime ? ' --time' : ''}\`, with the default search.
 
 Each app has one or two calls that lock, read, check, write and cause an effect, in a sound order or with a slip. A model plays all their orders in memory, and shares no code with the judge.
 **Broken** apps fail with two calls and two switches. **Correct** ones hold also with three calls, from any first value. The rest needs more than the search tries.
@@ -46,5 +55,5 @@ Each app has one or two calls that lock, read, check, write and cause an effect,
 Each app is written out with choices that must not matter: misleading names, ten ways to store the state, three kinds of lock, six ways to refuse, an unrelated query, an audit row or counter, \`updated_at\` and UUIDs.
 The rules were made with this generator in view, and its apps change only one number, so expect more misses with real apps.
 `;
-if (count === undefined) writeFileSync(join(results, 'published', 'generated.md'), page);
+if (count === undefined) writeFileSync(join(results, 'published', `${basename(folder)}.md`), page);
 console.log(page);

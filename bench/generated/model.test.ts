@@ -15,3 +15,16 @@ it.each([
     labelOf({ first: 7, calls: [{ amount: -3, lock: 0, actions: text.split(' ') as Action[], tellsValue: false }] }),
   ).toBe(label);
 });
+
+it.each([
+  ['try read sleep set release', false, 'correct'],
+  ['try read sleep set release', true, 'broken'],
+  ['try read set sleep release', true, 'correct'],
+])('"%s", with a short lease: %s, is %s', (text, hasShortLease, label) => {
+  expect(
+    labelOf({
+      first: 7,
+      calls: [{ amount: -3, lock: 0, actions: text.split(' ') as Action[], tellsValue: false, hasShortLease }],
+    }),
+  ).toBe(label);
+});

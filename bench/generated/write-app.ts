@@ -1,6 +1,6 @@
 /** Writes an app of the model as a file of calls, with choices that must not change its verdict. */
 import { shuffled, type Random } from '../../src/base/random.js';
-import { highest, pick, type Action, type ModelApp, type ModelCall } from './model.js';
+import { highest, leaseTime, pick, sleepTime, type Action, type ModelApp, type ModelCall } from './model.js';
 
 /** Code for the state of the thing `id`. `v` is a value or an amount. A store lacks the writes that it cannot do. */
 interface Store {
@@ -69,18 +69,24 @@ function storesOf(random: Random, table: string, column: string): readonly Store
   ];
 }
 
-/** Bodies of `acquire(name, waits)`, which returns the function that releases the lock, or nothing. */
+/** Bodies of `acquire(name, waits, ttlMs)`, which returns the function that releases the lock, or nothing. */
 const locks = [
   `const token = randomUUID();
-  while (!(await redis.set(name, token, 'PX', 30000, 'NX'))) if (waits) await sleep(20 + 20 * Math.random()); else return;
+  while (!(await redis.set(name, token, 'PX', ttlMs, 'NX'))) if (waits) await sleep(pollMs * (1 + Math.random())); else return;
   return () => redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])", 1, name, token);`,
-  `while (!(await sql('insert into mutexes values ($1) on conflict do nothing returning 1', name))) if (waits) await sleep(30); else return;
+  `while (!(await sql('insert into mutexes values ($1) on conflict do nothing returning 1', name))) if (waits) await sleep(pollMs); else return;
   return () => sql('delete from mutexes where name = $1', name);`,
   `const client = await waiters.connect();
   const { rows } = await client.query('select pg_' + (waits ? '' : 'try_') + 'advisory_lock(hashtext($1)) as got', [name]);
   if (rows[0].got === false) return client.release();
   return () => client.query('select pg_advisory_unlock(hashtext($1))', [name]).finally(() => client.release());`,
 ];
+
+const leaseInRow = `const token = randomUUID();
+  const take = "insert into mutexes values ($1, $2, now() + $3 * interval '1 ms') on conflict (name) do update set token = $2, until = excluded.until where mutexes.until < current_timestamp returning 1";
+  while (!(await sql(take, name, token, ttlMs))) if (waits) await sleep(pollMs); else return;
+  return () => sql('delete from mutexes where name = $1 and token = $2', name, token);`;
+const unitMs = 1000;
 
 export function writeApp({ first, calls }: ModelApp, random: Random): string {
   const [table, column, log, field, lock, ...callNames] = shuffled(names, random) as [string, string, ...string[]];
@@ -105,7 +111,7 @@ export function writeApp({ first, calls }: ModelApp, random: Random): string {
   const unrelated = pick(random, ['', ` await sql("select $$it's$$ from settings");`, " await redis.get('flags');"]);
   const callText = ({ actions, amount, tellsValue, ...call }: ModelCall, at: number): string => {
     const acquire = (waits: boolean): string =>
-      `release = await acquire('${lock}${['', '-b'][call.lock]}:' + id, ${waits})`;
+      `release = await acquire('${lock}${['', '-b'][call.lock]}:' + id, ${waits}, ${call.hasShortLease ? leaseTime * unitMs : 30_000})`;
     const code: Record<Action, string> = {
       wait: `${acquire(true)};`,
       take: `${acquire(false)};`,
@@ -115,6 +121,7 @@ export function writeApp({ first, calls }: ModelApp, random: Random): string {
       set: `await set(id, seen + ${amount});`,
       add: `await add(id, ${amount});`,
       effect: `await effect('${callNames[at]} of ' + id);`,
+      sleep: `await sleep(${sleepTime * unitMs});`,
       release: 'release = void (await release?.());',
     };
     return `  async ${callNames[at]}({ id: number, given, effect }) {
@@ -127,6 +134,12 @@ export function writeApp({ first, calls }: ModelApp, random: Random): string {
     return ${tellsValue ? `{ ${field}: seen + ${amount} }` : success};
   },`;
   };
+  const queue = `import { Queue, Worker } from 'bullmq';
+import { effect } from 'lockbench';
+const [connection, work] = [{ url: process.env.REDIS_URL }, calls.${callNames[0]}];
+const queue = new Queue('work', { connection }).on('error', () => {});
+new Worker('work', ({ data }) => work({ ...data, effect }), { connection, concurrency: ${calls[0]!.tellsValue ? 5 : 1} }).on('error', () => {});
+calls.${callNames[0]} = async ({ id, given }) => void (await queue.add('one', { id, given }));`;
   return `import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import Redis from 'ioredis';
@@ -140,12 +153,13 @@ const set = (id, v) => ${store.set};
 const add = (id, v) => ${store.add};
 const audit = (what) => ${audit};
 async function refuse(why) { await audit(why); ${refusal}; }
-async function acquire(name, waits) {
-  ${pick(random, locks)}
+const pollMs = ${calls[0]!.actions.includes('sleep') ? 400 : 20};
+async function acquire(name, waits, ttlMs) {
+  ${pick(random, calls[0]!.hasShortLease ? [locks[0]!, leaseInRow] : locks)}
 }
 
 async function setup({ ids }) {
-  await db.query('create table settings (n int); create table mutexes (name text primary key)');
+  await db.query('create table settings (n int); create table mutexes (name text primary key, token text, until timestamptz)');
   await db.query('create table ${log} (id uuid primary key, what text, at timestamptz default now())');
   ${store.table === undefined ? '' : `await db.query('create table ${store.table}');`}
   const [given, v] = [{}, ${first}];
@@ -156,8 +170,10 @@ async function setup({ ids }) {
   return given;
 }
 
-export default { setup, calls: {
+const calls = {
 ${calls.map(callText).join('\n')}
-} };
+};
+${calls[0]!.isQueued ? queue : ''}
+export default { setup, calls };
 `;
 }

@@ -128,7 +128,7 @@ describe('calls on Redis', () => {
         6,
         /ends in two ways .* memory/,
       ],
-      ['fills a queue', appWith("await redis.lpush('jobs', id)"), 0, /Not tested: the work that work leaves in jobs/],
+      ['fills a queue', appWith("await redis.lpush('jobs', id)"), 0, /not tested: the work that work leaves in jobs/],
       [
         'fails its check',
         appWith(
@@ -212,7 +212,7 @@ describe('calls on Redis', () => {
     const later = await run(appWith("await redis.incr('a')", timer), '--env', 'REDIS_URL');
     server.close();
     expect([code, later.code, connections]).toEqual([2, 0, 0]);
-    expect(flat(later.out)).toMatch(`Not tested: work in the background that got no connection to ${address}`);
+    expect(flat(later.out)).toMatch(`not tested: work in the background that got no connection to ${address}`);
     expect(flat(err)).toMatch(`connects to ${address}`);
     expect(flat(err)).toMatch('by an effect');
   });

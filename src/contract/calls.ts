@@ -33,6 +33,8 @@ export interface Calls<Given = unknown> {
   /** Creates the rows and keys that the calls need. It runs once, after `--sql`. */
   setup?(context: { readonly ids: readonly number[] }): Given | Promise<Given>;
   readonly calls: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
+  /** Handlers that the search does not find by itself. Each does one round of its work, after a call and in each process. */
+  readonly jobs?: Readonly<Record<string, () => unknown>>;
   /** How often a load test makes each call, such as `{ read: 9, pay: 1 }`. Default for each call: 1 */
   readonly weights?: Readonly<Record<string, number>>;
   /** Throws if the outcome is wrong. */
@@ -58,6 +60,8 @@ export interface CallsCoverage {
   readonly excused?: readonly Excuse[];
   /** Work that the search has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];
+  /** The handlers whose jobs have run in stories. Default: none */
+  readonly jobs?: readonly string[];
   /** The calls that have thrown or answered a status of 500 in every story, with their error. Default: none */
   readonly alwaysThrowing?: readonly { readonly name: string; readonly error: string }[];
   /** The pairs of calls that use the same table or key, but that a limit has left without an order. Default: none */

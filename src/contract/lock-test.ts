@@ -44,6 +44,8 @@ export interface LockFinding {
   readonly accept?: string;
   /** The entries for `ignore` in a file of calls that take the difference out of the comparison. */
   readonly ignore?: readonly string[];
+  /** The timer or cron job that takes part in the story. */
+  readonly job?: string;
   /** All effects, tables, columns and keys that a race gets wrong, or else "answers". */
   readonly harms?: readonly string[];
   /** True if only the user can know whether the difference is a mistake. `excuse` then names the rule. */

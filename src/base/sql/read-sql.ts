@@ -135,7 +135,7 @@ function statementOf(top: SqlNode): SqlStatement {
     locks: isOpaque ? [] : nodes.flatMap(locksOf),
     settings: new Map(nodes.flatMap(settingOf)),
     savepoint: top.TransactionStmt?.savepoint_name ?? null,
-    hasTimeKeyword: nodes.some((node) => node.SQLValueFunction?.op?.includes('TIME')),
+    hasTimeKeyword: nodes.some((node) => /TIME|DATE/.test(node.SQLValueFunction?.op ?? '')),
   };
 }
 

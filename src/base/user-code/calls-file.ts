@@ -42,7 +42,15 @@ export async function loadCalls(file: string, folder: string): Promise<Calls> {
   throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);
 }
 
-function problemOf({ calls, setup, check, ignore, weights, ...others }: Record<string, unknown>): string | null {
+function problemOf({
+  calls,
+  setup,
+  check,
+  ignore,
+  weights,
+  jobs = {},
+  ...others
+}: Record<string, unknown>): string | null {
   for (const [name, value] of Object.entries({ setup, check, ignore, weights })) {
     const misspelt = Object.keys(others).find(
       (one) => one.toLowerCase().replace(/[_-]|[sd]$/g, '') === name.replace(/s$/, ''),
@@ -55,6 +63,11 @@ function problemOf({ calls, setup, check, ignore, weights, ...others }: Record<s
   if (wrong !== undefined) return `calls.${wrong} must be a function, such as ({ id }) => ${wrong}(id)`;
   const [other] = Object.entries({ setup, check }).find(([, one]) => one != null && typeof one !== 'function') ?? [];
   if (other !== undefined) return `${other} must be a function`;
+  if (
+    Object.prototype.toString.call(jobs) !== '[object Object]' ||
+    Object.values(jobs as object).some((one) => typeof one !== 'function')
+  )
+    return 'jobs must be an object with a function for each handler, such as { mailer: () => sendNextMail() }';
   const ofWeights = weights === undefined ? null : problemOfWeights(weights, Object.keys(calls));
   if (ofWeights !== null) return ofWeights;
   return [ignore ?? []].flat().every((one) => typeof one === 'string')

@@ -34,11 +34,15 @@ export class CallFindings {
 
   get all(): readonly LockFinding[] {
     const rankOf = (one: Draft): number =>
-      this.isMistake(one)
-        ? gravityOf(one)
-        : one.suspicion.rule
-          ? 4 + gravityOf(one)
-          : 8 + Number(one.story.fault !== null);
+      one.suspicion.outcome === 'lost'
+        ? this.isMistake(one)
+          ? -1
+          : 3.5
+        : this.isMistake(one)
+          ? gravityOf(one)
+          : one.suspicion.rule
+            ? 4 + gravityOf(one)
+            : 8 + Number(one.story.fault !== null);
     return this.#entries.toSorted((a, b) => rankOf(a) - rankOf(b)).map(({ finding }) => finding);
   }
 
@@ -60,14 +64,17 @@ export class CallFindings {
     return (
       isCallMistake(found.suspicion.name) &&
       !this.isAccepted(found) &&
-      (fault === null || this.faults.includes(fault.kind))
+      (fault === null ||
+        (this.faults.includes(fault.kind) && (fault.kind !== 'error' || found.suspicion.outcome !== 'unavoidable')))
     );
   }
 
   /** Returns whether `found` adds nothing to `known`. */
   #covers(known: Draft, found: Draft): boolean {
     const [one, other] = [known.suspicion, found.suspicion];
-    const isSamePair = callsOf(known.story) === callsOf(found.story);
+    const isSamePair =
+      callsOf(known.story) === callsOf(found.story) ||
+      (known.story.tick !== undefined && known.story.tick === found.story.tick);
     const isInFocus = other.focus.length === 0 || one.focus.includes(other.focus[0]!);
     if (this.isMistake(known)) {
       if (other.rule !== undefined) return isSamePair && isInFocus && one.name === 'race';
@@ -79,6 +86,8 @@ export class CallFindings {
       return isSamePair && one.name === other.name && isInFocus && gravityOf(known) <= gravityOf(found);
     }
     if (this.isMistake(found) || (known.story.fault === null) !== (found.story.fault === null)) return false;
+    if (one.outcome !== other.outcome) return false;
+    if (other.outcome === 'unavoidable') return true;
     if (found.story.fault !== null)
       return (one.focus[0] ?? one.name) === (other.focus[0] ?? other.name) && one.isLack === other.isLack;
     if (isCallMistake(other.name)) return narrowName(one.name, known.story) === narrowName(other.name, found.story);
@@ -88,7 +97,9 @@ export class CallFindings {
   isKnown(found: Draft): boolean {
     const isFaultNote = (one: Draft): boolean => one.story.fault !== null && !this.isMistake(one);
     return (
-      (isFaultNote(found) && this.#entries.filter(isFaultNote).length >= mostFaultNotes) ||
+      (isFaultNote(found) &&
+        found.suspicion.outcome !== 'lost' &&
+        this.#entries.filter(isFaultNote).length >= mostFaultNotes) ||
       this.#entries.some((known) => this.#covers(known, found))
     );
   }

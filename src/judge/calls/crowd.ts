@@ -51,7 +51,9 @@ export async function tryCrowd(
     // A failed `check` counts only if it passes in a sequential run, because it may be written for only two calls.
     if (comparesData && run.failedCheck !== null && (await inRow(false)).failedCheck === null)
       return checkSuspicion(run);
-    return !comparesData || run.steps.length > mostComparedSteps ? null : crowdSuspicion(run, alone, noise, inRow);
+    return !comparesData || run.jobs.length > 0 || run.steps.length > mostComparedSteps
+      ? null
+      : crowdSuspicion(run, alone, noise, inRow);
   };
   const run = await player.play(story);
   const suspicion = await judge(run);

@@ -13,6 +13,7 @@ import { onlyTexts, type Noise } from './rule/noise.js';
 import { bothOrders, judgePair } from './rule/rule.js';
 import type { Suspicion } from './rule/suspicion.js';
 import type { CallStory } from './story.js';
+import { unitOrders } from './unit-orders.js';
 
 /** A suspected problem that replays have confirmed. The steps of `run` include their source lines. */
 export interface Confirmed {
@@ -26,7 +27,7 @@ export interface Confirmed {
 }
 
 /** Returns how far ahead a control run must start, so that a time in whole seconds moves as it can in this run. */
-export const aheadFor = ({ ms }: Run): number => ms && ms + 1000;
+export const aheadFor = ({ ms }: Run): number => ms && Math.min(ms, 60_000) + 1000;
 
 export const twoWays = (what: string, where: string): Undecided =>
   new Undecided(
@@ -58,11 +59,11 @@ export class Pair {
   constructor(
     private readonly player: Player,
     private readonly noise: Noise,
-    { calls, isOneProcess }: Pick<CallStory, 'calls' | 'isOneProcess'>,
+    { calls, isOneProcess, tick }: Pick<CallStory, 'calls' | 'isOneProcess' | 'tick'>,
     private readonly later: readonly CallPlan[],
     private readonly excuse: (excuse: Excuse) => void,
   ) {
-    this.story = { calls, isOneProcess, switches: [], fault: null };
+    this.story = { calls, isOneProcess, switches: [], fault: null, ...(tick !== undefined && { tick }) };
   }
 
   async inOrder(order: readonly number[], more: PlayOptions = {}): Promise<Run> {
@@ -96,8 +97,8 @@ export class Pair {
   }
 
   async #afterwards(story: CallStory, of: Run, options: PlayOptions): Promise<Run> {
-    const order = [...this.#orders.values()].find(({ run }) => run === of)?.options.order;
-    if (order !== undefined) return this.inOrder(order, options);
+    const order = [...this.#orders.values()].find(({ run }) => run === of)?.options;
+    if (order !== undefined) return this.inOrder(order.order!, { ...order, ...options });
     const [key, { items }] = [JSON.stringify([options, of.fault?.kind]), this.noise.outcomeOf(of)];
     const isAlike = (other: Run): boolean =>
       other === of ||
@@ -115,6 +116,7 @@ export class Pair {
       postgres: player.stage.servers.postgres,
       isQueried: ({ kind, name }) => player.queried.has(`${kind === 'key' ? 'Redis' : 'PostgreSQL'} ${name}`),
       inOrder: async (order) => noise.outcomeOf(await this.inOrder(order)),
+      otherOrders: (refused) => unitOrders(run, refused, (options) => this.inOrder(bothOrders[0], options)),
       afterwards: async (of, only) => {
         const { call, ...rest } = only ?? {};
         const options =
@@ -133,7 +135,9 @@ export class Pair {
     const drawsAsUsual = story.answers.every((one, at) =>
       orders.some(({ run }) => (one?.draws ?? run.answers[at]?.draws) === run.answers[at]?.draws),
     );
-    for (const { run, options } of orders.filter((one) => !one.options.seesLater)) {
+    for (const { run, options } of orders.filter(
+      (one) => !one.options.seesLater && (one.options.units?.length ?? 0) === 0,
+    )) {
       const play = (more: PlayOptions): Promise<Run> => this.player.play(this.story, { ...options, ...more });
       const unstable = this.noise.learn(run, await play({ aheadMs: aheadFor(story) }));
       if (unstable !== null) throw twoWays('one order of the calls', unstable);

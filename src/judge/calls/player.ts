@@ -1,5 +1,5 @@
 /** Starts the app, and plays stories (test runs) on it. Before each one, restores the rows and keys of `setup`. */
-import { delay, nowMs } from '../../base/clock.js';
+import { delay, nowMs, wallClock } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
 import { slowLoadHint } from '../../base/user-code/lock-file.js';
@@ -10,7 +10,7 @@ import { failureOf, type LaterCall, type Run, type Step } from './record.js';
 import { Scheduler, type Actor } from './scheduler.js';
 import type { CallServers, CallsPlan } from './servers.js';
 import { App, Stage } from './stage.js';
-import { ids as usualIds, type CallStory } from './story.js';
+import { ids as usualIds, letterOf, type CallStory } from './story.js';
 import { StartState } from './start-state.js';
 import { setupError, thrownText, withOutput } from '../../base/user-code/app-errors.js';
 import { placeText } from '../../base/user-code/user-code.js';
@@ -18,6 +18,12 @@ import { placeText } from '../../base/user-code/user-code.js';
 export interface PlayOptions {
   /** Runs only these callers, one after the other. Default: all calls at once */
   readonly order?: readonly number[];
+  /** With `order`: runs single calls and jobs. Of those that can start, the first one in this list comes next. */
+  readonly units?: readonly string[];
+  /** With `units`: those that do not run. */
+  readonly skipped?: readonly string[];
+  /** True to record the leases that end while a call works. Default: false */
+  readonly findsLeases?: boolean;
   /** Extra calls to run after the story, to reveal what it has left behind. Default: none */
   readonly later?: readonly CallPlan[];
   /** True to find the source line of each step. Default: false */
@@ -39,7 +45,7 @@ const backgroundMs = 65_000;
 const mostBackgroundTimers = 150;
 
 export class Player {
-  loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
+  loaded: Loaded = { names: [], handlers: [], hasCheck: false, ignore: [] };
   /** True if a call has never ended, so that the processes must be replaced. */
   isSpoiled = false;
   /** Names of the calls that have ended without an error or a status of 500 in some story. */
@@ -79,6 +85,7 @@ export class Player {
       this.#given = value;
       await this.servers.save();
     });
+    [this.stage.jobs.handlers, this.stage.jobs.epochMs] = [this.loaded.handlers, this.stage.clockMs];
     const snapshot = this.servers.postgres?.snapshot;
     if (snapshot === undefined) return;
     this.#startState = new StartState(snapshot);
@@ -154,7 +161,10 @@ export class Player {
     }
   }
 
-  async #reset({ isTraced = false, shiftsSequences = false, seed = 0, aheadMs = 0 }: PlayOptions): Promise<void> {
+  async #reset(
+    { isTraced = false, shiftsSequences = false, seed = 0, aheadMs = 0 }: PlayOptions,
+    isAtEpoch: boolean,
+  ): Promise<void> {
     const { stage, servers } = this;
     if (this.isSpoiled) {
       await stage.endApps();
@@ -170,24 +180,30 @@ export class Player {
     for (const { connection } of stage.lines) connection.release();
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced })));
     await stage.flow();
-    stage.begin(null, aheadMs);
+    const shiftMs = (): number => (isAtEpoch ? stage.jobs.epochMs - wallClock().getTime() : aheadMs);
+    stage.begin(null, shiftMs());
     await servers.restore(shiftsSequences);
-    stage.begin(seed, aheadMs);
+    stage.begin(seed, shiftMs());
   }
 
   /** @param firstProcess The process of the first call. */
   async play(story: CallStory, options: PlayOptions = {}, firstProcess = 0): Promise<Run> {
     const { stage, servers } = this;
     const { order, aheadMs } = options;
-    await this.#reset(options);
-    // CURRENT_TIMESTAMP is never ahead.
+    await this.#reset(options, stage.jobs.handlers[story.tick ?? -1]?.kind === 'cron');
+    stage.jobs.begin({ ...(story.tick !== undefined && { tick: story.tick }), ...(order === undefined && story) });
+    // A function or a view can still read the real clock.
     const fromMs = stage.clockMs - (aheadMs ?? 0);
     const actors = story.calls.map((call, caller) => ({
       ...call,
       caller,
       app: stage.apps[story.isOneProcess ? firstProcess : caller]!,
     }));
-    const groups = order?.map((caller) => [actors[caller]!]) ?? [actors];
+    const choices: string[][] = [];
+    const groups: Iterable<readonly Actor[]> =
+      options.units !== undefined
+        ? this.#unitsOf(actors, options, choices)
+        : (order?.map((caller) => [actors[caller]!]) ?? [actors]);
     const answers: (Answer | null)[] = actors.map(() => null);
     let scheduler = new Scheduler(stage, actors, this.#given, calm);
     let hanging: string | null = null;
@@ -196,12 +212,13 @@ export class Player {
         stage,
         group,
         this.#given,
-        order === undefined ? story : calm,
+        order === undefined ? story : { ...calm, findsLeases: options.findsLeases === true },
         aheadMs === undefined ? 0 : slowStepMs,
       );
-      hanging ??= await scheduler.run();
+      hanging = await scheduler.run();
       for (const [at, owner] of scheduler.owners.entries())
-        answers[group[at]!.caller] = stage.answers.get(owner ?? -1) ?? null;
+        if (owner !== null) answers[group[at]!.caller] = stage.answers.get(owner) ?? null;
+      if (hanging !== null) break;
     }
     for (const { name, caller } of actors)
       if (answers[caller] != null && failureOf(answers[caller]) === null) this.succeeded.add(name);
@@ -210,6 +227,15 @@ export class Player {
     const seen = {
       calls: story.calls,
       answers,
+      choices,
+      skipped: options.skipped ?? [],
+      expired: scheduler.expired,
+      jobs: stage.jobs.all.flatMap(({ unit, handler, lane, owner, isInCall = false }) => {
+        const { error = null, value } = stage.answers.get(owner ?? -1) ?? {};
+        return owner === null
+          ? []
+          : { unit, name: stage.jobs.handlers[handler]!.name, lane, error, isJob: value !== false, isInCall };
+      }),
       forks: [...forks],
       standstills: [...standstills],
       fault,
@@ -229,8 +255,13 @@ export class Player {
     const rows = hanging === null ? await this.#rows() : [];
     const usesSequences = servers.postgres?.snapshot.hasUsedSequences === true;
     if (hanging === null && options.shiftsSequences !== true && options.seed === undefined)
-      this.#startState?.check({ ...seen, rows }, order === undefined ? null : JSON.stringify([story.calls, order]));
-    const keys = servers.redis?.snapshot.changes() ?? [];
+      this.#startState?.check(
+        { ...seen, rows },
+        order === undefined
+          ? null
+          : JSON.stringify([story.calls, order, story.tick, choices, [...stage.jobs.independent]]),
+      );
+    const keys = this.#keys();
     const isWhole = hanging === null && answers.every((one) => one !== null);
     const failedCheck = isWhole && this.loaded.hasCheck ? await this.#check(seen) : null;
     const later: LaterCall[] = [];
@@ -240,9 +271,7 @@ export class Player {
     for (const { server, access } of stage.steps)
       for (const name of access.queries) this.queried.add(`${server} ${name}`);
     const data =
-      options.seesLater && hanging === null
-        ? { rows: await this.#rows(), keys: servers.redis?.snapshot.changes() ?? [] }
-        : { rows, keys };
+      options.seesLater && hanging === null ? { rows: await this.#rows(), keys: this.#keys() } : { rows, keys };
     const clock = [fromMs, stage.clockMs] as const;
     this.isSpoiled = hanging !== null || (stage.apps[0]!.isFrozen && (await scheduler.revive()) !== null);
     return {
@@ -254,6 +283,32 @@ export class Player {
       clock,
       usesSequences: usesSequences || (later.length > 0 && servers.postgres?.snapshot.hasSequences === true),
     };
+  }
+
+  /** Yields one call or job after the other, and adds to `choices` which ones could have come instead. */
+  *#unitsOf(
+    actors: readonly Actor[],
+    { units = [], skipped = [] }: PlayOptions,
+    choices: string[][],
+  ): Iterable<readonly Actor[]> {
+    const rankOf = (unit: string): number =>
+      units.includes(unit) ? units.indexOf(unit) : units.length + Number(unit.endsWith('.tick'));
+    for (;;) {
+      const all = new Map<string, Actor>([
+        ...actors.map((actor) => [letterOf(actor.caller), { ...actor, unit: 'call' }] as const),
+        ...this.stage.jobs.pending.map((job) => [job.unit, { ...actors[job.lane]!, unit: job }] as const),
+      ]);
+      const ready = [...all.keys()].filter(
+        (unit) => !skipped.includes(unit) && choices.every(([done]) => done !== unit),
+      );
+      if (ready.length === 0) return;
+      choices.push(ready.sort((a, b) => rankOf(a) - rankOf(b)));
+      yield [all.get(ready[0]!)!];
+    }
+  }
+
+  #keys(): Run['keys'] {
+    return (this.servers.redis?.snapshot.changes() ?? []).filter(({ name }) => !this.stage.jobs.isQueueKey(name));
   }
 
   async #rows(): Promise<Run['rows']> {

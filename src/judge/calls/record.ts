@@ -14,6 +14,10 @@ import { serverErrorIn } from '../../base/user-code/app-errors.js';
  */
 export interface Step {
   readonly caller: number;
+  /** The unit of the job in the lane of `caller` that does the step. Missing for a step of the call. */
+  readonly job?: string;
+  /** True if the step has added a job to a queue. */
+  hasQueued?: true;
   readonly access: Access;
   /** The server that gets the request. Null for an effect, whose name is in `access.target`. */
   readonly server: Gate['server'] | null;
@@ -72,6 +76,25 @@ export interface Standstill {
   };
 }
 
+export interface Lease {
+  /** A key, or a column with its table. */
+  readonly name: string;
+  /** That key or table. */
+  readonly source: string;
+  readonly endMs: number;
+}
+
+export interface JobRecord {
+  readonly unit: string;
+  readonly name: string;
+  readonly lane: number;
+  readonly error: string | null;
+  /** False for the callback of a timer that has returned no promise. */
+  readonly isJob: boolean;
+  /** True if it has started while the call of its lane was waiting. */
+  readonly isInCall: boolean;
+}
+
 export interface LaterCall extends CallPlan {
   /** Two answers, because the call runs twice, one run after the other. */
   readonly answers: readonly Answer[];
@@ -92,6 +115,13 @@ export interface Run {
   readonly failedCheck: string | null;
   readonly steps: readonly Step[];
   readonly trips: readonly Trip[];
+  readonly jobs: readonly JobRecord[];
+  /** In a run of single units: the units that could start at each point, the chosen one first. */
+  readonly choices: readonly (readonly string[])[];
+  /** In such a run, the units that were left out. */
+  readonly skipped: readonly string[];
+  /** The leases that have ended while the first call was working alone. */
+  readonly expired: readonly Lease[];
   readonly forks: readonly Fork[];
   readonly standstills: readonly Standstill[];
   /** The name of a call that never ended. */

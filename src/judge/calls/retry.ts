@@ -25,6 +25,6 @@ export async function deservesRetry(run: Run, noise: Noise, runOfA: () => Promis
   const rest = run.steps.slice(run.switchedAt[0]);
   const resumedAt = rest.findIndex(({ caller }) => caller === 0);
   const isInsideA = run.switchedAt.length === 1 && resumedAt > rest.findLastIndex(({ caller }) => caller === 1);
-  if (!isInsideA || writeAfterRefusal(rest) === undefined) return false;
+  if (!isInsideA || run.jobs.length > 0 || writeAfterRefusal(rest) === undefined) return false;
   return sizeOf(differenceOf(noise.outcomeOf(run).items, noise.outcomeOf(await runOfA()).items)) === 0;
 }

@@ -8,11 +8,13 @@ import { seededRandom } from '../../base/random.js';
 import type { CallPlan, CallsCoverage } from '../../contract/index.js';
 import { CallFindings } from './call-findings.js';
 import { crowdSizes, tryCrowd } from './crowd.js';
+import { arrivalsIn } from './leases.js';
+import { tryTick } from './ticks.js';
 import { conflicts, rankOf } from './forks.js';
 import { Undecided, Untestable } from './gates/gate.js';
 import { Pair, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
-import { failureOf, type Run } from './record.js';
+import { failureOf, type Run, type Step } from './record.js';
 import { subjectsOf } from './rule/items.js';
 import { Noise } from './rule/noise.js';
 import { writesIn } from './rule/refusals.js';
@@ -81,6 +83,9 @@ export class CallSearch {
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
   #notTested: readonly string[] = [];
+  /** The steps of each tick that was tested, and the reason for each one that was not, by the index of its handler. */
+  readonly #ticks = new Map<number, readonly Step[]>();
+  readonly #untestedTicks = new Map<number, string>();
   /** The pairs of calls, such as `pay+refund`, whose requests have been interleaved in some story. */
   readonly #interleaved = new Set<string>();
   /** The parts of the search that have not ended, besides the interleavings. */
@@ -117,6 +122,7 @@ export class CallSearch {
 
   get coverage(): CallsCoverage {
     const orders = this.played['orders'] ?? 0;
+    const { handlers } = this.player.stage.jobs;
     return {
       names: this.player.loaded.names,
       pairs: [this.#pairs.size, new Set([...this.#pairs, ...this.#open.map(({ pair }) => pair)]).size],
@@ -132,7 +138,15 @@ export class CallSearch {
         ]),
       ],
       excused: this.findings.excused,
-      notTested: this.#notTested,
+      notTested: [...[...this.#untestedTicks].map(([at, why]) => `${handlers[at]!.name} (${why})`), ...this.#notTested],
+      jobs: [
+        ...new Set(
+          [
+            ...[...this.#alone.values()].flatMap(({ jobs }) => jobs),
+            ...handlers.filter((_, at) => this.#ticks.has(at) && !this.#untestedTicks.has(at)),
+          ].map(({ name }) => name),
+        ),
+      ],
       alwaysThrowing: this.#throwing.map(({ calls, answers }) => ({
         name: calls[0]!.name,
         error: failureOf(answers[0]!)!,
@@ -168,7 +182,7 @@ export class CallSearch {
     for (const name of names) this.#alone.set(name, await warmUp(this.player, this.#noise, name));
   }
 
-  #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess'>): Pair {
+  #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess' | 'tick'>): Pair {
     const isWriting = ({ name }: CallPlan): number => writesIn(this.#alone.get(name)!.steps).length;
     const used = [...new Set(story.calls.map(({ id }) => id))];
     // Calls that write less come first, because a call that writes may repair the wrong data that the story has left.
@@ -189,6 +203,12 @@ export class CallSearch {
     if (isCrowd(story)) {
       await this.#playCrowd(story);
       return this.#noteThrowing(names);
+    }
+    if (story.tick !== undefined) {
+      if ((this.player.stage.jobs.handlers[story.tick]?.kind ?? 'queue') === 'queue')
+        throw new Undecided('the app has no such timer or cron job. It may have changed since the story was written');
+      const { confirmed } = await tryTick(this.player, this.#noise, this.#pairOf(story).story);
+      if (story.switches.length === 0) await this.#report(confirmed);
     }
     const pair = this.#pairOf(story);
     this.#pairs.add(pair);
@@ -223,7 +243,9 @@ export class CallSearch {
   #checkAlone(): boolean {
     const runs = [...this.#alone.values()];
     const first = `${runs[0]!.calls[0]!.name} ${failureText(runs[0]!)}`;
-    const isIdle = runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length === 0);
+    const isIdle = runs.every(
+      (run) => this.#noise.outcomeOf(run).items.length + run.keys.length + run.jobs.length === 0,
+    );
     if (this.player.succeeded.size > 0) {
       if (isIdle) throw new Undecided(`no call changes a row or a key, or has an effect. ${first}`);
       return false;
@@ -260,6 +282,7 @@ export class CallSearch {
     // request of the second call between two requests of the first call.
     for (const pair of starts.filter(({ story }) => story.isOneProcess))
       this.#open.push({ rank: this.#rankOfPair(pair), pair, story: { ...pair.story, isTogether: true } });
+    await this.#addTimedStories(starts);
     const isLimited = options.stories === undefined && options.forMs === undefined;
     const mayGoOn = (): boolean => {
       const orders = (this.played['orders'] ?? 0) + (this.played['random'] ?? 0);
@@ -291,7 +314,8 @@ export class CallSearch {
         if ((run?.connections ?? 0) < size) break;
       }
     this.#unfinished.delete('crowds');
-    if (!this.#hasMistake && options.forMs !== undefined) this.#notTested = await untestedWork(player, this.#alone);
+    if (!this.#hasMistake && options.forMs !== undefined)
+      this.#notTested = await untestedWork(player, this.#alone, [...this.#ticks.values()].flat());
     if (!options.isCompared) await this.#playFaults(starts.filter((pair) => this.#rankOfPair(pair) === 0));
     this.#unfinished.delete('faults');
     await playOrders(Infinity);
@@ -300,7 +324,43 @@ export class CallSearch {
     const sample = isLimited ? Math.max(leastSample, (this.played['orders'] ?? 0) / 4) : Infinity;
     for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
       await this.#playTask(this.#deeper.splice(Math.floor(random() * this.#deeper.length), 1)[0]!, 'random');
-    if (!this.#hasMistake && options.forMs === undefined) this.#notTested = await untestedWork(player, this.#alone);
+    if (!this.#hasMistake && options.forMs === undefined)
+      this.#notTested = await untestedWork(player, this.#alone, [...this.#ticks.values()].flat());
+  }
+
+  /** Adds the stories in which B arrives late, a job meets its own call, or a timer ticks. */
+  async #addTimedStories(starts: readonly Pair[]): Promise<void> {
+    const { player } = this;
+    const { handlers, independent } = player.stage.jobs;
+    const arrivals = new Map<string, readonly number[]>();
+    for (const pair of starts.filter(({ story }) => !story.isOneProcess)) {
+      const { story } = pair;
+      const [{ name, id }, second] = story.calls as [CallPlan, CallPlan];
+      const alone = this.#alone.get(name)!;
+      if (!arrivals.has(name))
+        arrivals.set(
+          name,
+          alone.ms === 0 ? [] : arrivalsIn(await player.play(story, { order: [0], findsLeases: true })),
+        );
+      for (const [at, arrivesMs] of this.#haveConflict(story) ? arrivals.get(name)!.entries() : [])
+        this.#open.push({ rank: 2 + at / 2 + this.#rankOfPair(pair), pair, story: { ...story, arrivesMs } });
+      const hasFreeJobs =
+        alone.jobs.length > 0 && (independent.has(name) || alone.jobs.every(({ isInCall }) => !isInCall));
+      if (hasFreeJobs && second.name === name && second.id !== id)
+        this.#open.push({ rank: 0.5, pair, story: { ...story, isCrossed: true } });
+    }
+    for (const [tick, { kind }] of handlers.entries())
+      for (const name of kind === 'queue' ? [] : arrivals.keys()) {
+        const pairs = starts
+          .filter((one) => this.#rankOfPair(one) === 0 && one.story.calls[0]!.name === name)
+          .map(({ story }) => this.#pairOf({ ...story, tick }));
+        const { story } = pairs.find((one) => one.story.calls[1]!.name === name)!;
+        const tried = await this.#counted('ticks', () => tryTick(player, this.#noise, story), tick);
+        if (!tried?.steps.length) continue;
+        this.#ticks.set(tick, [...(this.#ticks.get(tick) ?? []), ...tried.steps]);
+        await this.#report(tried.confirmed);
+        for (const pair of pairs) this.#open.push({ rank: 0.5, pair, story: pair.story });
+      }
   }
 
   #noteThrowing(names: readonly string[]): void {
@@ -329,13 +389,13 @@ export class CallSearch {
   async #playTask(task: Task, kind: string): Promise<void> {
     const { pair, story } = task;
     if (this.#hasHadEnough(story)) return;
-    if (!this.#pairs.has(pair)) await this.#report(await pair.failedOrder());
+    if (!this.#pairs.has(pair) && story.tick === undefined) await this.#report(await pair.failedOrder());
     this.#pairs.add(pair);
     const run = await this.#play(pair, story, kind);
     const { switches, isOneProcess } = story;
     if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
     if (switches.length > 0 && this.#rankOfPair(pair) === 0) this.#interleaved.add(callsOf(story));
-    if (story.hasRetry) return;
+    if (story.hasRetry || story.arrivesMs !== undefined) return;
     if (await pair.deservesRetry(run)) this.#open.push({ ...task, story: { ...story, hasRetry: true } });
     const usual = [];
     for (const order of bothOrders) usual.push(...(await pair.inOrder(order)).steps);
@@ -357,7 +417,8 @@ export class CallSearch {
   }
 
   /** Counts a story, and runs it. Returns null if it has no result. */
-  async #counted<T>(kind: string, play: () => Promise<T>): Promise<T | null> {
+  async #counted<T>(kind: string, play: () => Promise<T>, tick?: number): Promise<T | null> {
+    if (tick !== undefined && this.#untestedTicks.has(tick)) return null;
     const count = (): void => void (this.played[kind] = (this.played[kind] ?? 0) + 1);
     this.options.onProgress?.(this.stories + 1, this.#endMs - nowMs());
     try {
@@ -367,29 +428,34 @@ export class CallSearch {
     } catch (error) {
       if (!(error instanceof Undecided) || error instanceof Untestable) throw error;
       count();
+      if (tick !== undefined) this.#untestedTicks.set(tick, error.message);
       // A story with a fault can make the search undecided only if the user has asked for faults with `--fault`.
-      if (!callFaults.some((fault) => fault === kind) || this.options.faults.length > 0)
+      else if (!callFaults.some((fault) => fault === kind) || this.options.faults.length > 0)
         this.undecided.push(error.message);
       return null;
     }
   }
 
   #play(pair: Pair, story: CallStory, kind: string): Promise<Run | null> {
-    return this.#counted(kind, async () => {
-      const run = await this.player.play(story);
-      if (this.options.isCompared)
-        for (const name of this.#noise.outcomeOf(run).items.flatMap((item) => subjectsOf(item, item.fields.keys())))
-          this.changed.add(name);
-      const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ story, suspicion });
-      for (const suspicion of story.fault !== null && run.fault === null ? [] : await pair.judge(story, run)) {
-        if (!isNew(suspicion)) continue;
-        const isMistake = this.findings.isMistake({ story, suspicion });
-        const confirm = async (): Promise<void> =>
-          this.#reportWithPool(await pair.confirm(story, run, isNew, isMistake));
-        await (isMistake && !this.#hasMistake ? this.player.stage.withoutTimeLimit(confirm) : confirm());
-      }
-      return run;
-    });
+    return this.#counted(
+      kind,
+      async () => {
+        const run = await this.player.play(story);
+        if (this.options.isCompared)
+          for (const name of this.#noise.outcomeOf(run).items.flatMap((item) => subjectsOf(item, item.fields.keys())))
+            this.changed.add(name);
+        const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ story, suspicion });
+        for (const suspicion of story.fault !== null && run.fault === null ? [] : await pair.judge(story, run)) {
+          if (!isNew(suspicion)) continue;
+          const isMistake = this.findings.isMistake({ story, suspicion });
+          const confirm = async (): Promise<void> =>
+            this.#reportWithPool(await pair.confirm(story, run, isNew, isMistake));
+          await (isMistake && !this.#hasMistake ? this.player.stage.withoutTimeLimit(confirm) : confirm());
+        }
+        return run;
+      },
+      story.tick,
+    );
   }
 
   #playCrowd(story: CallStory): Promise<Run | null> {
@@ -411,12 +477,18 @@ export class CallSearch {
   async #playFaults(pairs: readonly Pair[]): Promise<void> {
     const { faults } = this.options;
     const tasks = pairs.flatMap((pair) => {
-      const { steps } = this.#alone.get(pair.story.calls[0]!.name)!;
-      const hasLease = steps.some(({ server, access }) => server === 'Redis' && access.writes.length > 0);
-      const kinds = (faults.length > 0 ? faults : callFaults).filter((kind) => hasLease || kind !== 'pause-holder');
-      return steps.flatMap(({ server, access }, step) => {
+      const [first, second] = pair.story.calls.map(({ name }) => name);
+      const { steps } = this.#alone.get(first!)!;
+      return steps.flatMap(({ server, access, job }, step) => {
         const isWrite = server === null || access.writes.length > 0;
-        const fitting = kinds.filter((kind) => (kind === 'cut-replies' ? server !== null && isWrite : step > 0));
+        const fits: Record<CallFault, boolean> = {
+          'crash-holder': step > 0,
+          // A lease can be a key, or a time in a row.
+          'pause-holder': steps.slice(0, step).some((one) => one.access.changes.length > 0),
+          'cut-replies': server !== null && isWrite,
+          error: server !== null && first === second && !/^(commit|rollback)/.test(access.verb),
+        };
+        const fitting = (faults.length > 0 ? faults : callFaults).filter((kind) => fits[kind] && job === undefined);
         return fitting.map((kind) => ({
           pair,
           rank: Number(!isWrite),
@@ -433,7 +505,12 @@ export class CallSearch {
       // Notes about faults are of no use while calls fail without one.
       const isBroken = faults.length === 0 ? this.#hasMistake : this.findings.mistakesOf(story).length > 0;
       if (isBroken || this.#work > untilWork || costly.has(story.fault.kind)) continue;
-      await this.#play(pair, story, story.fault.kind);
+      const run = await this.#play(pair, story, story.fault.kind);
+      // A pause without a lease has tested nothing.
+      if (run?.fault === null) {
+        this.faultStories -= 1;
+        if ((this.played[story.fault.kind]! -= 1) === 0) Reflect.deleteProperty(this.played, story.fault.kind);
+      }
       // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
       // restart can take many seconds, which is too long for findings that do not count as mistakes.
       if (this.player.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
@@ -448,7 +525,7 @@ export class CallSearch {
 
   /** Returns whether the story also fails with two ids in place of one, or the other way round. */
   async #failsWithOtherIds({ story, suspicion }: Confirmed): Promise<boolean> {
-    if (isCrowd(story)) return false;
+    if (isCrowd(story) || suspicion.subject !== undefined) return false;
     const [first, second] = story.calls as [CallPlan, CallPlan];
     const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
     const other = { ...story, calls: [first, { ...second, id }] };
@@ -469,7 +546,7 @@ export class CallSearch {
     // Postpones this pair of calls, because its other interleavings would mostly show the same finding.
     if (((isMistake && !this.options.isCompared) || findings.isAccepted(found)) && found.story.fault === null)
       this.#postponed.add(narrowName('', found.story));
-    if (isMistake && !this.#hasMistake && this.#open.length > 0 && !this.options.isCompared)
+    if (isMistake && !this.#hasMistake && this.#open.length > 0 && this.options.onProgress && !this.options.isCompared)
       this.options.onNote?.(`found a mistake in ${callsOf(found.story)}. The search goes on`);
     findings.add(found, isMistake && (await this.#failsWithOtherIds(found)));
   }

@@ -26,6 +26,7 @@ import {
   type Gate,
   type GateRequest,
 } from './gates/gate.js';
+import { JobBoard } from './job-board.js';
 import type { Step, Trip } from './record.js';
 import type { CallServers } from './servers.js';
 import type { Thrown } from '../../base/user-code/app-errors.js';
@@ -64,6 +65,8 @@ export interface Line {
   user: Owner;
   /** True if the connection must break before the app gets the next reply. */
   isCut: boolean;
+  /** True if the next request must fail before it reaches the server. */
+  failsNext?: boolean;
   /** A step that Redis has answered with NOSCRIPT. The next request of the same owner counts as the same step. */
   repeats: { readonly owner: Owner; readonly step: Step } | null;
 }
@@ -94,6 +97,7 @@ export class Stage {
   /** Maps each call that the scheduler controls to its index in the story. Requests of other work are not delayed. */
   readonly callers = new Map<Owner, number>();
   readonly answers = new Map<Owner, Answer>();
+  readonly jobs = new JobBoard(() => this.servers.redis?.snapshot);
   steps: Step[] = [];
   trips: Trip[] = [];
   effects: string[] = [];
@@ -106,7 +110,7 @@ export class Stage {
   endMs = Infinity;
   #seed: number | null = null;
   #startMs = 0;
-  readonly #starts = new Map<number, number>();
+  readonly #starts = new Map<number | string, number>();
   readonly #depths = new Map<Owner, number>();
   #heldEffects: Held[] = [];
   #count = 0;
@@ -125,8 +129,8 @@ export class Stage {
     return wallClock().getTime() + this.#startMs + this.storyMs;
   }
 
-  /** Returns the seed for the next call of a caller. */
-  seedOf(caller: number): string | null {
+  /** Returns the seed for the next call of a caller, or for the unit of a job. */
+  seedOf(caller: number | string): string | null {
     const count = this.#starts.set(caller, (this.#starts.get(caller) ?? 0) + 1).get(caller)!;
     return this.#seed === null ? null : `${this.#seed} ${caller} ${count}`;
   }
@@ -156,8 +160,9 @@ export class Stage {
   }
 
   /** Starts a task. If `caller` is given, each step of the task waits until the scheduler lets it through. */
-  async start(app: App, task: Task, caller?: number): Promise<Owner> {
+  async start(app: App, task: Task, caller?: number, job?: { owner: Owner | null }): Promise<Owner> {
     const owner = (this.#count += 1);
+    if (job !== undefined) job.owner = owner;
     if (caller !== undefined) this.callers.set(owner, caller);
     await this.stimulate(app, task, owner);
     return owner;
@@ -250,7 +255,10 @@ export class Stage {
 
   #accessOf(held: Held): Access | null {
     if ('effect' in held) return { verb: 'effect', target: held.name, ...noAccess };
-    return held.line.connection.accessOf(held.request);
+    const access = held.line.connection.accessOf(held.request);
+    // The requests with which a worker fetches and finishes its jobs are no steps.
+    const isOfWorker = !this.callers.has(held.owner) || this.jobs.of(held.owner)?.entry != null;
+    return isOfWorker && access?.reads.some((name) => this.jobs.isQueueKey(name)) ? null : access;
   }
 
   /** Lets one request or effect through, and returns it as a step. Returns null if its timing cannot matter. */
@@ -260,11 +268,13 @@ export class Stage {
     const { postgres } = this.servers;
     if (line?.gate === postgres) await postgres?.snapshot.setClockAhead(this.#startMs + this.storyMs);
     const caller = this.callers.get(owner);
+    const job = this.jobs.of(owner)?.unit;
     const repeated = line?.repeats?.owner === owner && access !== null ? line.repeats.step : null;
     const step: Step | null =
       repeated ??
       (access && {
         caller: caller ?? -1,
+        ...(job !== undefined && { job }),
         access,
         server: line?.gate.server ?? null,
         connection: line?.id ?? 0,
@@ -279,7 +289,7 @@ export class Stage {
     const commands = 'line' in held ? held.request.commands : [];
     // The messages of a handshake have no command, and take no time.
     const depth = held.depth + Number(commands.length > 0 && repeated === null);
-    if (caller !== undefined && (line === null || depth > held.depth)) {
+    if (caller !== undefined && job === undefined && (line === null || depth > held.depth)) {
       this.trips.push({
         server: line?.gate.server ?? null,
         connection: line?.id ?? 0,
@@ -300,7 +310,8 @@ export class Stage {
       if (repeated !== null) held.line.repeats = null;
       held.line.user = owner;
       held.line.sent = { held, step, isBlocked: false };
-      held.line.connection.send(held.request);
+      held.line.connection[held.line.failsNext ? 'fail' : 'send'](held.request);
+      held.line.failsNext = false;
     }
     return step;
   }

@@ -12,6 +12,7 @@ export interface Line {
   /** Number of steps before the line. */
   readonly at: number;
   readonly caller: number;
+  readonly job?: string | undefined;
   readonly text: string;
   readonly kind: StoryEvent['kind'];
   readonly place?: Place | undefined;
@@ -104,16 +105,17 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
   if (run.retriedAt !== null) core.add(writeAfterRefusal(run.steps));
   const lastSwitch = run.switchedAt.at(-1) ?? run.fault?.at ?? 0;
   const textOf = (step: Step): string => {
+    if (step.hasQueued) return 'queues a job';
     const isWaiting = step.answeredAt !== undefined || step.result === null;
     const reply = step.server === null ? '' : isWaiting ? 'waits' : replyText(step, columns.get(tableOf(step)));
     return `${stepText(step)}${reply === '' ? '' : ` → ${reply}`}`;
   };
-  const keyOf = (step: Step): string => `${step.caller} ${textOf(step)}`;
+  const keyOf = (step: Step): string => `${step.job ?? step.caller} ${textOf(step)}`;
   const seen = new Map<string, number>(
     [...core].flatMap((step) => (step === undefined ? [] : [[keyOf(step), 1] as const])),
   );
   return run.steps.slice(0, until).flatMap((step, at): Line[] => {
-    const { caller, access, server, result, answeredAt } = step;
+    const { caller, job, access, server, result, answeredAt } = step;
     if (!callers.includes(caller)) return [];
     const isInFocus = [nameOf(step), ...access.writes].some((name) => isAmong(focus, name));
     const isContested = run.steps.some((other) => other.caller !== caller && areInConflict(access, other.access));
@@ -131,10 +133,10 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
       Number(isWrite) / 2 -
       3 * repeats -
       Math.abs(at - lastSwitch) / (10 * run.steps.length);
-    const line = { at, caller, text: textOf(step), kind: 'command', place: placeOf(step), weight } as const;
+    const line = { at, caller, job, text: textOf(step), kind: 'command', place: placeOf(step), weight } as const;
     if (answeredAt === undefined || answeredAt > (until ?? Infinity)) return [line];
     const reply = replyText(step, columns.get(tableOf(step)));
     const end = result?.error == null ? `goes on${reply && ` → ${reply}`}` : result.text;
-    return [line, { at: answeredAt - 0.5, caller, text: end, kind: 'client', weight }];
+    return [line, { at: answeredAt - 0.5, caller, job, text: end, kind: 'client', weight }];
   });
 }

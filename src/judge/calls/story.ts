@@ -5,7 +5,7 @@
 import { unescape } from 'node:querystring';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
 
-export const callFaults = ['pause-holder', 'crash-holder', 'cut-replies'] as const;
+export const callFaults = ['pause-holder', 'crash-holder', 'cut-replies', 'error'] as const;
 export type CallFault = (typeof callFaults)[number];
 
 /** Suspends the call `caller` after it has done `step` steps, and lets the other call continue. */
@@ -23,6 +23,12 @@ export interface CallStory {
   readonly switches: readonly Switch[];
   /** True if B is called a second time as soon as it has ended. Such a story has one switch. See `retry.ts`. */
   readonly hasRetry?: true;
+  /** The time of the story in ms at which B arrives. Default: as soon as A waits or ends */
+  readonly arrivesMs?: number;
+  /** True if every other job of A runs in the lane of B, so that it can meet A and its other jobs. */
+  readonly isCrossed?: true;
+  /** The index of a handler that runs once in each process, after its call. */
+  readonly tick?: number;
   /** The fault to inject into the first call after it has done `step` steps. */
   readonly fault: { readonly kind: CallFault; readonly step: number } | null;
 }
@@ -61,6 +67,9 @@ export function callStoryText(story: CallStory): string {
   return [
     ...names,
     ...(isOneProcess ? [story.isTogether ? 'together' : 'one-process'] : []),
+    ...(story.isCrossed ? ['crossed'] : []),
+    ...(story.tick === undefined ? [] : [`tick@${story.tick + 1}`]),
+    ...(story.arrivesMs === undefined ? [] : [`arrive@${story.arrivesMs}`]),
     ...switches.map(({ caller, step }) => `switch@${letterOf(caller)}.${step}`),
     ...(story.hasRetry ? ['retry'] : []),
     ...(fault === null ? [] : [`${fault.kind}@A.${fault.step}`]),
@@ -91,6 +100,9 @@ export function parseCallStory(text: string): CallStory {
       story = { ...story, calls: [...story.calls, ...Array.from({ length: Number(count) }, () => call)] };
     } else if (part === 'one-process') story = { ...story, isOneProcess: true };
     else if (part === 'together') story = { ...story, isOneProcess: true, isTogether: true };
+    else if (part === 'crossed') story = { ...story, isCrossed: true };
+    else if (/^tick@[1-9]\d*$/.test(part)) story = { ...story, tick: Number(part.split('@')[1]) - 1 };
+    else if (/^arrive@\d{1,9}$/.test(part)) story = { ...story, arrivesMs: Number(part.split('@')[1]) };
     else if (part === 'retry') story = { ...story, hasRetry: true };
     else if (kind === 'switch')
       story = { ...story, switches: [...story.switches, { caller: Number(letter === 'B'), step: Number(step) }] };

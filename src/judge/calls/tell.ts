@@ -18,14 +18,19 @@ const troubles: Readonly<Record<CallFault, Trouble>> = {
   'pause-holder': 'paused',
   'crash-holder': 'dead-process',
   'cut-replies': 'lost-answer',
+  error: 'server-errors',
 };
 
 function answerLines({ run, suspicion }: Confirmed): Line[] {
   return run.answers.flatMap((answer, caller): Line | [] => {
-    if (answer === null || suspicion.until !== undefined || (answer.error === null && suspicion.harm !== 'answers'))
+    if (
+      answer === null ||
+      suspicion.until !== undefined ||
+      (answer.error === null && suspicion.harm !== 'answers' && suspicion.outcome !== 'lost')
+    )
       return [];
     const text = answer.error === null ? `answers ${JSON.stringify(answer.value)}` : `throws ${answer.error}`;
-    const at = run.steps.findLastIndex((step) => step.caller === caller) + 0.6;
+    const at = run.steps.findLastIndex((step) => step.caller === caller && step.job === undefined) + 0.6;
     return { at, caller, text: shortText(Buffer.from(text).toString('latin1'), 48), kind: 'client', weight: Infinity };
   });
 }
@@ -33,6 +38,7 @@ function answerLines({ run, suspicion }: Confirmed): Line[] {
 /** Returns the fault in words, such as "A stands still for 30s". */
 function faultText(kind: CallFault, { fault }: Run): string {
   if (kind === 'pause-holder') return `A stands still for ${formatMs(fault!.forMs)}`;
+  if (kind === 'error') return 'a request of A fails';
   return kind === 'crash-holder' ? 'the process of A dies' : 'the connection of A breaks before the answer';
 }
 
@@ -51,9 +57,22 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
   if (run.retriedAt !== null) return find(writeAfterRefusal(steps));
   if (until !== undefined && fault === null) return find(steps[until - 1]);
   const at = fault?.at ?? switchedAt[0];
+  if (at === undefined && run.expired.length > 0)
+    return find(steps.find(({ access }) => access.changes.includes(run.expired[0]!.source)));
   if (at === undefined) return undefined;
   const own = (step: Step): boolean => step.caller === (fault === null ? steps[at - 1]?.caller : 0);
   return find(fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps.findLast(own)));
+}
+
+/** Says when B arrives, and names the lease that has ended by then, if B uses it. */
+function arrivalText({ steps, expired, calls }: Run, arrivesMs: number): string {
+  const lease = expired.find(({ source }) =>
+    steps.some(({ caller, access }) => caller === 1 && access.reads.includes(source)),
+  );
+  const works = `${calls[0]!.name} works for ${formatMs(steps.findLast(({ caller }) => caller === 0)!.atMs)}`;
+  return lease === undefined
+    ? `${works}. If B arrives after ${formatMs(arrivesMs)}, `
+    : `${works}, but ${lease.name} expires after ${formatMs(lease.endMs)}. If B arrives after that, `;
 }
 
 function sentenceOf(found: Confirmed, place: Place | undefined): string {
@@ -64,19 +83,30 @@ function sentenceOf(found: Confirmed, place: Place | undefined): string {
     ...(calls[0]!.id === calls[1]!.id ? [] : ['for different ids']),
     ...(isOneProcess ? ['in one process'] : []),
   ];
-  const who = [
-    isCrowd(story) ? calls.length : 'two',
-    'calls',
-    ...(fault === null ? [isInTurn ? 'in a row' : 'at once'] : []),
-    ...how,
-  ].join(' ');
-  const condition = fault === null ? '' : `if ${faultText(fault.kind, run)}${at}, `;
+  const who =
+    suspicion.subject ??
+    [
+      isCrowd(story) ? calls.length : 'two',
+      'calls',
+      ...(run.jobs.length === 0 ? [] : [story.tick === undefined ? 'and their jobs' : 'and a tick in each process']),
+      ...(fault === null && story.arrivesMs === undefined ? [isInTurn ? 'in a row' : 'at once'] : []),
+      ...how,
+    ].join(' ');
+  const condition =
+    fault !== null
+      ? `if ${faultText(fault.kind, run)}${at}${fault.kind === 'error' ? ' and the sender tries again' : ''}, `
+      : story.arrivesMs === undefined
+        ? ''
+        : arrivalText(run, story.arrivesMs);
   const write = run.retriedAt === null ? undefined : writeAfterRefusal(run.steps);
   return [
     `${condition}${who} ${suspicion.atOnce}`,
     ...(suspicion.inTurn === undefined
       ? []
       : [`${fault === null ? 'One after the other' : 'Without the fault'}, they ${suspicion.inTurn}`]),
+    ...(suspicion.outcome === 'unavoidable'
+      ? ['Any app can fail between an outside effect and its record, so this is told only once']
+      : []),
     ...(suspicion.holder === undefined ? [] : [`A call that has a connection asks for a second one${at}`]),
     ...(write === undefined
       ? []
@@ -98,6 +128,17 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     ...(run.retriedAt === null
       ? []
       : [{ ...fixed, caller: 1, place: undefined, at: run.retriedAt - 0.1, text: 'ends, and is called again' }]),
+    ...(story.arrivesMs === undefined
+      ? []
+      : [
+          {
+            ...fixed,
+            caller: 1,
+            place: undefined,
+            at: run.steps.findIndex(({ caller }) => caller === 1) - 0.1,
+            text: `arrives after ${formatMs(story.arrivesMs)}`,
+          },
+        ]),
     ...(holder === undefined ? [] : [{ ...fixed, caller: holder, at: until, text: 'waits for a second connection' }]),
   ];
   const kept = all
@@ -109,13 +150,19 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     [...files].some((other) => other !== file && basename(other) === basename(file))
       ? relative('', file)
       : basename(file);
+  const jobs = run.jobs.filter(({ unit }) => kept.some(({ job }) => job === unit));
+  const shown = callers.filter((caller) => !run.skipped.includes(letterOf(caller)));
+  const tick = run.jobs.find(({ unit }) => unit.endsWith('.tick'));
   const events = kept
     .sort((a, b) => a.at - b.at)
     .map((line): StoryEvent => ({
       kind: line.kind,
       atMs: run.steps[Math.min(Math.floor(line.at), run.steps.length - 1)]?.atMs ?? 0,
       text: hideSecrets(shortTokens(line.text)),
-      lane: callers.indexOf(line.caller),
+      lane:
+        line.job === undefined
+          ? shown.indexOf(line.caller)
+          : shown.length + jobs.findIndex(({ unit }) => unit === line.job),
       line: line.place?.line ?? null,
       ...(line.place !== undefined && { file: nameOf(line.place.file) }),
     }));
@@ -126,13 +173,14 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     (answer, caller) => answer?.error === null && run.steps.every((step) => step.caller !== caller),
   );
   const others = [isMixed ? ', and calls that get its connection' : '', `, and ${story.calls.length - 2} more`];
-  const lanes = callers.map((caller, lane) => {
+  const lanes = shown.map((caller, lane) => {
     const { name, id } = story.calls[caller]!;
     return `${letterOf(isCrowd(story) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCrowd(story) ? others[lane] : ''}`;
   });
   return {
     name: suspicion.name,
     calls: [...new Set(story.calls.map(({ name }) => name))],
+    ...(tick !== undefined && { job: tick.name }),
     accept: narrowName(suspicion.name, story),
     ...(suspicion.harm !== undefined && { harms: suspicion.harms ?? ['answers'] }),
     ...(suspicion.ignore !== undefined && { ignore: suspicion.ignore }),
@@ -145,7 +193,12 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       trouble: story.fault === null ? 'none' : troubles[story.fault.kind],
       mistake: null,
       events,
-      lanes,
+      lanes: [
+        ...lanes,
+        ...jobs.map(({ unit, name, lane }) =>
+          unit.endsWith('.tick') ? `tick in process ${lane + 1}` : `${unit}: ${name}`,
+        ),
+      ],
       stepsLeftOut: all.length - kept.length,
     },
   };

@@ -5,12 +5,26 @@
 import { Undecided } from './gates/gate.js';
 import { twoWays } from './pair.js';
 import type { Player } from './player.js';
-import { failureOf, type Run } from './record.js';
+import { failureOf, type Run, type Step } from './record.js';
 import { keyItem } from './rule/items.js';
 import { onlyTexts, type Noise } from './rule/noise.js';
-import { ids } from './story.js';
+import { ids, type CallStory } from './story.js';
+import { writesIn } from './rule/refusals.js';
+import { stepText } from './step-lines.js';
 
 const rounds = 3;
+
+/** Holds back the jobs of a call until it has ended. If it then hangs or takes longer, it needs them. */
+async function waitsForJobs(player: Player, story: CallStory, usual: Run): Promise<boolean> {
+  const [{ independent }, { name }] = [player.stage.jobs, story.calls[0]!];
+  independent.add(name);
+  const { hanging, ms } = await player.play(story, {
+    order: [0],
+    units: [],
+    skipped: usual.jobs.map(({ unit }) => unit),
+  });
+  return (hanging !== null || ms > usual.ms) && independent.delete(name);
+}
 
 /** Runs a call several times in each process, and learns which values differ from run to run. Returns the last run. */
 export async function warmUp(player: Player, noise: Noise, name: string): Promise<Run> {
@@ -18,10 +32,12 @@ export async function warmUp(player: Player, noise: Noise, name: string): Promis
   const play = async (process: number, seed?: number): Promise<Run> => {
     const run = await player.play(story, { order: [0], ...(seed !== undefined && { seed }) }, process);
     if (run.hanging === null) return run;
-    throw new Undecided(`${name} never ends, even if it runs alone`);
+    throw new Undecided(`${run.hanging} never ends, even if it runs alone`);
   };
   // The first call of each process has a seed of its own, because it may choose an id for the whole process.
   const runs: [Run, Run][] = [[await play(0, 1), await play(1, 2)]];
+  if (runs[0]![1].jobs.some(({ isInCall }) => isInCall) && !(await waitsForJobs(player, story, runs[0]![1])))
+    runs[0] = [await play(0, 1), await play(1, 2)];
   while (runs.length < rounds) runs.push([await play(0), await play(1)]);
   const [first, ...others] = runs.slice(1).flat();
   let unstable =
@@ -50,12 +66,21 @@ export function whySqlFails(run: Run): string | null {
 
 /**
  * Describes the work that is not tested: queues that calls fill, tables and keys that calls write and background
- * workers use, and background connections to other servers.
+ * workers use, data that they change, and background connections to other servers.
+ * @param ofTicks The steps of the timers that were tested.
  */
-export async function untestedWork(player: Player, alone: ReadonlyMap<string, Run>): Promise<readonly string[]> {
-  const found = new Set<string>();
+export async function untestedWork(
+  player: Player,
+  alone: ReadonlyMap<string, Run>,
+  ofTicks: readonly Step[],
+): Promise<readonly string[]> {
+  const found = new Set(player.stage.jobs.leftOut);
+  const tested = new Set(ofTicks.map(stepText));
   for (const [name, { steps, keys }] of alone) {
-    const queues = keys.filter(({ value }) => Array.isArray(value) && value.length > 0);
+    const queues = keys.filter(
+      ({ value, name: key }) =>
+        Array.isArray(value) && value.length > 0 && !ofTicks.some(({ access }) => access.changes.includes(key)),
+    );
     const isPushed = (key: string): boolean =>
       steps.some(({ access }) => access.writes.includes(key) && /[lr]push|xadd|script/.test(access.verb));
     for (const key of queues
@@ -72,7 +97,9 @@ export async function untestedWork(player: Player, alone: ReadonlyMap<string, Ru
       throw error;
     });
     // For SQL, only the target table counts as used, because `reads` also lists the tables linked by foreign keys.
-    const names = background.flatMap(({ access, server }) =>
+    const untested = background.filter((step) => !tested.has(stepText(step)));
+    for (const { access } of writesIn(untested)) for (const one of access.changes.slice(0, 1)) written.add(one);
+    const names = untested.flatMap(({ access, server }) =>
       server === 'Redis' ? access.reads : access.target.split(' ', 1),
     );
     for (const used of names.filter((one) => written.has(one))) found.add(`work in the background on ${used}`);

@@ -18,6 +18,10 @@ const encryptionCode = 1234;
 /** The tests never inject errors into statements that end a transaction or a part of it. */
 const isEnd = (one: SqlStatement): boolean => endsTransaction(one) || one.verb === 'rollback-to';
 
+/** Returns a request that fails, in place of one that ends with this message. */
+export const failingRequest = (last: WireMessage): string =>
+  last.type === 'Q' ? wireMessage('Q', `${failing}\0`) : wireMessage('P', `\0${failing}\0\0\0`) + last.bytes;
+
 const passed = (bytes: string, replies = 0): Sent => ({ bytes, commands: [], replies, refused: null });
 
 export class PostgresConversation implements Conversation {
@@ -79,13 +83,11 @@ export class PostgresConversation implements Conversation {
     const last = batch.at(-1)!;
     // The server completes an answer only after a simple query (Q) or after Sync (S).
     if (!'QS'.includes(last.type)) return passed(bytes);
-    const refused =
-      last.type === 'Q' ? wireMessage('Q', `${failing}\0`) : wireMessage('P', `\0${failing}\0\0\0`) + last.bytes;
     return {
       bytes,
       commands,
       replies: 1,
-      refused: commands.some(([sql]) => readSql(sql!).slice(0, 1).some(isEnd)) ? null : refused,
+      refused: commands.some(([sql]) => readSql(sql!).slice(0, 1).some(isEnd)) ? null : failingRequest(last),
     };
   }
 }

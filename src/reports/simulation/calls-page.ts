@@ -22,22 +22,23 @@ function counted([played, all]: readonly [number, number], one: string, many?: s
 }
 
 function triedText({ calls, coverage: { singles, randomStories } }: Simulation): string {
-  const { names, orders, pairs, crowd } = calls!;
+  const { names, orders, pairs, crowd, jobs = [] } = calls!;
   const all = names.length === 1 ? `${names[0]} beside itself` : `all pairs of ${names.length} calls`;
   const more = randomStories === 0 ? '' : ` and ${formatCount(randomStories)} with more`;
   return inWords([
     `${pairs[0] < pairs[1] ? `${counted(pairs, 'pair')} of calls` : all} in ${counted(orders, 'order')} with up to two switches${more}`,
+    ...jobs,
     ...(crowd === 0 ? [] : [`crowds of ${crowd} calls`]),
     ...(singles[0] === 0 ? [] : [`${counted(singles, 'story', 'stories')} with a fault`]),
   ]);
 }
 
-function mistakeText({ calls = [], text, name }: LockFinding): string {
-  return `${inWords(calls)} ${plural(calls.length, 'is', 'are')} broken: ${text} [${name}].`;
+function mistakeText({ calls = [], text, name, job }: LockFinding): string {
+  return `${job === undefined ? `${inWords(calls)} ${plural(calls.length, 'is', 'are')}` : `beside ${inWords(calls)}, ${job} is`} broken: ${text} [${name}].`;
 }
 
-function noteText({ calls = [], text, name, isAccepted }: LockFinding): string {
-  return `${isAccepted === true ? 'Accepted' : 'Note'} about ${inWords(calls)}: ${text} [${name}].`;
+function noteText({ calls = [], text, name, isAccepted, job }: LockFinding): string {
+  return `${isAccepted === true ? 'Accepted' : 'Note'} about ${job ?? inWords(calls)}: ${text} [${name}].`;
 }
 
 const ignoreText = ({ ignore = [] }: LockFinding): string => `ignore: ${JSON.stringify(ignore)}`;
@@ -86,16 +87,17 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   const failing = findings.some(({ name, isAccepted }) => name === 'throws' && !isAccepted)
     ? ', but a call fails only beside another one'
     : '';
+  const untested = notTested.length === 0 ? '' : `; not tested: ${listed(notTested)}`;
   const verdict =
     questions > 0
-      ? `${questions} ${plural(questions, 'question')} that only you can answer.`
-      : `no ${other}mistake${failing}. This does not prove that the calls are safe.`;
+      ? `${questions} ${plural(questions, 'question')} that only you can answer${untested}.`
+      : `no ${other}mistake${failing}${untested}. This does not prove that the calls are safe.`;
   const more = orders[0] < orders[1] ? ' --stories or --for plays more.' : '';
   return [
     whyUndecided !== undefined
       ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
       : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: ${verdict}${more}`,
-    ...others.filter((_, at) => findings[at]!.story!.trouble === 'none'),
+    ...others,
     ...(whyUndecided === undefined ? alwaysThrowing : []).map(
       ({ name, error }) => `Not tested: a call of ${name} that succeeds. It failed in every story: "${error}".`,
     ),
@@ -105,11 +107,10 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
     ...(whyUndecided !== undefined || unfinished.length === 0
       ? []
       : [`--for ended before all ${inWords(unfinished)} were tried.`]),
-    ...others.filter((_, at) => findings[at]!.story!.trouble !== 'none'),
     ...excusedTexts(simulation),
     ...(notTested.length === 0
       ? []
-      : [`Not tested: ${listed(notTested)}. To test a worker, make one round of it a call.`]),
+      : [`To test a worker, put one round of it under jobs in the file: ${documentPath('calls.md')}#jobs`]),
     ...(notCompared.length === 0
       ? []
       : [

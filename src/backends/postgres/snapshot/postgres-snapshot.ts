@@ -9,7 +9,7 @@ import { backendIdOf, closeConnection, openConnection } from '../postgres-connec
 import { readCatalog, versionQuery, type Catalog, type Relation } from './app-catalog.js';
 import { createLog, hasLoggedRows, isLoggedRow, logTable, replacedRows, startLogging } from './change-log.js';
 import { Sequences } from './sequences.js';
-import { installClock, setClockAhead } from './story-clock.js';
+import { adaptDefaults, installClock, setClockAhead } from './story-clock.js';
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -88,6 +88,10 @@ export class PostgresSnapshot {
 
   async installClock(): Promise<void> {
     await this.client.query(installClock);
+  }
+
+  adaptDefaults(): Promise<boolean> {
+    return adaptDefaults(this.client);
   }
 
   /** Needs `installClock`. */

@@ -16,6 +16,11 @@ import { installTimers } from '../../virtual-time/virtual-timers.js';
 import { AppRandom } from './app-random.js';
 import { AppTime } from './app-time.js';
 import { GatedSockets } from './gated-sockets.js';
+import { watchBullmq } from './jobs/bullmq.js';
+import { watchCron } from './jobs/cron.js';
+import type { Handler } from './jobs/handler.js';
+import { watchNodeCron } from './jobs/node-cron.js';
+import { watchTimers } from './jobs/timers.js';
 import {
   background,
   type AppAnswer,
@@ -49,6 +54,9 @@ let isStarting = true;
 let refusal: LockbenchError | null = null;
 let network: OwnNetwork | null = null;
 let file: Calls;
+const handlers: Handler[] = [];
+/** The owners of jobs that no call has queued. If one reaches outside the test, it is left out, and the test goes on. */
+const ticks = new Set<number>();
 /** The owner of the `load` task, and the virtual time at which the file was loaded. */
 let loaded = { owner: background, atMs: Infinity };
 
@@ -57,6 +65,7 @@ function uncontrolled(what: string, hint: string): void {
 }
 
 function onProgram(command: string, child: ChildProcess | null): void {
+  if (ticks.has(time.current.number)) throw new Error(`lockbench cannot control the program ${command}`);
   if (!isStarting) {
     const place = placeIn(stackHere());
     uncontrolled(
@@ -79,8 +88,8 @@ function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
       // A connection from a background timer, such as one for telemetry, is reported but does not end the test. Perhaps
       // the timer has fired only because lockbench has skipped time.
       const isOfStart = [background, loaded.owner].includes(time.current.number) && time.nowMs > loaded.atMs;
-      if (address === undefined || !isOfStart) refusal ??= error;
-      else events.push({ kind: 'kept-away', owner: background, address });
+      if (!ticks.has(time.current.number) && (address === undefined || !isOfStart)) refusal ??= error;
+      else if (address !== undefined) events.push({ kind: 'kept-away', owner: background, address });
     },
     onServer(socket, address, args) {
       if ('encrypted' in socket) uncontrolled('the app connects with TLS', 'Turn off TLS for this test.');
@@ -119,14 +128,27 @@ function onCrash(error: unknown): void {
 
 async function resultOf(task: Task): Promise<unknown> {
   switch (task.kind) {
-    case 'load':
+    case 'load': {
+      const lists = [watchBullmq, watchCron, watchNodeCron, watchTimers].map((watch) => watch());
       file = await loadCalls(task.file, task.folder);
+      for (const list of lists) handlers.push(...(await list()));
+      for (const [name, run] of Object.entries(file.jobs ?? {}))
+        handlers.push({ facts: { kind: 'marked', name: `the job ${name}` }, run: async () => (await run(), true) });
       loaded = { owner: time.current.number, atMs: time.nowMs };
       return {
         names: Object.keys(file.calls),
+        handlers: handlers.map(({ facts }) => facts),
         hasCheck: file.check != null,
         ignore: [file.ignore ?? []].flat(),
       } satisfies Loaded;
+    }
+    case 'job': {
+      const [handler, owner] = [handlers[task.handler]!, time.current.number];
+      callNames.set(owner, handler.facts.name);
+      if (handler.facts.kind !== 'queue') ticks.add(owner);
+      if (task.seed !== null) random.seed(owner, task.seed);
+      return handler.run();
+    }
     case 'setup':
       setTracing(true, mostSetupStacks);
       return copyOfGiven(await file.setup?.({ ids: task.ids }));
@@ -158,7 +180,9 @@ function apply(stimulus: Stimulus, owner: number): void {
     case 'timer':
       return time.fireNext(owner);
     case 'story':
+      if (isStarting) for (const handler of handlers) handler.takeOver?.();
       isStarting = false;
+      ticks.clear();
       time.forgetOwners();
       callNames.clear();
       random.forget();
@@ -213,7 +237,7 @@ answerRequests(
   async ({ stimulus, owner, nowMs, ...request }: AppRequest): Promise<AppAnswer> => {
     [time.nowMs, aheadMs] = [nowMs, request.aheadMs];
     if (stimulus.kind === 'load') install(stimulus);
-    if (['load', 'setup', 'call', 'check'].includes(stimulus.kind)) time.addOwner(owner);
+    if (['load', 'setup', 'call', 'job', 'check'].includes(stimulus.kind)) time.addOwner(owner);
     try {
       time.cause(owner, () => apply(stimulus, owner));
     } catch (error) {

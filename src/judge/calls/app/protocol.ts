@@ -22,6 +22,7 @@ export type Task =
       readonly seed: string | null;
       readonly context: Omit<CallContext, 'effect'>;
     }
+  | { readonly kind: 'job'; readonly handler: number; readonly seed: string | null }
   | { readonly kind: 'check'; readonly context: CallsOutcome };
 
 export type Stimulus =
@@ -46,9 +47,18 @@ export interface AppRequest {
   readonly aheadMs: number;
 }
 
+/** A function of the app whose runs are jobs. `atMs` is the tick that stories use, in ms since 1970. */
+export type HandlerFacts = { readonly name: string } & (
+  | { readonly kind: 'queue'; readonly prefix: string; readonly concurrency: number }
+  | { readonly kind: 'cron'; readonly atMs: number; readonly everyMs: number }
+  | { readonly kind: 'timer'; readonly everyMs: number }
+  | { readonly kind: 'marked' }
+);
+
 /** The result of the task `load`. */
 export interface Loaded {
   readonly names: readonly string[];
+  readonly handlers: readonly HandlerFacts[];
   readonly hasCheck: boolean;
   readonly ignore: readonly string[];
 }

@@ -76,6 +76,8 @@ export interface Connection {
   /** Returns what the request can read and write. Null if its timing cannot matter, as for a connection handshake. */
   accessOf(request: GateRequest): Access | null;
   send(request: GateRequest): void;
+  /** Answers a request with an error, and does not execute it. */
+  fail(request: GateRequest): void;
   /** Returns the bytes that the server has sent for the app since the last `take`. */
   take(): string;
   resultOf(request: GateRequest, reply: string): Result;

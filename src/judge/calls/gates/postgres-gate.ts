@@ -5,11 +5,17 @@
 import { connect, type Socket } from 'node:net';
 import { foreignServerError } from '../../../backends/postgres/foreign-servers.js';
 import type { PostgresSnapshot } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
-import { integerAt, messagesIn, serverErrorOf, wireMessage } from '../../../backends/postgres/postgres-wire.js';
+import {
+  integerAt,
+  messagesIn,
+  serverErrorOf,
+  wireMessage,
+  type WireMessage,
+} from '../../../backends/postgres/postgres-wire.js';
 import { after, nowMs } from '../../../base/clock.js';
 import { LockbenchError } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
-import { commandsIn } from '../../real-time/postgres-conversation.js';
+import { commandsIn, failingRequest } from '../../real-time/postgres-conversation.js';
 import {
   anything,
   joinedAccess,
@@ -24,6 +30,7 @@ import {
 } from './gate.js';
 import { sqlAccess, statementsOf, tableWithPolicies } from './sql-access.js';
 import { endsTransaction } from '../../../base/sql/read-sql.js';
+import { withTimeFunctions } from '../../../base/sql/time-keywords.js';
 
 const statementLimitMs = 30_000;
 const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
@@ -37,6 +44,14 @@ function valueText(value: string): string {
   return [1, 2, 4, 8].includes(value.length)
     ? String(Buffer.from(value, 'latin1').readIntBE(Math.max(0, value.length - 6), Math.min(6, value.length)))
     : '…';
+}
+
+/** Definitions stay as they are, because an ORM compares them with its own. */
+function onStoryClock({ type, body, bytes }: WireMessage): string {
+  if (type !== 'Q' && type !== 'P') return bytes;
+  const [fields, at] = [body.split('\0'), Number(type === 'P')];
+  if (!statementsOf(fields[at]).some(({ hasTimeKeyword, isOpaque }) => hasTimeKeyword && !isOpaque)) return bytes;
+  return wireMessage(type, fields.with(at, withTimeFunctions(fields[at]!)).join('\0'));
 }
 
 class PostgresConnection implements Connection {
@@ -139,7 +154,6 @@ class PostgresConnection implements Connection {
       locks.some(({ kind, endsWithTransaction }) => !endsWithTransaction && (kind === 'take' || kind === 'try')),
     );
     this.isListening ||= statements.some(({ verb }) => verb === 'listen');
-    this.gate.readsClock ||= statements.some(({ hasTimeKeyword, isOpaque }) => hasTimeKeyword && !isOpaque);
     this.gate.hasTimeouts ||= timeouts.some((name) => (settings.get(name) ?? '0') !== '0');
     const isExempt = this.#isSuperuser && !settings.has('role') && !settings.has('session_authorization');
     this.#bypassed = isExempt
@@ -151,7 +165,16 @@ class PostgresConnection implements Connection {
     if (commands.length === 0 && parse !== undefined) this.#sql = parse.body.split('\0')[1]!;
     if (last === undefined) this.#write(bytes, bytes.length === 8 ? 'byte' : bytes.length === 16 ? 'close' : 'ready');
     // After Flush (H), counts the replies, because the server answers each earlier message but sends no ReadyForQuery.
-    else this.#write(bytes, last === 'H' ? messages.length - 1 : last === 'X' ? 'close' : 'ready');
+    else
+      this.#write(
+        messages.map(onStoryClock).join(''),
+        last === 'H' ? messages.length - 1 : last === 'X' ? 'close' : 'ready',
+      );
+  }
+
+  fail({ bytes }: GateRequest): void {
+    const last = messagesIn(bytes).at(-1)!;
+    this.#write(failingRequest(last), last.type === 'H' ? 1 : 'ready');
   }
 
   #write(bytes: string, awaited: 'byte' | 'ready' | 'close' | number): void {
@@ -256,7 +279,7 @@ export class PostgresGate implements Gate {
   readonly connections = new Set<PostgresConnection>();
   /** True if something was sent since the last `settle`. */
   isChanged = false;
-  /** True if the app's SQL has read the real clock of the server, as with CURRENT_TIMESTAMP. */
+  /** True if a function or a view of the app reads the real clock of the server, as with CURRENT_TIMESTAMP. */
   readsClock = false;
   /** True if the app has set a timeout that the clock of the server measures. */
   hasTimeouts = false;

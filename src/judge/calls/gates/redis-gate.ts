@@ -102,6 +102,13 @@ class RedisConnection implements Connection {
     this.gate.snapshot.withKeysOf(request.commands, () => this.#execute(request));
   }
 
+  fail({ bytes }: GateRequest): void {
+    const { output } = this.socket;
+    const isExec = bytes.toUpperCase() === request('EXEC');
+    if (isExec) this.gate.run(() => this.gate.network.receive(this.socket, request('DISCARD'), nobody));
+    this.socket.output = `${output}-${isExec ? 'EXECABORT' : 'ERR'} an error that lockbench causes on purpose\r\n`;
+  }
+
   #execute({ bytes, commands }: GateRequest): void {
     const [verb = '', , count, key, ...others] = commands[0] ?? [];
     const ttlOf = (): number => (/^(eval|fcall)/i.test(verb) && Number(count) > 0 ? this.gate.ttlOf(key!) : missing);

@@ -209,16 +209,14 @@ export class RedisSnapshot {
     return lines.filter((line) => /^\S+ \[\d+ lua\]/.test(line)).map(monitoredWords);
   }
 
+  /** Runs commands of lockbench within a story, and returns their replies. */
+  send(database: string, commands: Commands): readonly unknown[] {
+    return this.#batch([...this.#loading(commands.flat()), ['SELECT', database], ...commands]).slice(-commands.length);
+  }
+
   /** Deletes a key in all databases. */
   delete(name: string): void {
-    const bytes = Buffer.from(name).toString('latin1');
-    this.#batch([
-      ...this.#loading([bytes]),
-      ...[...this.databases].flatMap((one) => [
-        ['SELECT', one],
-        ['DEL', bytes],
-      ]),
-    ]);
+    for (const database of this.databases) this.send(database, [['DEL', Buffer.from(name).toString('latin1')]]);
   }
 
   changes(): readonly KeyChange[] {

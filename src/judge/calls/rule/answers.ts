@@ -7,7 +7,7 @@ import type { Gap } from './excuses.js';
 import { cacheTest } from './experiments.js';
 import { generalPath, type Item } from './items.js';
 import { storedValue, unknownValue, type Outcome } from './noise.js';
-import { kindOf, turnedDown, workOf } from './refusals.js';
+import { kindOf, stepsOf, turnedDown, workOf } from './refusals.js';
 import type { Suspicion } from './suspicion.js';
 
 type Context = Pick<Gap, 'story' | 'usual' | 'refused' | 'evidence'>;
@@ -17,7 +17,7 @@ const fieldName = ({ name }: Item, path: string): string => `${name}.${generalPa
 /** Returns the fields that say whether a cache had the value. A lasting key must show in the answer, or it is a mere claim. */
 async function cacheFlags({ story, evidence }: Context): Promise<readonly string[]> {
   const flags: string[] = [];
-  for (const key of story.items.filter((one) => one.kind === 'key' && evidence.isQueried(one))) {
+  for (const key of story.items.filter((one) => one.kind === 'key' && !one.isOld && evidence.isQueried(one))) {
     const found = await cacheTest(story, key, evidence);
     if (typeof found === 'string') continue;
     const content = [...key.fields].flatMap(([path, value]) => (path.startsWith('#') ? [] : value.replaceAll('"', '')));
@@ -77,7 +77,7 @@ async function firstAnswerRace(context: Context, fitting: readonly Outcome[]): P
 /** @param fitting The sequential runs whose effects, rows and keys the story has. */
 export async function answerSuspicions(context: Context, fitting: readonly Outcome[]): Promise<readonly Suspicion[]> {
   const { story, usual, refused, evidence } = context;
-  const race = refused.length > 0 ? null : await firstAnswerRace(context, fitting);
+  const race = refused.length > 0 || !usual.includes(fitting[0]!) ? null : await firstAnswerRace(context, fitting);
   if (race !== null) return [race];
   const differs = (order: Outcome, caller: number): boolean =>
     story.answers[caller] != null &&
@@ -106,7 +106,8 @@ export async function answerSuspicions(context: Context, fitting: readonly Outco
           inTurn: 'never let it fail',
         };
       // A call that only reads, and that no server has turned down, may have seen half of the other call's work.
-      const isReader = workOf(usual[caller]!.run, caller, usual).length + turnedDown(story.run, caller).length === 0;
+      const isReader =
+        workOf(usual[caller]!.run, caller, usual).length + turnedDown(stepsOf(story.run, caller)).length === 0;
       if (refused.includes(caller) && !isReader)
         evidence.excuse({ rule: 'refusal', what: `${answer.name} may ${text}` });
       else if (path === undefined)

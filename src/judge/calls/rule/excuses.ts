@@ -42,7 +42,9 @@ const touches = ({ server, text, access }: Step, { name }: Item): boolean =>
 const versionsOf = ({ usual, item }: Gap): readonly Item[] =>
   usual.flatMap(({ items }) => items.filter((one) => isSameThing(one, item)));
 const refusedWriter = ({ story, refused, item }: Gap): number | undefined =>
-  refused.find((caller) => stepsOf(story.run, caller).some((step) => touches(step, item)));
+  refused.find((caller) =>
+    stepsOf(story.run, caller).some((step) => touches(step, item) && step.result?.error === null),
+  );
 
 function expiry(gap: Gap): Ruling {
   const { extra, missing, story, order, item } = gap;
@@ -94,6 +96,8 @@ function hasDoneItsWork({ item, extra, story, usual }: Gap, caller: number): boo
 function leftover(gap: Gap): Ruling {
   const { item, extra, missing, story, order } = gap;
   const [caller, versions] = [refusedWriter(gap), versionsOf(gap)];
+  if (story.run.steps.some((step) => order.run.skipped.includes(step.job!) && touches(step, item)))
+    return item.kind === 'row' && item.change === 'added' && missing.length === 0 && 'question';
   if (caller === undefined || order.answers[caller] !== null || item.kind === 'effect') return false;
   // After a fault, the user wants to know what the interrupted call has written.
   if (story.run.fault !== null && item.ttlMs === undefined) return false;
@@ -116,12 +120,18 @@ function listOrder({ item, extra, missing }: Gap): Ruling {
 
 async function cache({ item, extra, missing, story, order, evidence }: Gap): Promise<Ruling> {
   if (item.kind !== 'key' || !evidence.isQueried(item)) return false;
-  const hasKey = extra.length > 0 ? item.change !== 'removed' : item.change === 'removed';
-  const found = await cacheTest(hasKey ? story : order, item, evidence);
-  // An app can drop an entry by using another name from now on.
-  return (
-    (found === 'unused' ? item.ttlMs !== undefined && extra.length !== missing.length : found !== 'data') && 'harmless'
-  );
+  // One side is not enough, because a counter at 0 also acts like a missing key.
+  for (const [holder, [key]] of [
+    [story, extra],
+    [order, missing],
+  ] as const) {
+    if (key === undefined ? !item.isOld : key.change === 'removed') continue;
+    const found = await cacheTest(holder, key ?? item, evidence);
+    // An app can drop an entry by using another name from now on.
+    if (found === 'unused' ? item.ttlMs === undefined || extra.length === missing.length : found === 'data')
+      return false;
+  }
+  return 'harmless';
 }
 
 async function unreadKey(gap: Gap): Promise<Ruling> {

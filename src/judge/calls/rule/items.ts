@@ -29,6 +29,8 @@ export interface Item {
   readonly partition?: string;
   /** The time that a key has left, if it expires. */
   readonly ttlMs?: number;
+  /** True for a key that `setup` has left. */
+  readonly isOld?: boolean;
   readonly isThrown?: true;
 }
 
@@ -96,10 +98,11 @@ function namedItem(kind: 'effect' | 'key', name: string, content: unknown): Item
 
 export const effectItem = (name: string): Item => namedItem('effect', name, null);
 
-export function keyItem({ name, value, expiresInMs }: KeyChange): Item {
+export function keyItem({ name, value, expiresInMs, isNew }: KeyChange): Item {
   return {
     ...namedItem('key', name, value),
     change: value === null ? 'removed' : 'added',
+    isOld: !isNew,
     ...(expiresInMs !== null && { ttlMs: expiresInMs }),
   };
 }
@@ -127,7 +130,7 @@ export function answerItem(name: string, { value, error }: Answer): Item {
   };
 }
 
-export function itemsOf({ rows, effects, keys }: Run): readonly Item[] {
+export function itemsOf({ rows, effects, keys }: Pick<Run, 'rows' | 'effects' | 'keys'>): readonly Item[] {
   return [...effects.map(effectItem), ...rows.flatMap(rowItems), ...keys.map(keyItem)];
 }
 

@@ -8,7 +8,7 @@ import type { Outcome } from './noise.js';
 export const kindOf = ({ access }: Step): string =>
   `${access.verb} ${effectItem(access.changes[0] ?? access.target).source}`;
 export const stepsOf = ({ steps }: Run, caller: number): readonly Step[] =>
-  steps.filter((step) => step.caller === caller);
+  steps.filter((step) => step.caller === caller && step.job === undefined);
 
 /** Returns the effects, and the writes that have changed something and were not rolled back. */
 export function writesIn(steps: readonly Step[]): readonly Step[] {
@@ -29,13 +29,14 @@ export function workOf(run: Run, caller: number, usual: readonly Outcome[]): rea
   const isData = (name: string): boolean =>
     items.some((one) => (known.has(name) ? one.name === name : one.source === effectItem(name).source));
   return writesIn(stepsOf(run, caller)).filter(
-    ({ server, access }) => server === null || access.writes.includes(anything) || access.changes.some(isData),
+    ({ server, access, hasQueued }) =>
+      server === null || hasQueued || access.writes.includes(anything) || access.changes.some(isData),
   );
 }
 
-/** Returns the kinds of writes and locks that a call has tried, and never with success. */
-export function turnedDown(run: Run, caller: number): readonly string[] {
-  const tries = stepsOf(run, caller).filter(({ access }) => access.writes.length > 0);
+/** Returns the kinds of writes and locks that were tried, and never with success. */
+export function turnedDown(steps: readonly Step[]): readonly string[] {
+  const tries = steps.filter(({ access }) => access.writes.length > 0);
   const nameOf = ({ access }: Step): string => `${access.verb} ${access.target}`;
   return tries.filter((step) => !tries.some((one) => nameOf(one) === nameOf(step) && hasTakenEffect(one))).map(kindOf);
 }
@@ -54,7 +55,7 @@ export function isRefused({ run, answers }: Outcome, caller: number, usual: read
   // The answer tells nothing, as for a cron job that returns nothing. So the requests decide.
   const covers = (other: readonly string[]): boolean =>
     work!.length > 0 && unmatched(work!, other).missing.length === 0;
-  const usuallyInVain = [first, second].flatMap((one) => turnedDown(one.run, caller));
+  const usuallyInVain = [first, second].flatMap((one) => turnedDown(stepsOf(one.run, caller)));
   if (answer.fields.size === 0 && first.answers[caller]!.fields.size === 0 && covers(asFirst!)) return false;
-  return !covers(asSecond!) || turnedDown(run, caller).some((kind) => !usuallyInVain.includes(kind));
+  return !covers(asSecond!) || turnedDown(stepsOf(run, caller)).some((kind) => !usuallyInVain.includes(kind));
 }

@@ -35,6 +35,7 @@ async function verdictOf(app: App, story: Data): Promise<string> {
       Promise.resolve(
         noise.outcomeOf(runOf({ answers: [], ...app.later?.(only?.deleted ? undefined : run.keys[0]?.value) })),
       ),
+    otherOrders: () => expect.unreachable(),
     isQueried: ({ name }) => new RegExp(`(get|select) ${name}`).test(app.steps.join()),
     excuse: ({ rule }) => void excused.push(rule),
   });
@@ -188,4 +189,17 @@ describe('a key that one call writes, and that both orders lack', () => {
     ['a session', { key: 1 }, 'race: leave the key k with 1 | leave it as it was at the start'],
     ['a counter', { key: 1 }, 'unread-key?', { steps: ['incr k', 'del k'] }],
   ]);
+});
+
+describe('a counter that acts like a missing key at 0', () => {
+  const steps = 'get k, set k';
+  judges(
+    {
+      data: [{ key: 0 }, { key: -5 }],
+      answers: [null, null],
+      steps: [steps, steps],
+      later: (key = 0) => ({ key: Number(key) - 5, later: { steps, answers: [null, null] } }),
+    },
+    [['a lost update', { key: 0 }, 'race: leave the key k with 0 | leave it with -5']],
+  );
 });

@@ -4,7 +4,7 @@
  */
 import { isCallMistake } from '../../../contract/finding-names.js';
 import type { Excuse } from '../../../contract/index.js';
-import type { Run } from '../record.js';
+import { failureOf, type Run } from '../record.js';
 import { letterOf } from '../story.js';
 import { answerSuspicions } from './answers.js';
 import { contrastOf } from './contrast.js';
@@ -62,7 +62,32 @@ async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspici
   const [kept, ...more] = gaps.filter(({ rule, order }) => rule === undefined && order === allowed[2]);
   const isKept = kept?.item.kind === 'effect' && more.length === 0 && found.harm !== 'effects';
   const although = isKept ? `, although they ${contrastOf(kept, story.items, [kept.order.items]).atOnce}` : '';
-  return { ...found, name: 'half-done', atOnce: found.atOnce + although };
+  const hasRightData = allowed.some((one) =>
+    gaps.every(({ order, rule, item }) => order !== one || rule !== undefined || item.kind === 'effect'),
+  );
+  return {
+    ...found,
+    name: 'half-done',
+    atOnce: found.atOnce + although,
+    ...(hasRightData && { outcome: 'unavoidable' }),
+  };
+}
+
+/** Returns a mistake if the repeat of a failed call succeeds, although some work of a single call is missing altogether. */
+function lostWork({ run, items }: Outcome, alone: Outcome, evidence: Evidence): Suspicion | null {
+  const missing = alone.items.filter(
+    (item) => item.ttlMs === undefined && !items.some((one) => one.kind === item.kind && one.source === item.source),
+  );
+  const { status = 0 } = Object(run.answers[1]?.value) as { status?: number };
+  if (missing.length === 0 || run.answers[1] == null || failureOf(run.answers[1]) !== null || status >= 400)
+    return null;
+  const found = contrastOf({ extra: [], missing }, items, [alone.items], (item) => evidence.isQueried(item));
+  return {
+    ...found,
+    name: 'half-done',
+    outcome: 'lost',
+    subject: 'the repeat reports success, but this work is never done: the two calls',
+  };
 }
 
 function questionsOf({ rule, isQuestion, ...gap }: Ruled): readonly Suspicion[] {
@@ -89,11 +114,17 @@ export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
 /** Returns the problems of a run of two calls, the gravest one first. */
 export async function judgePair(run: Run, evidence: Evidence): Promise<readonly Suspicion[]> {
   const story = evidence.noise.outcomeOf(run);
+  if (run.fault?.kind === 'error' && run.hanging === null) {
+    // A sender repeats only a call that has failed.
+    if (run.answers[0] != null && failureOf(run.answers[0]) === null) return [];
+    const lost = lostWork(story, await evidence.inOrder([1]), evidence);
+    if (lost !== null) return [lost];
+  }
   const whole = [await evidence.inOrder(bothOrders[0]), await evidence.inOrder(bothOrders[1])];
   const isExact = ({ items }: Outcome): boolean => sizeOf(differenceOf(story.items, items)) === 0;
   const answersLike = ({ answers }: Outcome, caller: number): boolean =>
-    story.answers[caller] != null && isSameItem(answers[caller]!, story.answers[caller]);
-  const isPlain = whole.some((one) => isExact(one) && answersLike(one, 0) && answersLike(one, 1));
+    story.answers[caller] != null && answers[caller] != null && isSameItem(answers[caller], story.answers[caller]);
+  let isPlain = whole.some((one) => isExact(one) && answersLike(one, 0) && answersLike(one, 1));
   const usual = isPlain ? whole : [...whole, await evidence.inOrder([0]), await evidence.inOrder([1])];
   const refused = isPlain ? [] : [0, 1].filter((caller) => isRefused(story, caller, usual));
   const waited = waitSuspicion(run, {
@@ -110,6 +141,25 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<readonly 
   ];
   const context = { story, usual, allowed, refused, evidence };
   let fitting = allowed.filter(isExact);
+  const isAnswered = (one: Outcome): boolean =>
+    [0, 1].every((caller) => refused.includes(caller) || answersLike(one, caller));
+  if (run.jobs.length > 0 && !fitting.some(isAnswered))
+    for await (const other of evidence.otherOrders(refused)) {
+      const order = evidence.noise.outcomeOf(other);
+      if (isExact(order) && isAnswered(order)) {
+        [fitting, isPlain] = [[order], refused.length === 0];
+        for (const { name, unit } of run.jobs)
+          if (other.skipped.includes(unit)) evidence.excuse({ rule: 'refusal', what: `${name} may do nothing` });
+        break;
+      }
+      if (isExact(order)) fitting.push(order);
+      if (
+        allowed.every(
+          (one) => one.run.skipped.join() !== other.skipped.join() || sizeOf(differenceOf(one.items, order.items)) > 0,
+        )
+      )
+        allowed.push(order);
+    }
   const gaps: Ruled[] = [];
   if (fitting.length === 0) {
     for (const order of allowed) gaps.push(...(await gapsTo(order, context)));
@@ -119,12 +169,26 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<readonly 
       .sort((a, b) => doubtsOf(a) - doubtsOf(b));
   }
   const isNewCrash = run.crash !== null && whole.every((one) => one.run.crash === null);
+  const failed = run.jobs.find(
+    ({ name, error }) =>
+      error !== null &&
+      run.fault === null &&
+      whole.every((one) => one.run.jobs.every((job) => job.name !== name || job.error === null)),
+  );
   const found: readonly (Suspicion | null)[] = [
     waited,
     fitting.length === 0 ? await raceOf(context, gaps) : checkSuspicion(run),
     fitting.length > 0 && run.isHolding ? await laterSuspicion(story, allowed, evidence) : null,
     ...gaps.filter(({ order }) => order === fitting[0]).flatMap(questionsOf),
     ...(fitting.length === 0 || isPlain ? [] : await answerSuspicions(context, fitting)),
+    failed
+      ? {
+          name: 'throws',
+          call: failed.name,
+          atOnce: `let ${failed.name} throw "${failed.error!.slice(0, 100)}"`,
+          focus: [],
+        }
+      : null,
     isNewCrash
       ? { name: 'crashes', atOnce: `crash the process with an error that nobody handles: ${run.crash}`, focus: [] }
       : null,

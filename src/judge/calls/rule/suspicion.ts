@@ -1,6 +1,7 @@
 import type { CallFindingName } from '../../../contract/finding-names.js';
 import type { PostgresGate } from '../gates/postgres-gate.js';
 import type { CallPlan, Excuse } from '../../../contract/index.js';
+import type { Run } from '../record.js';
 import type { Item } from './items.js';
 import type { Noise, Outcome } from './noise.js';
 
@@ -10,6 +11,8 @@ export interface Evidence {
   readonly postgres: Pick<PostgresGate, 'readsClock' | 'hasTimeouts'> | null;
   /** Returns a run in which only these callers run, one after the other. */
   inOrder(order: readonly number[]): Promise<Outcome>;
+  /** Yields the other sequential runs of a story with jobs, with and without the refused callers. */
+  otherOrders(refused: readonly number[]): AsyncIterable<Run>;
   /** Plays a run again, followed by all calls. With `only`, by one call, whose rows and keys then count too. */
   afterwards(of: Outcome, only?: { readonly call: CallPlan; readonly deleted?: string }): Promise<Outcome>;
   /** Returns whether any call has asked for the content of this table or key. */
@@ -32,6 +35,10 @@ export interface Suspicion {
   readonly until?: number;
   /** The caller that has a connection, and waits for a second one. */
   readonly holder?: number;
+  /** Stands in place of "two calls at once". */
+  readonly subject?: string;
+  /** After a fault: `lost` if a repeated call succeeds without its work, `unavoidable` if only an effect is wrong. */
+  readonly outcome?: 'lost' | 'unavoidable';
   /** What is wrong in a race. */
   readonly harm?: 'effects' | 'data' | 'answers';
   /** All that is wrong in its data and effects, in the words of `subjectsOf`. */

@@ -69,6 +69,10 @@ export function runOf({
         ? []
         : [{ ...call, answers: later.answers.map(answerOf), effects: [], steps: stepsOf(later.steps, 2) }],
     trips: [],
+    jobs: [],
+    choices: [],
+    skipped: [],
+    expired: [],
     forks: [],
     standstills: [],
     switchedAt: [],

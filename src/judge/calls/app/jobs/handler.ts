@@ -1,0 +1,32 @@
+/** A handler is a function of the app that runs in the background. One run of it, until its promise settles, is a job. */
+import { Module } from 'node:module';
+import { around } from '../../../../base/user-code/guard/started-code.js';
+import type { HandlerFacts } from '../protocol.js';
+
+export interface Handler {
+  readonly facts: HandlerFacts;
+  /** Resolves with false if there was no job to run. */
+  run(): Promise<boolean>;
+  /** From now on, only the scheduler starts its jobs. */
+  takeOver?(): void;
+}
+
+/** Starts to watch a library before the app loads. Returns a function that lists the handlers afterwards. */
+export type Watcher = () => () => readonly Handler[] | Promise<readonly Handler[]>;
+
+/** Calls `patch` with the exports of each matching CommonJS file, as soon as it has loaded. */
+export function onLoad(file: RegExp, patch: (exports: Record<string, { prototype: object }>) => void): void {
+  around(Module.prototype, 'load', (args, go, module: Module) => {
+    go(args);
+    if (file.test(String(args[0]))) patch(module.exports as never);
+  });
+}
+
+/** The first tick is at least this far away, so that short leases have ended by then in every test. */
+const leastWaitMs = 60_000;
+
+/** @param next Returns the first tick after a time. */
+export function cronFacts(name: string, next: (afterMs: number) => number): HandlerFacts {
+  const atMs = next(Date.now() + leastWaitMs);
+  return { kind: 'cron', name: `the cron job "${name}"`, atMs, everyMs: next(atMs) - atMs };
+}

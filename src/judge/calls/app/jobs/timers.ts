@@ -1,0 +1,45 @@
+/** Finds the timers that the app starts while it loads. They still fire by themselves, because a call can depend on one. */
+import { types } from 'node:util';
+import { around } from '../../../../base/user-code/guard/started-code.js';
+import { packagesIn, placeIn, placeText } from '../../../../base/user-code/user-code.js';
+import type { Handler, Watcher } from './handler.js';
+
+export const watchTimers: Watcher = () => {
+  const found = new Map<unknown, Handler & { timer: NodeJS.Timeout }>();
+  let isLoading = true;
+  for (const name of ['setInterval', 'setTimeout'])
+    around(globalThis, name, (args, go) => {
+      const timer = go(args) as NodeJS.Timeout;
+      const [callback, ms, ...rest] = args as [(...given: unknown[]) => unknown, number, ...unknown[]];
+      const known = found.get(callback);
+      // A callback that sets its own next timer would get one more chain with each job.
+      if (known !== undefined && name === 'setTimeout') {
+        clearTimeout(known.timer);
+        known.timer = timer;
+      }
+      // Most other timeouts end a wait, and must not fire early.
+      if (!isLoading || known !== undefined || (name === 'setTimeout' && !types.isAsyncFunction(callback)))
+        return timer;
+      const here = new Error();
+      const [place, [library]] = [placeIn(here), packagesIn(here)];
+      if (library === '@nestjs/schedule' || (library === undefined && place !== null))
+        found.set(callback, {
+          timer,
+          facts: {
+            kind: 'timer',
+            name: `the timer ${library === undefined ? `at ${placeText(place!)}` : `of ${ms} ms`}`,
+            everyMs: Number(ms) || 1,
+          },
+          async run() {
+            const result = callback(...rest);
+            await result;
+            return typeof Object(result).then === 'function';
+          },
+        });
+      return timer;
+    });
+  return () => {
+    isLoading = false;
+    return [...found.values()].filter(({ timer }) => !Reflect.get(timer, '_destroyed'));
+  };
+};

@@ -1,0 +1,57 @@
+/** Finds what ends by itself while a call works: keys with a TTL, and times in rows. */
+import type { Lease, Run } from './record.js';
+import { itemsOf } from './rule/items.js';
+import type { Stage } from './stage.js';
+
+/** Nothing that lasts longer than this, in ms, counts as a lease, because no realistic pause lasts that long. */
+const longestLeaseMs = 900_000;
+/** A switch already lets the other call work during a shorter sleep. */
+const leastSleepMs = 20;
+const mostArrivals = 8;
+
+/** Returns the leases that the steps of the story have written, and that have not ended. */
+export async function leasesOf(stage: Stage): Promise<readonly Lease[]> {
+  const { servers, steps, storyMs, clockMs, jobs } = stage;
+  const written = new Set(steps.flatMap(({ access }) => access.writes));
+  const keys = (servers.redis?.keys() ?? []).filter(({ name }) => written.has(name) && !jobs.isQueueKey(name));
+  // A transaction can keep lockbench from reading a table.
+  const hasRows =
+    steps.some(({ server, access }) => server === 'PostgreSQL' && access.changes.length > 0) &&
+    !stage.lines.some(({ connection }) => connection.isHolding);
+  const times = itemsOf({
+    rows: hasRows ? await servers.postgres!.snapshot.changes() : [],
+    keys: [],
+    effects: [],
+  }).flatMap(({ name, fields }) =>
+    [...fields].map(([path, json]) => {
+      const text = json.replaceAll('"', '');
+      const ms = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number(text) * (text.length > 11 ? 1 : 1000);
+      return { name: `${name}.${path}`, source: name, inMs: ms - clockMs };
+    }),
+  );
+  // A time within the next second can be a present time that was rounded.
+  return [
+    ...keys.map(({ name, expiresInMs }) => ({ name, source: name, inMs: expiresInMs ?? Infinity })),
+    ...times.filter(({ inMs }) => inMs > 500),
+  ]
+    .filter(({ inMs }) => inMs <= longestLeaseMs)
+    .map(({ name, source, inMs }) => ({
+      name,
+      source,
+      endMs: storyMs + (name === source ? Math.ceil(inMs / 10) * 10 : Math.ceil(inMs / 500) * 500),
+    }));
+}
+
+/**
+ * Returns the times at which a second call should arrive: just after each lease has ended, and just before the first call
+ * wakes up. The latter also covers a lease that only the app can compute.
+ */
+export function arrivalsIn({ steps, expired }: Run): readonly number[] {
+  const sleeps = steps.slice(1).map(({ atMs }, at) => ({ atMs, ms: atMs - steps[at]!.atMs }));
+  const wakings = sleeps
+    .filter(({ ms }) => ms >= leastSleepMs)
+    .reverse()
+    .sort((a, b) => b.ms - a.ms);
+  const times = [...expired.map(({ endMs }) => endMs + 1), ...wakings.map(({ atMs }) => atMs - 1)];
+  return [...new Set(times.map(Math.floor))].filter((ms) => ms < (steps.at(-1)?.atMs ?? 0)).slice(0, mostArrivals);
+}

@@ -1,0 +1,101 @@
+/** Tries a timer, a cron job or a marked handler after one call: in one process, and then in both. */
+import { Undecided } from './gates/gate.js';
+import { replayed, type Confirmed } from './pair.js';
+import type { Player, PlayOptions } from './player.js';
+import { hasTakenEffect, type Run, type Step } from './record.js';
+import { differenceOf } from './rule/difference.js';
+import { effectItem } from './rule/items.js';
+import { onlyTexts, type Noise } from './rule/noise.js';
+import { writesIn } from './rule/refusals.js';
+import type { Suspicion } from './rule/suspicion.js';
+import type { CallStory } from './story.js';
+
+/** The clocks of two machines can differ by this time in ms. */
+const longestLagMs = 10_000;
+
+const stepsOfTick = ({ steps }: Run, letter: string): readonly Step[] =>
+  steps.filter(({ job }) => job?.startsWith(`${letter}.tick`));
+
+function takesLock(step: Step): boolean {
+  const { server, access, commands, result } = step;
+  if (server !== 'Redis')
+    return hasTakenEffect(step) && access.changes.length === 0 && access.writes.length > 0 && access.verb !== 'commit';
+  return (
+    !step.hasQueued &&
+    hasTakenEffect(step) &&
+    (typeof result!.change === 'object' || commands.flat().some((word) => /^(set)?nx$/i.test(word)))
+  );
+}
+
+/** Returns a suspicion if the second process gets the same replies as the first, causes the same effect, and uses up nothing. */
+function repeatSuspicion(once: Run, twice: Run, story: CallStory, player: Player, noise: Noise): Suspicion | null {
+  const facts = player.stage.jobs.handlers[story.tick!]!;
+  const [first, second] = [stepsOfTick(twice, 'A'), stepsOfTick(twice, 'B')];
+  const repliesOf = (steps: readonly Step[]): string =>
+    JSON.stringify(
+      steps.flatMap(({ access, result }) => (access.queries.length > 0 ? [result?.text, ...(result?.row ?? [])] : [])),
+    );
+  const usual = noise.outcomeOf(once).items;
+  const { extra } = differenceOf(noise.outcomeOf(twice).items, usual);
+  const effect = extra.find(
+    (one) =>
+      one.kind === 'effect' &&
+      differenceOf([one], usual).extra.length === 0 &&
+      first.some(({ server, text }) => server === null && effectItem(text).source === one.source),
+  );
+  const usesUp = extra.some(({ kind, change }) => kind === 'key' || change !== 'added');
+  if (
+    (facts.kind !== 'cron' && facts.kind !== 'timer') ||
+    effect === undefined ||
+    usesUp ||
+    repliesOf(first) !== repliesOf(second)
+  )
+    return null;
+  const lock = first.find(takesLock);
+  const lagMs = second[0]!.atMs - first[0]!.atMs;
+  // Timers of two processes share no tick.
+  const isMistake = facts.kind === 'cron' && lock !== undefined && lagMs <= Math.min(longestLagMs, facts.everyMs / 4);
+  const end = isMistake
+    ? `, although it takes a lock (${lock.access.verb} ${lock.access.target}). A process that is a moment later gets that lock too`
+    : '';
+  return {
+    name: isMistake ? 'race' : 'leftovers',
+    harm: 'effects',
+    harms: [`the effect ${effect.source}`],
+    subject: 'one tick',
+    atOnce: `causes "${effect.name}" once with one process, and twice with two${end}`,
+    focus: [effect.source],
+    ignore: [effect.source],
+  };
+}
+
+/**
+ * Returns the steps of the tick, and a finding if each process repeats its effect. No steps if it changes nothing.
+ * Throws `Undecided` if its runs cannot be compared.
+ */
+export async function tryTick(
+  player: Player,
+  noise: Noise,
+  story: CallStory,
+): Promise<{ steps: readonly Step[]; confirmed: Confirmed | null }> {
+  const play = async (ticks: readonly string[], more: PlayOptions = {}): Promise<Run> => {
+    const skipped = ['B', 'A.tick', 'B.tick'].filter((unit) => !ticks.includes(unit));
+    const run = await player.play(story, { ...more, order: [0, 1], units: [], skipped });
+    const { error } = run.jobs.find(({ unit }) => unit === ticks[0]) ?? {};
+    if (run.hanging !== null || error != null)
+      throw new Undecided(run.hanging === null ? `it throws "${error}"` : 'it never ends');
+    return run;
+  };
+  const once = await play(['A.tick']);
+  const steps = stepsOfTick(once, 'A');
+  if (writesIn(steps).length === 0) return { steps: [], confirmed: null };
+  if (once.jobs.some(({ isJob }) => !isJob)) throw new Undecided('it returns no promise');
+  if (noise.learn(once, await play(['A.tick'])) !== null)
+    throw new Undecided('it depends on the memory of its process');
+  noise.learn(once, await play(['B.tick']), onlyTexts);
+  const twice = (options: PlayOptions): Promise<Run> => play(['A.tick', 'B.tick'], options);
+  const judge = (run: Run): Promise<Suspicion | null> =>
+    Promise.resolve(repeatSuspicion(once, run, story, player, noise));
+  const suspicion = await judge(await twice({}));
+  return { steps, confirmed: suspicion && (await replayed(story, suspicion, twice, judge)) };
+}

@@ -1,0 +1,46 @@
+/** Lists the sequential runs of whole calls and whole jobs. Which jobs exist shows only while such a run is played. */
+import { Undecided } from './gates/gate.js';
+import type { PlayOptions } from './player.js';
+import type { Run } from './record.js';
+import { turnedDown, writesIn } from './rule/refusals.js';
+import { letterOf } from './story.js';
+
+const mostOrders = 150;
+
+/** Returns the jobs that have failed, or were turned down and have at most added rows, as to a log. */
+function refusedJobs(run: Run): readonly string[] {
+  return run.jobs.flatMap(({ unit, error }) => {
+    const steps = run.steps.filter(({ job }) => job === unit);
+    const isTurnedDown =
+      turnedDown(steps).length > 0 && writesIn(steps).every(({ access }) => access.verb === 'insert');
+    return error !== null || isTurnedDown ? unit : [];
+  });
+}
+
+/**
+ * Yields the most likely orders first. Throws if there are too many to play them all.
+ * @param refused The callers that may be missing.
+ */
+export async function* unitOrders(
+  story: Run,
+  refused: readonly number[],
+  play: (options: PlayOptions) => Promise<Run>,
+): AsyncIterable<Run> {
+  const stepUnits = story.steps.map(({ job, caller }) => job ?? letterOf(caller));
+  const guesses = [[...new Set(stepUnits)], [...new Set(stepUnits.toReversed())].reverse()];
+  const [calls, jobs] = [refused.map(letterOf), refusedJobs(story)];
+  const omissions = new Map([[], [...calls, ...jobs], calls, jobs].map((all) => [all.join(), all]));
+  for (const skipped of omissions.values()) for (const units of guesses) yield await play({ units, skipped });
+  for (const skipped of omissions.values()) {
+    const open: (readonly string[])[] = [[]];
+    for (const [count, units] of open.entries()) {
+      if (count >= mostOrders)
+        throw new Undecided(`a story fits none of ${mostOrders} orders of its jobs, and there are more`);
+      const run = await play({ units, skipped });
+      yield run;
+      const chosen = run.choices.map(([first]) => first!);
+      for (let at = units.length; at < chosen.length; at += 1)
+        open.push(...run.choices[at]!.slice(1).map((other) => [...chosen.slice(0, at), other]));
+    }
+  }
+}
