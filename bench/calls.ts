@@ -1,6 +1,6 @@
 /**
  * `npm run bench:calls`: tests the apps of `test-data/calls/`, and writes results/published/calls.md. Exits with 1 if a
- * verdict is wrong. Each correct app is tested again with ten times the orders.
+ * verdict is wrong. Each correct app is tested again with ten times the orders, unless `--quick` is given.
  *
  * Further arguments name files with calls outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`. A fourth
  * part is a value for `--accept`.
@@ -16,6 +16,7 @@ import { every, nowMs } from '../src/base/clock.js';
 import type { Simulation } from '../src/contract/index.js';
 import { appsFolder as folder, installPackages } from '../src/cli/apps.testing.js';
 
+const isQuick = process.argv.includes('--quick');
 const root = join(import.meta.dirname, '..', '..');
 
 /** Returns the memory of a process and of all its descendants in MB. Shared pages count once. */
@@ -73,22 +74,29 @@ const own = ['broken', 'correct'].flatMap((kind) =>
 );
 const rows: string[] = [];
 let right = 0;
-for (const [kind, label, path, accept] of [...own, ...process.argv.slice(2).map((word) => word.split('='))]) {
+for (const [kind, label, path, accept] of [
+  ...own,
+  ...process.argv
+    .slice(2)
+    .filter((word) => word !== '--quick')
+    .map((word) => word.split('=')),
+]) {
   const result = await simulated(path!, ...(accept === undefined ? [] : ['--accept', accept]));
   const { stories, seconds, mb, found, calls, coverage } = result;
   const orders = String(10 * (calls!.orders[0] + coverage.randomStories));
-  const longer = kind === 'correct' && path!.startsWith(folder) ? await simulated(path!, '--stories', orders) : null;
+  const longer =
+    !isQuick && kind === 'correct' && path!.startsWith(folder) ? await simulated(path!, '--stories', orders) : null;
   const isRight =
     kind === 'broken' ? found !== null : [result, longer ?? result].every((one) => verdictOf(one) === 'none');
   right += Number(isRight);
   const cells = [
     `${label}${faultOf(path!).length === 0 ? '' : ', with `--fault error`'}${accept === undefined ? '' : `, with \`--accept ${accept}\``}`,
-    `${verdictOf(result)}${isRight ? '' : ' **(wrong)**'}`,
+    `${verdictOf(result)}${found === null && result.findings.some(({ isQuestion }) => isQuestion) ? ', a question' : ''}${isRight ? '' : ' **(wrong)**'}`,
     found === null ? '' : found.events.length + 1,
     stories,
     seconds.toFixed(1),
     mb.toFixed(0),
-    longer === null ? '' : `${verdictOf(longer)} in ${longer.stories}`,
+    ...(isQuick ? [] : [longer === null ? '' : `${verdictOf(longer)} in ${longer.stories}`]),
   ];
   rows.push(`| ${cells.join(' | ')} |`);
   console.log(rows.at(-1));
@@ -97,12 +105,11 @@ writeFileSync(
   join(root, 'results', 'published', 'calls.md'),
   `# Apps and the verdicts about their calls
 
-${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one. Made by \`npm run bench:calls\` on ${availableParallelism()} cores.
+${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one. Made by \`npm run bench:calls${isQuick ? ' -- --quick' : ''}\` on ${availableParallelism()} cores.
 
 The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
 made with them in view, so expect misses with other apps. The other rows are unmodified public packages, before and after the repair of a reported race.
-Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers. The last column is a search with ten times the
-orders, which ends earlier if no order with up to six switches is left.
+Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers.${isQuick ? '' : ' The last column is a search with ten times the orders.'}
 
 The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, BullMQ, node-cron, cron, redlock and redis-semaphore.
 
@@ -114,8 +121,8 @@ order is opened again. lockbench names these first, so the rows accept them. Ven
 
 An earlier version of the rules also found better-auth#9993 with Prisma in 1.6.16, and payload#13204 in Payload 3.49.0. It passed the repaired 1.6.17 and 3.49.1.
 
-| app | mistake | lines of its story | stories | seconds | MB | longer search |
-| --- | --- | --: | --: | --: | --: | --- |
+| app | mistake | lines of its story | stories | seconds | MB |${isQuick ? '' : ' longer search |'}
+| --- | --- | --: | --: | --: | --: |${isQuick ? '' : ' --- |'}
 ${rows.join('\n')}
 `,
 );

@@ -35,7 +35,13 @@ function shopWith(onMain: readonly Edit[], now: readonly Edit[]): string {
   write(onMain);
   shop.write({
     'bench.config.json': JSON.stringify({
-      compare: { candidate: './shop.calls.mjs', against: 'main', sql: 'schema.sql' },
+      compare: {
+        candidate: './shop.calls.mjs',
+        against: 'main',
+        sql: 'schema.sql',
+        accept: 'cost.sharedLocks:pay',
+        threshold: 'pay:cost.hold<12ms',
+      },
     }),
   });
   shop.git('init', '--initial-branch=main');
@@ -117,10 +123,7 @@ describe.skipIf(!runsPostgres)('a pull request', () => {
   it('with a query for each item, under a lock for all, fails ci, with its line in the summary and in the stored result', async () => {
     const room = shopWith([], [oneByOne, ['`account:${id}`', "'accounts'"], ...newColumn]);
     const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: join(makeTempFolder(), 'summary.md') };
-    const { code, out, err } = await bench(
-      ['ci', '--accept', 'cost.sharedLocks:pay', '--threshold', 'pay:cost.hold<12ms'],
-      { room, env },
-    ).ended;
+    const { code, out, err } = await bench(['ci'], { room, env }).ended;
     expect([code, out + err]).toEqual([4, expect.stringMatching(/::error file=\S*app\.mjs,line=20/)]);
     expect(readFileSync(env.GITHUB_STEP_SUMMARY, 'utf8')).toContain('app.mjs:20');
     const stored = await bench(['report', runFolders(room)[0], '--format', 'json']).ended;

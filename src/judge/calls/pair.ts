@@ -51,7 +51,7 @@ export class Pair {
   readonly story: CallStory;
   /** The sequential runs, by their options. */
   readonly #orders = new Map<string, { readonly run: Run; readonly options: PlayOptions }>();
-  readonly #shifted = new Set<Run>();
+  readonly #checked = new Set<Run>();
   /** The runs with later calls. Stories that have left the same data share them. */
   #afterStories: { readonly story: Run; readonly key: string; readonly run: Run }[] = [];
 
@@ -129,7 +129,7 @@ export class Pair {
   }
 
   /** Repeats each sequential run: more slowly, with other random numbers, and with other ids. What differs is noise. */
-  async #checkOrders(story: Run): Promise<void> {
+  async #checkOrders(story: Run, isCareful: boolean): Promise<void> {
     const orders = [...this.#orders.values()];
     // A call that has drawn more random numbers than usual, as for a retry, has got other ones afterwards.
     const drawsAsUsual = story.answers.every((one, at) =>
@@ -138,14 +138,16 @@ export class Pair {
     for (const { run, options } of orders.filter(
       (one) => !one.options.seesLater && (one.options.units?.length ?? 0) === 0,
     )) {
+      if (!isCareful && this.#checked.has(run)) continue;
+      const isFirst = !this.#checked.has(run);
+      this.#checked.add(run);
       const play = (more: PlayOptions): Promise<Run> => this.player.play(this.story, { ...options, ...more });
       const unstable = this.noise.learn(run, await play({ aheadMs: aheadFor(story) }));
       if (unstable !== null) throw twoWays('one order of the calls', unstable);
       if (options.order!.length < 2) continue;
       if (run.answers.some((one) => one?.draws !== 0))
         this.noise.learn(run, await play({ seed: 3 }), drawsAsUsual ? onlyTexts : undefined);
-      if (!this.#shifted.has(run)) await this.noise.learnSequences(run, () => play({ shiftsSequences: true }));
-      this.#shifted.add(run);
+      if (isFirst) await this.noise.learnSequences(run, () => play({ shiftsSequences: true }));
     }
   }
 
@@ -165,7 +167,7 @@ export class Pair {
       if (isCareful && one !== run) this.#afterStories = [];
       return (await this.judge(story, one)).find(isWanted) ?? null;
     };
-    await this.#checkOrders(run);
+    await this.#checkOrders(run, isCareful);
     if ((await judge(run)) === null) return null;
     // Learns noise from a replay too, because some values are written only in this story. This needs a replay with the
     // same steps, because otherwise a difference may be the race itself.

@@ -173,6 +173,7 @@ export class RedisGate implements Gate {
   keepsKeys = false;
   /** True until the first story. Requests then take no time, because each ms costs a search for expired keys. */
   #isSeeding = true;
+  readonly #accesses = new WeakMap<readonly string[], Access | null>();
   readonly #app = new SimProcess(1);
   /** Whether each command only reads, by its name. */
   readonly #isReading = new Map<string, boolean>();
@@ -245,6 +246,11 @@ export class RedisGate implements Gate {
   }
 
   accessOf(words: readonly string[]): Access | null {
+    if (!this.#accesses.has(words)) this.#accesses.set(words, this.#askForAccess(words));
+    return this.#accesses.get(words)!;
+  }
+
+  #askForAccess(words: readonly string[]): Access | null {
     const verb = words[0]!.toLowerCase();
     if (/^(time|unwatch|wait|echo|config|[ps]?unsubscribe)$/.test(verb)) return null;
     const isScript = /^(eval|fcall)/.test(verb);
