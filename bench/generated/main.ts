@@ -1,20 +1,22 @@
 /**
- * `npm run bench:generated -- SEED [COUNT] [--time]`: compares the verdicts about generated apps with the labels of their model.
+ * `npm run bench:generated -- SEED [COUNT] [--time] [--stories N]`: compares the verdicts about generated apps with the labels of their model.
  * Keeps the apps in results/generated/. Without COUNT, judges 200 and writes results/published/generated.md.
  * With `--time`, the apps also sleep, have leases, and queue jobs. That judges 100, and writes generated-time.md.
  */
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { freshSeed } from '../../src/base/random.js';
 import { judgeApp, verdicts, type Judged } from './judge-app.js';
 import { appsFolder, installPackages } from '../../src/cli/apps.testing.js';
 
-const hasTime = process.argv.includes('--time');
-const [seed = freshSeed(), count] = process.argv
-  .slice(2)
-  .filter((word) => word !== '--time')
-  .map(Number) as (number | undefined)[];
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { time: { type: 'boolean', default: false }, stories: { type: 'string' } },
+});
+const { time: hasTime, stories } = values;
+const [seed = freshSeed(), count] = positionals.map(Number) as (number | undefined)[];
 const results = join(import.meta.dirname, '../../../results');
 const folder = join(results, hasTime ? 'generated-time' : 'generated');
 mkdirSync(folder, { recursive: true });
@@ -26,7 +28,10 @@ const all: Judged[] = [];
 await Promise.all(
   Array.from({ length: availableParallelism() }, async () => {
     for (let number; (number = queue.shift()) !== undefined;) {
-      const judged = await judgeApp(seed, number, folder, { hasTime });
+      const judged = await judgeApp(seed, number, folder, {
+        hasTime,
+        ...(stories !== undefined && { stories: Number(stories) }),
+      });
       const { label, verdict, message } = judged;
       const isWrong =
         verdict === 'no verdict' || (label !== 'neither' && (label === 'broken') !== (verdict === 'mistake'));
@@ -47,7 +52,7 @@ const page = `# Verdicts about generated apps${hasTime ? ' with sleeps, leases a
 | --- | --: | --: | --: | --: | --: |
 ${rows.join('\n')}
 
-Made by \`npm run bench:generated -- ${seed}${hasTime ? ' --time' : ''}\`, with the default search.
+Made by \`npm run bench:generated -- ${seed}${hasTime ? ' --time' : ''}${stories === undefined ? '`, with the default search' : ` --stories ${stories}\`, so each search has at most ${stories} orders`}.
 
 Each app has one or two calls that lock, read, check, write and cause an effect, in a sound order or with a slip. A model plays all their orders in memory, and shares no code with the judge.
 **Broken** apps fail with two calls and two switches. **Correct** ones hold also with three calls, from any first value. The rest needs more than the search tries.

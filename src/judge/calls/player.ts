@@ -7,10 +7,11 @@ import { LockbenchError, type CallPlan } from '../../contract/index.js';
 import { background, type Answer, type Loaded, type Owner, type Task } from './app/protocol.js';
 import { Undecided } from './gates/gate.js';
 import { failureOf, type LaterCall, type Run, type Step } from './record.js';
-import { Scheduler, type Actor } from './scheduler.js';
+import type { Actor } from './lanes.js';
+import { Scheduler } from './scheduler.js';
 import type { CallServers, CallsPlan } from './servers.js';
 import { App, Stage } from './stage.js';
-import { ids as usualIds, letterOf, type CallStory } from './story.js';
+import { ids as usualIds, isCrowd, letterOf, type CallStory } from './story.js';
 import { StartState } from './start-state.js';
 import { setupError, thrownText, withOutput } from '../../base/user-code/app-errors.js';
 import { placeText } from '../../base/user-code/user-code.js';
@@ -197,6 +198,8 @@ export class Player {
     const actors = story.calls.map((call, caller) => ({
       ...call,
       caller,
+      // The jobs of a crowd have too many orders to be compared.
+      ...(isCrowd(story) && { unit: 'call' as const }),
       app: stage.apps[story.isOneProcess ? firstProcess : caller]!,
     }));
     const choices: string[][] = [];

@@ -3,35 +3,13 @@
  * wait, or until the story switches to the other call. Virtual time advances only if no call can continue.
  */
 import { delay } from '../../base/clock.js';
-import type { CallPlan } from '../../contract/index.js';
 import type { Owner } from './app/protocol.js';
 import { Undecided } from './gates/gate.js';
-import type { Job } from './job-board.js';
+import { Lanes, type Actor, type Running } from './lanes.js';
 import { leasesOf } from './leases.js';
 import type { Fork, Lease, Run, Standstill } from './record.js';
-import type { App, Held, Stage } from './stage.js';
-import { isCrowd, letterOf, type CallStory } from './story.js';
-
-export interface Actor extends CallPlan {
-  readonly caller: number;
-  readonly app: App;
-  /** Runs only this unit. Default: the whole lane, which is the call and then its jobs */
-  readonly unit?: 'call' | Job;
-}
-
-interface Running extends Actor {
-  /** Null until the call has started. */
-  owner: Owner | null;
-  /** The jobs that have started in its lane. */
-  jobs: readonly Job[];
-  steps: number;
-  /** Number of its timers that have fired since it last did something new. */
-  polls: number;
-  /** True while neither the call nor a job of its lane is at work, or is still to be called. */
-  isEnded: boolean;
-  /** How often the call has got each reply since the last successful write, effect or wait. Detects busy loops. */
-  readonly repeats: Map<string, number>;
-}
+import type { Stage } from './stage.js';
+import { isCrowd, type CallStory } from './story.js';
 
 /**
  * Longest virtual time in ms for which one call may stay suspended while the other call waits for its timers.
@@ -54,8 +32,6 @@ const mostSteps = 20_000;
 /** Real time in ms to wait before skipping to a distant timer, in case the app does work that lockbench cannot see. */
 const patienceMs = 15;
 
-const ownersOf = ({ owner, jobs }: Running): readonly (Owner | null)[] => [owner, ...jobs.map((job) => job.owner)];
-
 export class Scheduler {
   readonly expired: Lease[] = [];
   readonly forks: Fork[] = [];
@@ -63,6 +39,7 @@ export class Scheduler {
   readonly standstills: Standstill[] = [];
   fault: Run['fault'] = null;
   retriedAt: number | null = null;
+  readonly #lanes: Lanes;
   readonly #calls: readonly Running[];
   #last: Running;
   /** The call that was waiting for a timer when the story switched to it. It keeps its turn during further sleeps. */
@@ -90,25 +67,14 @@ export class Scheduler {
     },
     private readonly slowMs = 0,
   ) {
-    this.#calls = actors.map((actor) => ({
-      ...actor,
-      owner: null,
-      jobs: [],
-      steps: 0,
-      polls: 0,
-      isEnded: typeof actor.unit === 'object',
-      repeats: new Map(),
-    }));
+    this.#lanes = new Lanes(stage, actors, story.arrivesMs ?? 0);
+    this.#calls = this.#lanes.all;
     this.#last = this.#calls[0]!;
     this.#wait = { fromMs: stage.storyMs, at: stage.steps.length, state: null, expired: null };
   }
 
   get owners(): readonly (Owner | null)[] {
     return this.#calls.map(({ owner }) => owner);
-  }
-
-  get #open(): readonly Running[] {
-    return this.#calls.filter(({ isEnded, app }) => !isEnded && !app.isFrozen);
   }
 
   /** Returns the name of a call that never ends. Null if all have ended. */
@@ -118,23 +84,23 @@ export class Scheduler {
     if (isMany) for (const call of this.#calls) await this.#move(call);
     for (let lingerMs = afterMs; ;) {
       if (stage.steps.length > mostSteps) throw new Undecided(`the calls send more than ${mostSteps} requests`);
-      this.#collectJobs();
+      this.#lanes.collectJobs(this.#mover);
       this.#noteEnds();
       this.#retry();
       if (await this.#injectFault()) continue;
       const next = isMany ? this.#oldest() : this.#choose();
       if (next !== null) await this.#move(next);
       else if (this.#resume()) await stage.flow();
-      else if (this.#open.length === 0 && this.#nextStartMs < Infinity) stage.skip(this.#nextStartMs);
-      else if (this.#open.length > 0) {
+      else if (this.#lanes.open.length === 0 && this.#lanes.nextStartMs < Infinity) stage.skip(this.#lanes.nextStartMs);
+      else if (this.#lanes.open.length > 0) {
         if (await this.#passTime()) continue;
         this.#endWait(null);
-        const job = this.#runningJob(this.#open[0]!);
-        return job === undefined ? this.#open[0]!.name : stage.jobs.handlers[job.handler]!.name;
+        const job = this.#lanes.runningJob(this.#lanes.open[0]!);
+        return job === undefined ? this.#lanes.open[0]!.name : stage.jobs.handlers[job.handler]!.name;
       } else {
         await stage.rest();
-        if (this.#calls.some((call) => this.#heldOf(call) !== undefined)) continue;
-        const timer = stage.nextTimer((owner) => this.#laneOf(owner) !== undefined);
+        if (this.#calls.some((call) => this.#lanes.heldOf(call) !== undefined)) continue;
+        const timer = stage.nextTimer((owner) => this.#lanes.laneOf(owner) !== undefined);
         // Each timer uses up at least 50 ms of `lingerMs`, because an interval timer never stops by itself.
         if (timer === null || (lingerMs -= Math.max(50, timer.inMs)) <= 0) return null;
         await this.#fire(timer);
@@ -142,78 +108,10 @@ export class Scheduler {
     }
   }
 
-  #heldOf(call: Running): Held | undefined {
-    return this.stage.ready.find((held) => ownersOf(call).includes(held.owner));
-  }
-
-  #laneOf(owner: Owner): Running | undefined {
-    return this.#calls.find((call) => ownersOf(call).includes(owner));
-  }
-
   #fire(timer: Parameters<Stage['fire']>[0]): Promise<void> {
-    const call = this.#laneOf(timer.owner);
+    const call = this.#lanes.laneOf(timer.owner);
     if (call !== undefined) [this.#mover, call.polls] = [timer.owner, call.polls + 1];
     return this.stage.fire(timer);
-  }
-
-  #runningJob({ jobs }: Running): Job | undefined {
-    return jobs.find(({ owner }) => !this.stage.answers.has(owner!));
-  }
-
-  /** Returns the jobs that a lane may start, now or later. A job that its call waits for runs within that call. */
-  #jobsOf(call: Running): readonly Job[] {
-    const { jobs } = this.stage;
-    const { unit, isEnded, name, caller, owner, app } = call;
-    if (app.isFrozen || this.#runningJob(call) !== undefined) return [];
-    const mayBeAwaited = (job: Job): boolean => owner !== null && job.entry !== null && !jobs.independent.has(name);
-    return jobs.pending.filter((job) =>
-      typeof unit === 'object'
-        ? job === unit
-        : job.lane === caller && (isEnded ? unit === undefined : mayBeAwaited(job)),
-    );
-  }
-
-  /** Time moves on to a tick as soon as nothing is at work, so that the tick can meet the second call. */
-  #nextJob(call: Running): Job | undefined {
-    const { jobs, storyMs } = this.stage;
-    const hasRoom = ({ handler }: Job): boolean => {
-      const facts = jobs.handlers[handler]!;
-      return (
-        facts.kind !== 'queue' ||
-        this.#calls.filter((one) => one.app === call.app && this.#runningJob(one)?.handler === handler).length <
-          facts.concurrency
-      );
-    };
-    const own = this.#jobsOf(call);
-    return (
-      own.find((job) => job.entry !== null && job.dueMs <= storyMs && hasRoom(job)) ??
-      own.find((job) => job.entry === null && (job.dueMs <= storyMs || this.#open.every(({ owner }) => owner === null)))
-    );
-  }
-
-  /** The time in ms until a delayed job is due, or a late call arrives. */
-  get #nextStartMs(): number {
-    const times = [
-      this.story.arrivesMs ?? 0,
-      ...this.#calls.flatMap((call) => this.#jobsOf(call).map(({ dueMs }) => dueMs)),
-    ];
-    return Math.min(...times.map((ms) => ms - this.stage.storyMs).filter((ms) => ms > 0));
-  }
-
-  #collectJobs(): void {
-    const { jobs, answers, steps, storyMs } = this.stage;
-    const [call, parent] = [this.#laneOf(this.#mover) ?? this.#last, jobs.of(this.#mover)?.unit];
-    for (const one of this.#calls) {
-      const job = one.jobs.at(-1);
-      if (job?.entry == null || answers.get(job.owner!)?.value !== false) continue;
-      // The time doubles, because the limit of a queue can be for a second or for a day.
-      if (storyMs > 1000 * hangMs) throw new Undecided(`${jobs.handlers[job.handler]!.name} never gets its turn`);
-      jobs.postpone(job, 2 * storyMs + 100);
-      one.jobs = one.jobs.slice(0, -1);
-    }
-    if (!jobs.collect(parent ?? letterOf(call.caller), call.caller, storyMs)) return;
-    const step = steps.at(-1);
-    if (step?.access.reads.some((name) => jobs.isQueueKey(name))) step.hasQueued = true;
   }
 
   /** After the fault `error`, B repeats A. */
@@ -233,13 +131,13 @@ export class Scheduler {
     if (call.app.isFrozen || this.#isSpinning(call)) return false;
     return call.owner === null && !call.isEnded && call.jobs.length === 0
       ? this.#hasArrived(call)
-      : (this.#heldOf(call) ?? this.#nextJob(call)) !== undefined;
+      : (this.#lanes.heldOf(call) ?? this.#lanes.nextJob(call)) !== undefined;
   }
 
   #oldest(): Running | null {
-    const ready = this.stage.ready.map(({ owner }) => this.#laneOf(owner));
+    const ready = this.stage.ready.map(({ owner }) => this.#lanes.laneOf(owner));
     return (
-      this.#calls.find((call) => !ready.includes(call) && this.#nextJob(call)) ??
+      this.#calls.find((call) => !ready.includes(call) && this.#lanes.nextJob(call)) ??
       ready.find((call) => call !== undefined && !this.#isSpinning(call)) ??
       null
     );
@@ -247,8 +145,9 @@ export class Scheduler {
 
   /** Returns whether time can skip to this call's next timer without a timeout of the other call or a key's expiry. */
   #canSleep(call: Running): boolean {
-    const timer = call.isEnded ? null : this.stage.nextTimer((one) => this.#laneOf(one) !== undefined);
-    if (timer === null || this.#laneOf(timer.owner) !== call || this.#heldMs + timer.inMs > mostHeldMs) return false;
+    const timer = call.isEnded ? null : this.stage.nextTimer((one) => this.#lanes.laneOf(one) !== undefined);
+    if (timer === null || this.#lanes.laneOf(timer.owner) !== call || this.#heldMs + timer.inMs > mostHeldMs)
+      return false;
     return 2 * timer.inMs < this.#nextExpiryMs();
   }
 
@@ -282,12 +181,12 @@ export class Scheduler {
   async #move(call: Running): Promise<void> {
     const { stage } = this;
     const { name, id, caller, app } = call;
-    const held = this.#heldOf(call);
+    const held = this.#lanes.heldOf(call);
     this.#last = call;
-    const job = held === undefined ? this.#nextJob(call) : undefined;
+    const job = held === undefined ? this.#lanes.nextJob(call) : undefined;
     if (job !== undefined) {
       if (job.dueMs > stage.storyMs) stage.skip(job.dueMs - stage.storyMs);
-      if (this.#open.every(({ owner }) => owner === null)) this.#wait.fromMs = stage.storyMs;
+      if (this.#lanes.open.every(({ owner }) => owner === null)) this.#wait.fromMs = stage.storyMs;
       [job.isInCall, call.isEnded, call.jobs] = [!call.isEnded, false, [...call.jobs, job]];
       stage.jobs.prepare(job);
       this.#mover = await stage.start(
@@ -311,7 +210,7 @@ export class Scheduler {
       return stage.flow();
     }
     if (held === undefined) {
-      const timer = stage.nextTimer((owner) => this.#laneOf(owner) === call)!;
+      const timer = stage.nextTimer((owner) => this.#lanes.laneOf(owner) === call)!;
       this.#heldMs += Math.max(1, timer.inMs);
       call.repeats.clear();
       return this.#fire(timer);
@@ -336,7 +235,7 @@ export class Scheduler {
       if (
         !call.isEnded &&
         (typeof call.unit === 'object' || this.stage.answers.has(call.owner ?? -1)) &&
-        !this.#runningJob(call)
+        !this.#lanes.runningJob(call)
       ) {
         this.#endWait(call.caller);
         call.isEnded = true;
@@ -351,7 +250,7 @@ export class Scheduler {
       this.retriedAt !== null ||
       !second?.isEnded ||
       second.jobs.length > 0 ||
-      this.#heldOf(second)
+      this.#lanes.heldOf(second)
     )
       return;
     this.retriedAt = this.stage.steps.length;
@@ -371,7 +270,7 @@ export class Scheduler {
   #noteStandstill(): void {
     const { stage } = this;
     const wait = this.#wait;
-    if (wait.state !== null || this.#open.length < 2) return;
+    if (wait.state !== null || this.#lanes.open.length < 2) return;
     const recent = stage.steps.slice(wait.at).filter(({ atMs }) => atMs > wait.fromMs);
     const waitOf = ({ caller }: Running): 'server' | 'retry' | 'process' => {
       if (stage.lines.some(({ sent }) => sent?.step?.caller === caller)) return 'server';
@@ -390,7 +289,7 @@ export class Scheduler {
     holders.sort((a, b) => hasSteps(b) - hasSteps(a));
     wait.state = {
       at: stage.steps.length,
-      waits: new Map(this.#open.map((call) => [call.caller, waitOf(call)])),
+      waits: new Map(this.#lanes.open.map((call) => [call.caller, waitOf(call)])),
       pool: { size: busy.length, library: busy[0]?.library ?? null, holders, processes },
     };
   }
@@ -399,9 +298,9 @@ export class Scheduler {
   async #passTime(): Promise<boolean> {
     const { stage } = this;
     const waitedMs = stage.storyMs - this.#wait.fromMs;
-    const own = stage.nextTimer((owner) => this.#laneOf(owner) !== undefined);
+    const own = stage.nextTimer((owner) => this.#lanes.laneOf(owner) !== undefined);
     const isSpinning = this.#calls.some((call) => this.#isSpinning(call));
-    const blockedMs = Math.min(stage.servers.redis?.nextTimeoutMs ?? Infinity, this.#nextStartMs);
+    const blockedMs = Math.min(stage.servers.redis?.nextTimeoutMs ?? Infinity, this.#lanes.nextStartMs);
     const isNear = isSpinning || Math.min(own?.inMs ?? Infinity, blockedMs) <= nearMs;
     if (!isNear && waitedMs < standstillMs) {
       const { requests, answers } = { requests: stage.requests, answers: stage.answers.size };
@@ -417,10 +316,12 @@ export class Scheduler {
     // In a long wait, timers fire a little late, which skips most polls of the app. The delay is limited to a quarter
     // of the shortest TTL, so that a lease is still renewed in time. A call that works wakes up on time.
     const workingMs =
-      stage.nextTimer((owner) => (this.#laneOf(owner)?.polls ?? Infinity) < leastPolls)?.inMs ?? Infinity;
+      stage.nextTimer((owner) => (this.#lanes.laneOf(owner)?.polls ?? Infinity) < leastPolls)?.inMs ?? Infinity;
     const ms = Math.max(
       nextMs,
-      waitedMs < standstillMs ? 0 : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4, workingMs, this.#nextStartMs),
+      waitedMs < standstillMs
+        ? 0
+        : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4, workingMs, this.#lanes.nextStartMs),
     );
     if (isTimed && ms > 0 && this.#calls[1]?.owner == null)
       this.expired.push(...(await leasesOf(stage)).filter(({ endMs }) => endMs < stage.storyMs + ms));
@@ -449,7 +350,7 @@ export class Scheduler {
     const { stage } = this;
     const { fault } = this.story;
     const first = this.#calls[0]!;
-    const held = this.#heldOf(first);
+    const held = this.#lanes.heldOf(first);
     if (fault === null || this.fault !== null || first.steps !== fault.step || held === undefined) return false;
     const at = stage.steps.length;
     if (fault.kind === 'cut-replies' || fault.kind === 'error') {
@@ -496,7 +397,7 @@ export class Scheduler {
       ({ sent, gate }) => sent?.isBlocked === true && gate.server === 'PostgreSQL',
     );
     const hasWaited = this.stage.storyMs - this.#wait.fromMs > standstillMs;
-    if (!app.isFrozen || this.#isDead || (this.#open.length > 0 && !isBlocked && !hasWaited)) return false;
+    if (!app.isFrozen || this.#isDead || (this.#lanes.open.length > 0 && !isBlocked && !hasWaited)) return false;
     app.isFrozen = false;
     return true;
   }

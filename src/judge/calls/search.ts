@@ -10,6 +10,7 @@ import { CallFindings } from './call-findings.js';
 import { crowdSizes, tryCrowd } from './crowd.js';
 import { arrivalsIn } from './leases.js';
 import { tryTick } from './ticks.js';
+import { faultStories } from './fault-stories.js';
 import { conflicts, rankOf } from './forks.js';
 import { Undecided, Untestable } from './gates/gate.js';
 import { Pair, type Confirmed } from './pair.js';
@@ -473,35 +474,13 @@ export class CallSearch {
     });
   }
 
-  /** Injects each fault at each step of the first call. The steps that write come first. */
   async #playFaults(pairs: readonly Pair[]): Promise<void> {
     const { faults } = this.options;
-    const tasks = pairs.flatMap((pair) => {
-      const [first, second] = pair.story.calls.map(({ name }) => name);
-      const { steps } = this.#alone.get(first!)!;
-      return steps.flatMap(({ server, access, job }, step) => {
-        const isWrite = server === null || access.writes.length > 0;
-        const fits: Record<CallFault, boolean> = {
-          'crash-holder': step > 0,
-          // A lease can be a key, or a time in a row.
-          'pause-holder': steps.slice(0, step).some((one) => one.access.changes.length > 0),
-          'cut-replies': server !== null && isWrite,
-          error: server !== null && first === second && !/^(commit|rollback)/.test(access.verb),
-        };
-        const fitting = (faults.length > 0 ? faults : callFaults).filter((kind) => fits[kind] && job === undefined);
-        return fitting.map((kind) => ({
-          pair,
-          rank: Number(!isWrite),
-          story: { ...pair.story, fault: { kind, step } },
-        }));
-      });
-    });
+    const tasks = faultStories(pairs, this.#alone, faults.length > 0 ? faults : callFaults);
     const untilWork = this.#work + (faults.length > 0 ? orderWork : faultWork);
     const costly = new Set<CallFault>();
     this.faultStories = tasks.length;
-    for (const { pair, story } of tasks
-      .sort((a, b) => a.rank - b.rank)
-      .slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
+    for (const { pair, story } of tasks.slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
       // Notes about faults are of no use while calls fail without one.
       const isBroken = faults.length === 0 ? this.#hasMistake : this.findings.mistakesOf(story).length > 0;
       if (isBroken || this.#work > untilWork || costly.has(story.fault.kind)) continue;
