@@ -44,6 +44,8 @@ export interface LockFinding {
   readonly accept?: string;
   /** The entries for `ignore` in a file of calls that take the difference out of the comparison. */
   readonly ignore?: readonly string[];
+  /** True if the repeat of a failed call reports success, although its work was never done. */
+  readonly isWorkLost?: true;
   /** The timer or cron job that takes part in the story. */
   readonly job?: string;
   /** All effects, tables, columns and keys that a race gets wrong, or else "answers". */

@@ -36,7 +36,10 @@ export async function loadCalls(file: string, folder: string): Promise<Calls> {
   });
   // TypeScript can compile `export default` to the field `default` of a CommonJS module.
   const exported = module['default'] as Record<string, unknown> | undefined;
-  const found = [exported, exported?.['default'], module].find((one) => Object(one).calls !== undefined);
+  // CommonJS has no await at the top of a file, so it may export a promise.
+  const found = (await Promise.all([exported, exported?.['default'], module].map(async (one) => one))).find(
+    (one) => Object(one).calls !== undefined,
+  );
   const problem = problemOf(Object(found) as Record<string, unknown>);
   if (problem === null) return found as Calls;
   throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);

@@ -29,17 +29,18 @@ export async function leasesOf(stage: Stage): Promise<readonly Lease[]> {
       return { name: `${name}.${path}`, source: name, inMs: ms - clockMs };
     }),
   );
-  // A time within the next second can be a present time that was rounded.
   return [
     ...keys.map(({ name, expiresInMs }) => ({ name, source: name, inMs: expiresInMs ?? Infinity })),
-    ...times.filter(({ inMs }) => inMs > 500),
-  ]
-    .filter(({ inMs }) => inMs <= longestLeaseMs)
-    .map(({ name, source, inMs }) => ({
-      name,
-      source,
-      endMs: storyMs + (name === source ? Math.ceil(inMs / 10) * 10 : Math.ceil(inMs / 500) * 500),
-    }));
+    ...times,
+  ].flatMap(({ name, source, inMs }) => {
+    const fromMs = steps.findLast(({ access }) => access.writes.includes(source))?.atMs ?? 0;
+    const [ms, isKey] = [storyMs + inMs - fromMs, name === source];
+    // Rounds up by the real time that has passed since the write. A time within 500 ms can be a rounded present time.
+    const unit = isKey ? 10 : ms > 10_000 ? 1000 : 100;
+    return inMs > 0 && inMs <= longestLeaseMs && (isKey || ms > 500)
+      ? { name, source, endMs: fromMs + Math.ceil(ms / unit) * unit }
+      : [];
+  });
 }
 
 /**

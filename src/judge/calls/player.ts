@@ -4,8 +4,8 @@ import { documentPath } from '../../base/documents.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
 import { slowLoadHint } from '../../base/user-code/lock-file.js';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
-import { background, type Answer, type Loaded, type Owner, type Task } from './app/protocol.js';
-import { Undecided } from './gates/gate.js';
+import { background, type Answer, type HandlerFacts, type Loaded, type Owner, type Task } from './app/protocol.js';
+import { Undecided, Untestable } from './gates/gate.js';
 import { failureOf, type LaterCall, type Run, type Step } from './record.js';
 import type { Actor } from './lanes.js';
 import { Scheduler } from './scheduler.js';
@@ -15,6 +15,7 @@ import { ids as usualIds, isCrowd, letterOf, type CallStory } from './story.js';
 import { StartState } from './start-state.js';
 import { setupError, thrownText, withOutput } from '../../base/user-code/app-errors.js';
 import { placeText } from '../../base/user-code/user-code.js';
+import { unmatched } from './rule/difference.js';
 
 export interface PlayOptions {
   /** Runs only these callers, one after the other. Default: all calls at once */
@@ -41,12 +42,13 @@ export interface PlayOptions {
   readonly shiftsSequences?: boolean;
 }
 
+const lateStartMs = 3000;
 const slowStepMs = 3;
 const backgroundMs = 65_000;
 const mostBackgroundTimers = 150;
 
 export class Player {
-  loaded: Loaded = { names: [], handlers: [], hasCheck: false, ignore: [] };
+  loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
   /** True if a call has never ended, so that the processes must be replaced. */
   isSpoiled = false;
   /** Names of the calls that have ended without an error or a status of 500 in some story. */
@@ -86,7 +88,6 @@ export class Player {
       this.#given = value;
       await this.servers.save();
     });
-    [this.stage.jobs.handlers, this.stage.jobs.epochMs] = [this.loaded.handlers, this.stage.clockMs];
     const snapshot = this.servers.postgres?.snapshot;
     if (snapshot === undefined) return;
     this.#startState = new StartState(snapshot);
@@ -119,6 +120,7 @@ export class Player {
       const owner = await second;
       apps[1].isFrozen = false;
       await this.#finish(apps[1], owner, 'loading the file');
+      await this.#findHandlers(apps);
     };
     await whileLoading(this.plan.label, starting()).catch(async (error: unknown) => {
       // The output is complete only when the process has ended.
@@ -127,6 +129,33 @@ export class Player {
     });
     for (const connection of servers.postgres?.connections ?? []) connection.keepLocks();
     servers.bypasses = 0;
+  }
+
+  /** Chooses the handlers that both processes have. An app can go on starting after its file has loaded, as Nest does. */
+  async #findHandlers(apps: readonly App[]): Promise<void> {
+    const { stage } = this;
+    const ask = async (app: App, names?: readonly string[]): Promise<readonly HandlerFacts[]> => {
+      const owner = await stage.start(app, { kind: 'handlers', ...(names && { names }) });
+      const { value, error } = await this.#finish(app, owner, 'looking for jobs');
+      if (error !== null) stage.jobs.leftOut.add(`the jobs of the app (${error})`);
+      return (value ?? []) as readonly HandlerFacts[];
+    };
+    const isFirst = stage.jobs.epochMs === 0;
+    let names = (isFirst ? await ask(apps[0]!) : stage.jobs.handlers).map(({ name }) => name);
+    for (const app of apps)
+      for (const untilMs = nowMs() + lateStartMs; ; await delay(20).then(() => stage.rest())) {
+        const { extra } = unmatched(
+          names,
+          (await ask(app)).map(({ name }) => name),
+        );
+        if (extra.length > 0 && nowMs() < untilMs) continue;
+        if (extra.length > 0 && !isFirst) throw new Untestable(`after a new start, the app lacks ${extra[0]}`);
+        for (const name of extra) stage.jobs.leftOut.add(`${name}, which starts only in setup`);
+        names = [...unmatched(names, extra).extra];
+        break;
+      }
+    const [handlers] = [await ask(apps[0]!, names), await ask(apps[1]!, names)];
+    if (isFirst) [stage.jobs.handlers, stage.jobs.epochMs] = [handlers, stage.clockMs];
   }
 
   /**
@@ -164,7 +193,7 @@ export class Player {
 
   async #reset(
     { isTraced = false, shiftsSequences = false, seed = 0, aheadMs = 0 }: PlayOptions,
-    isAtEpoch: boolean,
+    tick: number | undefined,
   ): Promise<void> {
     const { stage, servers } = this;
     if (this.isSpoiled) {
@@ -179,9 +208,10 @@ export class Player {
     stage.callers.clear();
     stage.answers.clear();
     for (const { connection } of stage.lines) connection.release();
-    await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced })));
+    await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced, tick })));
     await stage.flow();
-    const shiftMs = (): number => (isAtEpoch ? stage.jobs.epochMs - wallClock().getTime() : aheadMs);
+    const shiftMs = (): number =>
+      stage.jobs.handlers[tick ?? -1]?.kind === 'cron' ? stage.jobs.epochMs - wallClock().getTime() : aheadMs;
     stage.begin(null, shiftMs());
     await servers.restore(shiftsSequences);
     stage.begin(seed, shiftMs());
@@ -191,7 +221,7 @@ export class Player {
   async play(story: CallStory, options: PlayOptions = {}, firstProcess = 0): Promise<Run> {
     const { stage, servers } = this;
     const { order, aheadMs } = options;
-    await this.#reset(options, stage.jobs.handlers[story.tick ?? -1]?.kind === 'cron');
+    await this.#reset(options, story.tick);
     stage.jobs.begin({ ...(story.tick !== undefined && { tick: story.tick }), ...(order === undefined && story) });
     // A function or a view can still read the real clock.
     const fromMs = stage.clockMs - (aheadMs ?? 0);

@@ -7,6 +7,8 @@ import { makeTempFolder, removeTempFolders } from '../../cli/testing.js';
 import { Player } from './player.js';
 import { CallServers } from './servers.js';
 import { letterOf, parseCallStory } from './story.js';
+import { arrivalsIn } from './leases.js';
+import { unitOrders } from './unit-orders.js';
 
 const file = join(makeTempFolder(), 'app.mjs');
 writeFileSync(
@@ -19,7 +21,9 @@ writeFileSync(
     await add();
     await redis.del('lock');
   }
-  export default { setup: () => redis.set('n', 10), calls: { add, locked, hang: () => new Promise(() => {}) } };`,
+  const slow = async () => (await redis.set('lock', 1, 'PX', 5000, 'NX')) && new Promise((go) => setTimeout(go, 8000)).then(add);
+  const jobs = { double: async () => redis.set('n', 2 * (await redis.get('n'))) };
+  export default { setup: () => redis.set('n', 10), jobs, calls: { add, locked, slow, hang: () => new Promise(() => {}) } };`,
 );
 const guard = new GuardFolder(() => {});
 const plan = { file, label: 'app', variables: { redis: ['REDIS_URL'], postgres: [] }, sql: null, folder: guard.path };
@@ -39,6 +43,7 @@ it.each([
   ['add:1,add:1,switch@A.1', 'ABBA', '11'],
   ['add:1,add:1,switch@A.1,switch@B.1', 'ABAB', '11'],
   ['add:1,add:1,together', 'ABAB', '11'],
+  ['add:1,add:1,error@A.1', 'AABB', '11'],
   ['add:1x3', 'ABCABC', '11'],
   ['locked:1,locked:1,switch@A.2', 'AABAABBBB', '12'],
   ['locked:1,locked:1,pause-holder@A.2', 'AABBBBAA', '11'],
@@ -52,4 +57,22 @@ it.each([
 it('names a call that never ends, and plays the next story as usual', async () => {
   expect((await player.play(parseCallStory('add:1,hang:1'))).hanging).toBe('hang');
   expect((await player.play(parseCallStory('add:1,add:1'))).keys).toMatchObject([{ value: '12' }]);
+});
+
+it('finds the end of a lease, and lets a call arrive just before and just after it', async () => {
+  const alone = await player.play(parseCallStory('slow:1,slow:1'), { order: [0], findsLeases: true });
+  expect(arrivalsIn(alone)).toEqual([5001, 7999]);
+  const answerAt = async (ms: number): Promise<unknown> =>
+    (await player.play(parseCallStory(`slow:1,slow:1,arrive@${ms}`))).answers[1]!.value;
+  expect([await answerAt(4990), await answerAt(5001)]).toEqual([null, 'OK']);
+});
+
+it('lists each order of two calls and two ticks once', async () => {
+  const story = parseCallStory('add:1,add:1,tick@1');
+  const values = new Map<string, unknown>();
+  for await (const { choices, keys } of unitOrders(await player.play(story), [], (more) =>
+    player.play(story, { order: [0, 1], ...more }),
+  ))
+    values.set(choices.map(([unit]) => unit).join(), keys[0]!.value);
+  expect([values.size, values.get('A,B,A.tick,B.tick'), values.get('B.tick,A,A.tick,B')]).toEqual([24, '48', '43']);
 });

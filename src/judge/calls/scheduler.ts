@@ -324,7 +324,7 @@ export class Scheduler {
         : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4, workingMs, this.#lanes.nextStartMs),
     );
     if (isTimed && ms > 0 && this.#calls[1]?.owner == null)
-      this.expired.push(...(await leasesOf(stage)).filter(({ endMs }) => endMs < stage.storyMs + ms));
+      this.expired.push(...(await leasesOf(stage)).filter(({ endMs }) => endMs <= stage.storyMs + ms));
     if (waitedMs + ms >= standstillMs) {
       this.#noteStandstill();
       this.#wait.expired ??= this.#contestedKey(ms);

@@ -360,7 +360,17 @@ export class CallSearch {
         if (!tried?.steps.length) continue;
         this.#ticks.set(tick, [...(this.#ticks.get(tick) ?? []), ...tried.steps]);
         await this.#report(tried.confirmed);
-        for (const pair of pairs) this.#open.push({ rank: 0.5, pair, story: pair.story });
+        // The tick of the other process, or a call, can also come while this tick sleeps.
+        const [fromMs, toMs] = [tried.steps[0]!.atMs, tried.steps.at(-1)!.atMs];
+        const late =
+          toMs === fromMs
+            ? []
+            : arrivalsIn(await player.play(story, { order: [0], findsLeases: true })).filter((ms) => ms > fromMs);
+        for (const pair of pairs)
+          this.#open.push(
+            { rank: 0.5, pair, story: pair.story },
+            ...late.map((arrivesMs) => ({ rank: 2, pair, story: { ...pair.story, arrivesMs } })),
+          );
       }
   }
 

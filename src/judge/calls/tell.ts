@@ -65,14 +65,17 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
 }
 
 /** Says when B arrives, and names the lease that has ended by then, if B uses it. */
-function arrivalText({ steps, expired, calls }: Run, arrivesMs: number): string {
+function arrivalText({ steps, expired, calls, jobs }: Run, arrivesMs: number): string {
   const lease = expired.find(({ source }) =>
     steps.some(({ caller, access }) => caller === 1 && access.reads.includes(source)),
   );
-  const works = `${calls[0]!.name} works for ${formatMs(steps.findLast(({ caller }) => caller === 0)!.atMs)}`;
+  const { job } = steps.findLast(({ caller, atMs }) => caller === 0 && atMs < arrivesMs) ?? {};
+  const own = steps.filter((step) => step.caller === 0 && step.job === job);
+  const after = (ms: number): string => formatMs(ms - (job === undefined ? 0 : own[0]!.atMs));
+  const works = `${jobs.find(({ unit }) => unit === job)?.name ?? calls[0]!.name} works for ${after(own.at(-1)?.atMs ?? arrivesMs)}`;
   return lease === undefined
-    ? `${works}. If B arrives after ${formatMs(arrivesMs)}, `
-    : `${works}, but ${lease.name} expires after ${formatMs(lease.endMs)}. If B arrives after that, `;
+    ? `${works}. If B arrives after ${after(arrivesMs)}, `
+    : `${works}, but ${lease.name} expires after ${after(lease.endMs)}. If B arrives after that, `;
 }
 
 function sentenceOf(found: Confirmed, place: Place | undefined): string {
@@ -183,6 +186,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     ...(tick !== undefined && { job: tick.name }),
     accept: narrowName(suspicion.name, story),
     ...(suspicion.harm !== undefined && { harms: suspicion.harms ?? ['answers'] }),
+    ...(suspicion.outcome === 'lost' && { isWorkLost: true }),
     ...(suspicion.ignore !== undefined && { ignore: suspicion.ignore }),
     ...(suspicion.rule !== undefined && { isQuestion: true, excuse: suspicion.rule }),
     text: hideSecrets(sentenceOf(found, place)),

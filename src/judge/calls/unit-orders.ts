@@ -1,5 +1,5 @@
 /** Lists the sequential runs of whole calls and whole jobs. Which jobs exist shows only while such a run is played. */
-import { Undecided } from './gates/gate.js';
+import { anything, Undecided } from './gates/gate.js';
 import type { PlayOptions } from './player.js';
 import type { Run } from './record.js';
 import { turnedDown, writesIn } from './rule/refusals.js';
@@ -7,12 +7,17 @@ import { letterOf } from './story.js';
 
 const mostOrders = 150;
 
-/** Returns the jobs that have failed, or were turned down and have at most added rows, as to a log. */
+/** Returns the jobs that have failed, or were turned down and have only written what nobody reads, such as a log. */
 function refusedJobs(run: Run): readonly string[] {
+  const queried = run.steps.flatMap(({ access }) => access.queries);
   return run.jobs.flatMap(({ unit, error }) => {
     const steps = run.steps.filter(({ job }) => job === unit);
     const isTurnedDown =
-      turnedDown(steps).length > 0 && writesIn(steps).every(({ access }) => access.verb === 'insert');
+      turnedDown(steps).length > 0 &&
+      writesIn(steps).every(
+        ({ server, access }) =>
+          server !== null && access.changes.every((name) => name !== anything && !queried.includes(name)),
+      );
     return error !== null || isTurnedDown ? unit : [];
   });
 }

@@ -84,9 +84,11 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
   } = calls!;
   const other = findings.some(({ isAccepted }) => isAccepted) ? 'other ' : '';
   const questions = findings.filter(({ isQuestion }) => isQuestion).length;
-  const failing = findings.some(({ name, isAccepted }) => name === 'throws' && !isAccepted)
-    ? ', but a call fails only beside another one'
-    : '';
+  const failing = findings.some(({ isWorkLost, isAccepted }) => isWorkLost && !isAccepted)
+    ? ' without a fault, but a repeated call can report success for work that was never done (--fault error makes that a mistake)'
+    : findings.some(({ name, isAccepted }) => name === 'throws' && !isAccepted)
+      ? ', but a call or job fails only beside another one'
+      : '';
   const untested = notTested.length === 0 ? '' : `; not tested: ${listed(notTested)}`;
   const verdict =
     questions > 0

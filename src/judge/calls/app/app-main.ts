@@ -18,7 +18,7 @@ import { AppTime } from './app-time.js';
 import { GatedSockets } from './gated-sockets.js';
 import { watchBullmq } from './jobs/bullmq.js';
 import { watchCron } from './jobs/cron.js';
-import type { Handler } from './jobs/handler.js';
+import type { Handler, Watcher } from './jobs/handler.js';
 import { watchNodeCron } from './jobs/node-cron.js';
 import { watchTimers } from './jobs/timers.js';
 import {
@@ -54,7 +54,8 @@ let isStarting = true;
 let refusal: LockbenchError | null = null;
 let network: OwnNetwork | null = null;
 let file: Calls;
-const handlers: Handler[] = [];
+let handlers: readonly Handler[] = [];
+let handlerLists: readonly ReturnType<Watcher>[] = [];
 /** The owners of jobs that no call has queued. If one reaches outside the test, it is left out, and the test goes on. */
 const ticks = new Set<number>();
 /** The owner of the `load` task, and the virtual time at which the file was loaded. */
@@ -129,18 +130,29 @@ function onCrash(error: unknown): void {
 async function resultOf(task: Task): Promise<unknown> {
   switch (task.kind) {
     case 'load': {
-      const lists = [watchBullmq, watchCron, watchNodeCron, watchTimers].map((watch) => watch());
+      handlerLists = [watchBullmq, watchCron, watchNodeCron, watchTimers].map((watch) => watch(() => isStarting));
       file = await loadCalls(task.file, task.folder);
-      for (const list of lists) handlers.push(...(await list()));
-      for (const [name, run] of Object.entries(file.jobs ?? {}))
-        handlers.push({ facts: { kind: 'marked', name: `the job ${name}` }, run: async () => (await run(), true) });
       loaded = { owner: time.current.number, atMs: time.nowMs };
       return {
         names: Object.keys(file.calls),
-        handlers: handlers.map(({ facts }) => facts),
         hasCheck: file.check != null,
         ignore: [file.ignore ?? []].flat(),
       } satisfies Loaded;
+    }
+    case 'handlers': {
+      const marked = Object.entries(file.jobs ?? {}).map(([name, run]): Handler => ({
+        facts: { kind: 'marked', name: `the job ${name}` },
+        run: async () => (await run(), true),
+      }));
+      const all = [...(await Promise.all(handlerLists.map(async (list) => list()))).flat(), ...marked];
+      handlers =
+        task.names?.flatMap((name) =>
+          all.splice(
+            all.findIndex(({ facts }) => facts.name === name),
+            1,
+          ),
+        ) ?? all;
+      return handlers.map(({ facts }) => facts);
     }
     case 'job': {
       const [handler, owner] = [handlers[task.handler]!, time.current.number];
@@ -183,6 +195,7 @@ function apply(stimulus: Stimulus, owner: number): void {
       if (isStarting) for (const handler of handlers) handler.takeOver?.();
       isStarting = false;
       ticks.clear();
+      for (const [at, handler] of handlers.entries()) handler.isMuted = at === stimulus.tick;
       time.forgetOwners();
       callNames.clear();
       random.forget();

@@ -22,6 +22,8 @@ export type Task =
       readonly seed: string | null;
       readonly context: Omit<CallContext, 'effect'>;
     }
+  /** Lists the handlers. With `names`, keeps only these, in this order. */
+  | { readonly kind: 'handlers'; readonly names?: readonly string[] }
   | { readonly kind: 'job'; readonly handler: number; readonly seed: string | null }
   | { readonly kind: 'check'; readonly context: CallsOutcome };
 
@@ -33,7 +35,7 @@ export type Stimulus =
   /** Fires the next timer of the owner. */
   | { readonly kind: 'timer' }
   /** Starts a new test run. Timers of earlier calls become background work. `isTraced` turns on source line tracing. */
-  | { readonly kind: 'story'; readonly isTraced: boolean }
+  | { readonly kind: 'story'; readonly isTraced: boolean; readonly tick?: number | undefined }
   /** Starts nothing, and only waits until the other threads of the process are idle. */
   | { readonly kind: 'wait' };
 
@@ -58,7 +60,6 @@ export type HandlerFacts = { readonly name: string } & (
 /** The result of the task `load`. */
 export interface Loaded {
   readonly names: readonly string[];
-  readonly handlers: readonly HandlerFacts[];
   readonly hasCheck: boolean;
   readonly ignore: readonly string[];
 }

@@ -9,10 +9,12 @@ export interface Handler {
   run(): Promise<boolean>;
   /** From now on, only the scheduler starts its jobs. */
   takeOver?(): void;
+  /** True while a story has its tick. A timer then does not fire by itself. */
+  isMuted?: boolean;
 }
 
 /** Starts to watch a library before the app loads. Returns a function that lists the handlers afterwards. */
-export type Watcher = () => () => readonly Handler[] | Promise<readonly Handler[]>;
+export type Watcher = (isStarting: () => boolean) => () => readonly Handler[] | Promise<readonly Handler[]>;
 
 /** Calls `patch` with the exports of each matching CommonJS file, as soon as it has loaded. */
 export function onLoad(file: RegExp, patch: (exports: Record<string, { prototype: object }>) => void): void {

@@ -72,18 +72,14 @@ async function tasksIn(folder: string): Promise<readonly Task[]> {
   return [...new Set(modules.flatMap((one) => [...(one.getTasks?.().values() ?? [])]))];
 }
 
-export const watchNodeCron: Watcher = () => {
-  let folders: Set<string> | null = new Set();
+export const watchNodeCron: Watcher = (isStarting) => {
+  const folders = new Set<string>();
   // An ES module cannot be patched while it loads, but its first timer shows where it is.
   around(globalThis, 'setTimeout', (args, go) => {
     const [, folder] =
-      (folders && /(?:\(|at )((?:file:)?\/.*\/node_modules\/node-cron)\//.exec(new Error().stack!)) ?? [];
-    if (folder !== undefined) folders!.add(folder.startsWith('file:') ? fileURLToPath(folder) : folder);
+      /(?:\(|at )((?:file:)?\/.*\/node_modules\/node-cron)\//.exec(isStarting() ? new Error().stack! : '') ?? [];
+    if (folder !== undefined) folders.add(folder.startsWith('file:') ? fileURLToPath(folder) : folder);
     return go(args);
   });
-  return async () => {
-    const found = [...folders!];
-    folders = null;
-    return (await Promise.all(found.map(tasksIn))).flat().flatMap(handlerOf);
-  };
+  return async () => (await Promise.all([...folders].map(tasksIn))).flat().flatMap(handlerOf);
 };

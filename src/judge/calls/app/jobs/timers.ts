@@ -1,25 +1,27 @@
-/** Finds the timers that the app starts while it loads. They still fire by themselves, because a call can depend on one. */
+/** Finds the timers that the app starts while it loads. In other stories they fire by themselves, because a call can depend on one. */
 import { types } from 'node:util';
 import { around } from '../../../../base/user-code/guard/started-code.js';
 import { packagesIn, placeIn, placeText } from '../../../../base/user-code/user-code.js';
 import type { Handler, Watcher } from './handler.js';
 
-export const watchTimers: Watcher = () => {
+export const watchTimers: Watcher = (isStarting) => {
   const found = new Map<unknown, Handler & { timer: NodeJS.Timeout }>();
-  let isLoading = true;
   for (const name of ['setInterval', 'setTimeout'])
     around(globalThis, name, (args, go) => {
-      const timer = go(args) as NodeJS.Timeout;
       const [callback, ms, ...rest] = args as [(...given: unknown[]) => unknown, number, ...unknown[]];
       const known = found.get(callback);
+      if (typeof callback !== 'function' || (!isStarting() && known === undefined)) return go(args);
+      const timer: NodeJS.Timeout = go([
+        () => found.get(callback)?.isMuted || callback.apply(timer, rest),
+        ms,
+      ]) as NodeJS.Timeout;
       // A callback that sets its own next timer would get one more chain with each job.
       if (known !== undefined && name === 'setTimeout') {
         clearTimeout(known.timer);
         known.timer = timer;
       }
       // Most other timeouts end a wait, and must not fire early.
-      if (!isLoading || known !== undefined || (name === 'setTimeout' && !types.isAsyncFunction(callback)))
-        return timer;
+      if (known !== undefined || (name === 'setTimeout' && !types.isAsyncFunction(callback))) return timer;
       const here = new Error();
       const [place, [library]] = [placeIn(here), packagesIn(here)];
       if (library === '@nestjs/schedule' || (library === undefined && place !== null))
@@ -38,8 +40,5 @@ export const watchTimers: Watcher = () => {
         });
       return timer;
     });
-  return () => {
-    isLoading = false;
-    return [...found.values()].filter(({ timer }) => !Reflect.get(timer, '_destroyed'));
-  };
+  return () => [...found.values()].filter(({ timer }) => !Reflect.get(timer, '_destroyed'));
 };
