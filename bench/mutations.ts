@@ -26,7 +26,7 @@ const mutations: readonly Mutation[] = [
   ['exit code: a violation passes', 'src/measure/run/conclude', 'return exitCodes.violation', 'return exitCodes.ok', 'run/conclude'],
   ['exit code: a missed threshold passes', 'src/measure/run/conclude', 'return exitCodes.threshold', 'return exitCodes.ok', 'run/conclude'],
   ['exit code: a mistake of simulate passes', 'src/cli/simulate', '? exitCodes.violation', '? exitCodes.ok', 'cli/calls.postgres'],
-  ['guard: every address is ours', 'src/base/user-code/guard/own-network', 'if (address === null)', 'if (true)', 'guard/guard'],
+  ['guard: every address is ours', 'src/base/user-code/guard/own-network', 'if (this.rules.servers.includes(address))', 'if (true)', 'guard/guard'],
   ['guard: psql is not checked', 'src/base/user-code/guard/inspect-program', 'if (databaseClients.includes(name))', 'if (false)', 'user-code/guard'],
   ['outcomes: missing items do not count', 'src/judge/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
   ['outcomes: effects do not count', 'src/judge/calls/rule/items', '...effects.map(effectItem), ', '', 'calls/rule'],

@@ -122,3 +122,6 @@ export function wallClockIn(ms: number): Date {
 export function timeOfDay(start: string, ms: number): string {
   return new Date(Date.parse(start) + ms).toISOString().slice(11, 19);
 }
+
+/** Formats a time in ms since 1970. */
+export const isoTime = (ms: number): string => new Date(ms).toISOString();

@@ -1,7 +1,7 @@
 import { build } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../base/random.js';
-import { encodeHistogram, toHdr } from './hdr.js';
+import { encodeHistogram, summariseLatency, toHdr } from './hdr.js';
 import {
   addHistogram,
   bucketCount,
@@ -72,4 +72,11 @@ describe('histogram', () => {
     expect(quantileNs(subtractHistogram(sum, a), 0.5)).toBeGreaterThan(4990);
     expect(quantileNs(emptyHistogram(), 0.5)).toBeNull();
   });
+});
+
+it('the values from 1 to 1,000 have the percentiles of their ranks, if ten values are above', () => {
+  const counts = emptyHistogram();
+  for (let ns = 1; ns <= 1000; ns += 1) recordNs(counts, ns);
+  expect([0.5, 0.9, 0.99].map((ratio) => quantileNs(counts, ratio))).toEqual([500, 900, 990]);
+  expect(summariseLatency(counts)).toMatchObject({ p50: 0.5, p90: 0.9, p99: 0.99, p999: null, max: 1 });
 });

@@ -1,4 +1,5 @@
 /** Says how a concurrent run differs from the sequential runs of its calls. No verdict depends on these words. */
+import { isoTime } from '../../../base/clock.js';
 import { shortText } from '../gates/gate.js';
 import {
   differenceOf,
@@ -31,7 +32,7 @@ function valueText(json = 'null'): string {
     return isPresentTime(json)
       ? 'now'
       : ms < 0
-        ? new Date(time[0]).toISOString()
+        ? isoTime(time[0])
         : `now + ${Number((ms / size).toFixed(size > 60_000 ? 2 : 1))} ${unit}`;
   }
   if (json === unknownValue || json === storedValue) return json === storedValue ? 'the stored value' : 'a new value';

@@ -2,7 +2,7 @@
 import { anything } from '../gates/gate.js';
 import { failureOf, hasTakenEffect, type Run, type Step } from '../record.js';
 import { agreeOn, differingPaths, isSameItem, sizeOf, unmatched } from './difference.js';
-import { effectItem } from './items.js';
+import { effectItem, itemsOf } from './items.js';
 import type { Outcome } from './noise.js';
 
 export const kindOf = ({ access }: Step): string =>
@@ -24,7 +24,7 @@ export function writesIn(steps: readonly Step[]): readonly Step[] {
 
 /** Returns the writes of a call, without those that leave no trace in any of the `usual` runs, such as a lock. */
 export function workOf(run: Run, caller: number, usual: readonly Outcome[]): readonly Step[] {
-  const items = usual.flatMap((one) => one.items);
+  const items = usual.flatMap((one) => itemsOf(one.run));
   const known = new Set(usual.flatMap((one) => one.run.steps.flatMap(({ access }) => access.changes)));
   const isData = (name: string): boolean =>
     items.some((one) => (known.has(name) ? one.name === name : one.source === effectItem(name).source));
