@@ -536,7 +536,9 @@ export class CallSearch {
     if (((isMistake && !this.options.isCompared) || findings.isAccepted(found)) && found.story.fault === null)
       this.#postponed.add(narrowName('', found.story));
     if (isMistake && !this.#hasMistake && this.#open.length > 0 && this.options.onProgress && !this.options.isCompared)
-      this.options.onNote?.(`found a mistake in ${callsOf(found.story)}. The search goes on`);
+      this.options.onNote?.(
+        `found a mistake in ${[...new Set(found.story.calls.map(({ name }) => name))].join(' and ')}. The search goes on`,
+      );
     findings.add(found, isMistake && (await this.#failsWithOtherIds(found)));
   }
 }

@@ -98,8 +98,14 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
     const columns = [...new Set(paths.map((path) => path.replace(/\[\d+\].*/, '')))];
     const isLike = (items: readonly Item[], column: string): boolean =>
       differingPaths(items[0], mine![0]).every((path) => path.replace(/\[\d+\].*/, '') !== column);
-    const wrong = columns.filter((column) => !others.some((items) => isLike(items, column)));
-    const shown = (wrong.length > 0 ? wrong : columns.filter((column) => !isLike(others[0]!, column))).slice(0, 2);
+    const isStamp = (column: string): boolean =>
+      [mine!, ...others].some(([one]) => isPresentTime(one?.fields.get(column)));
+    const telling = (some: readonly string[]): readonly string[] =>
+      some.every(isStamp) ? some : some.filter((one) => !isStamp(one));
+    const differing = others.map((items) => telling(columns.filter((column) => !isLike(items, column))));
+    const wrong = columns.filter((column) => differing.every((some) => some.includes(column)));
+    // If each column fits some order, it takes one for each order to show the difference.
+    const shown = wrong.length > 0 ? wrong.slice(0, 2) : [...new Set(differing.flatMap((some) => some.slice(0, 1)))];
     const textOf = (items: readonly Item[]): string =>
       shown.map((column) => `${column} ${columnText(items[0], before, column)}`).join(' and ');
     return {
