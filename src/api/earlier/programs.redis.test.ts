@@ -71,7 +71,10 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
   });
 
   eachCase(
-    [['my-lock', 'fair-lock'], long(['bare-lock', 'fenced-lock'])].map((locks) => [locks.join(', '), locks] as const),
+    [
+      ['my-lock', 'fair-lock'],
+      ['bare-lock', 'fenced-lock'],
+    ].map((locks) => [locks.join(', '), locks] as const),
     'can measure their own locks: %s',
     async (_, locks) => {
       const files = locks.map((name) => `./${name}.mjs`);

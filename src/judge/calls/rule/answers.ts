@@ -90,8 +90,9 @@ export async function answerSuspicions(context: Context, fitting: readonly Outco
       const [answer, right] = [story.answers[caller]!, usual.slice(0, 2).map(({ answers }) => answers[caller]!)];
       const paths = differingPaths(answer, (order.answers[caller] ?? right[0])!);
       const isNew = (path: string): boolean => right.every((one) => !agreeOn(one, answer, path));
-      // Counters, such as that of a rate limit, may count the calls in the other order.
+      // Counters, such as that of a rate limit, may count both calls in the other order.
       const isOfNoOrder = (path: string): boolean =>
+        agreeOn(order.answers[1 - caller] ?? undefined, story.answers[1 - caller] ?? undefined, path) ||
         usual.slice(0, 2).every(({ answers }) => answers.some((one, at) => !agreeOn(one!, story.answers[at]!, path)));
       const path = paths.find((one) => isNew(one) && answer.fields.has(one)) ?? paths.find(isOfNoOrder);
       const text = fieldText(answer, path ?? paths[0] ?? '');
