@@ -10,4 +10,9 @@ describe.skipIf(!runsPostgres)('a generated app', () => {
     const { label, verdict, message } = await judgeApp(1, number, makeTempFolder(), { stories: 30 });
     expect(label === 'broken' ? ['mistake'] : ['question', 'no mistake'], message).toContain(verdict);
   });
+
+  it('shows a lease that runs out also in a short search', async () => {
+    const { label, verdict, message } = await judgeApp(2028, 18, makeTempFolder(), { hasTime: true, stories: 25 });
+    expect([label, verdict], message).toEqual(['broken', 'mistake']);
+  });
 });

@@ -343,8 +343,13 @@ export class CallSearch {
           name,
           alone.ms === 0 ? [] : arrivalsIn(await player.play(story, { order: [0], findsLeases: true })),
         );
+      // The first arrival ranks like the most promising switch, so that a short search also sees a lease run out.
       for (const [at, arrivesMs] of this.#haveConflict(story) ? arrivals.get(name)!.entries() : [])
-        this.#open.push({ rank: 2 + at / 2 + this.#rankOfPair(pair), pair, story: { ...story, arrivesMs } });
+        this.#open.push({
+          rank: (at === 0 && second.id === id ? 0 : 2 + at / 2) + this.#rankOfPair(pair),
+          pair,
+          story: { ...story, arrivesMs },
+        });
       const hasFreeJobs =
         alone.jobs.length > 0 && (independent.has(name) || alone.jobs.every(({ isInCall }) => !isInCall));
       if (hasFreeJobs && second.name === name && second.id !== id)

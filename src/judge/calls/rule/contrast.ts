@@ -198,7 +198,9 @@ export function contrastOf(
     };
   };
   const [first, second] = extras.map((one) => one.toSorted((a, b) => rankOf(a) - rankOf(b))[0]);
-  if (first === undefined || second === undefined || extra.some(isUnique)) return tell(all[0]!, orders);
+  const mixesEffects = first?.kind === 'effect' && second?.kind === 'effect' && !isUnique(all[0]!);
+  if (first === undefined || second === undefined || (extra.some(isUnique) && !mixesEffects))
+    return tell(all[0]!, orders);
   // The outcome mixes results of both sequential runs, and matches neither. So one difference from each is described.
   const [one, other] = [tell(first, orders.slice(0, 1)), tell(second, orders.slice(1))];
   if (one.atOnce === other.atOnce) return tell(first, orders);

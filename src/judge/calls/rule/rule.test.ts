@@ -1,5 +1,8 @@
 /** Each rule gets a story that it excuses, and a similar one that it must not. The sentences of races are pinned here. */
+import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
+import { contrastOf } from './contrast.js';
+import { differenceOf } from './difference.js';
 import { Noise } from './noise.js';
 import { judgePair } from './rule.js';
 import { runOf, startMs, type Written } from './written.testing.js';
@@ -202,4 +205,37 @@ describe('a counter that acts like a missing key at 0', () => {
     },
     [['a lost update', { key: 0 }, 'race: leave the key k with 0 | leave it with -5']],
   );
+});
+
+it('compares later calls with the order in which a refused job does nothing', async () => {
+  const noise = new Noise([]);
+  const leaving = (key: number): ReturnType<typeof runOf> => runOf({ key, answers: [null, null] });
+  const job = { unit: 'B.1', name: 'work', lane: 1, error: null, isJob: true, isInCall: false };
+  const found = await judgePair(
+    { ...leaving(1), jobs: [job], isHolding: true },
+    {
+      noise,
+      postgres: null,
+      // A call alone leaves other data, so only the order without the job fits.
+      inOrder: (order) => Promise.resolve(noise.outcomeOf(leaving(order.length === 2 ? 2 : 5))),
+      otherOrders: () => Readable.from([{ ...leaving(1), skipped: [job.unit] }]),
+      afterwards: ({ run: { keys } }) =>
+        Promise.resolve(
+          noise.outcomeOf(runOf({ answers: [], later: { steps: 'get k', answers: [keys[0]!.value, keys[0]!.value] } })),
+        ),
+      isQueried: () => true,
+      excuse: () => undefined,
+    },
+  );
+  expect(found).toEqual([]);
+});
+
+it('names both effects if each order causes only one of them', () => {
+  const [story, ...orders] = [['ship', 'refund'], ['ship'], ['refund']].map(
+    (effects, balance) => new Noise([]).outcomeOf(runOf({ effects, wallet: { balance }, answers: [] })).items,
+  );
+  expect(contrastOf(differenceOf(story!, orders[0]!), story!, orders)).toMatchObject({
+    atOnce: 'cause "refund" once, and also cause "ship" once',
+    inTurn: 'do only one of the two',
+  });
 });

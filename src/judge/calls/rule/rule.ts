@@ -178,7 +178,7 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<readonly 
   const found: readonly (Suspicion | null)[] = [
     waited,
     fitting.length === 0 ? await raceOf(context, gaps) : checkSuspicion(run),
-    fitting.length > 0 && run.isHolding ? await laterSuspicion(story, allowed, evidence) : null,
+    fitting.length > 0 && run.isHolding ? await laterSuspicion(story, [...allowed, fitting[0]!], evidence) : null,
     ...gaps.filter(({ order }) => order === fitting[0]).flatMap(questionsOf),
     ...(fitting.length === 0 || isPlain ? [] : await answerSuspicions(context, fitting)),
     failed
