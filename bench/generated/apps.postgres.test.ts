@@ -11,8 +11,11 @@ describe.skipIf(!runsPostgres)('a generated app', () => {
     expect(label === 'broken' ? ['mistake'] : ['question', 'no mistake'], message).toContain(verdict);
   });
 
-  it('shows a lease that runs out also in a short search', async () => {
-    const { label, verdict, message } = await judgeApp(2028, 18, makeTempFolder(), { hasTime: true, stories: 25 });
+  it.each([
+    ['a lease that runs out', 2028, 18],
+    ['an early release after a long sleep', 2029, 23],
+  ])('shows %s in a short search', async (_, seed, number) => {
+    const { label, verdict, message } = await judgeApp(seed, number, makeTempFolder(), { hasTime: true, stories: 25 });
     expect([label, verdict], message).toEqual(['broken', 'mistake']);
   });
 });

@@ -56,3 +56,7 @@ export function arrivalsIn({ steps, expired }: Run): readonly number[] {
   const times = [...expired.map(({ endMs }) => endMs + 1), ...wakings.map(({ atMs }) => atMs - 1)];
   return [...new Set(times.map(Math.floor))].filter((ms) => ms < (steps.at(-1)?.atMs ?? 0)).slice(0, mostArrivals);
 }
+
+/** Returns the time at which the first call wakes up from its last sleep of more than `leastMs`. */
+export const lastWakingIn = ({ steps }: Pick<Run, 'steps'>, leastMs: number): number | undefined =>
+  steps.findLast(({ atMs }, at) => at > 0 && atMs - steps[at - 1]!.atMs > leastMs)?.atMs;

@@ -15,7 +15,7 @@ import { isCrowd, type CallStory } from './story.js';
  * Longest virtual time in ms for which one call may stay suspended while the other call waits for its timers.
  * `#canSleep` also makes sure that no lease expires in this time.
  */
-const mostHeldMs = 500;
+export const mostHeldMs = 500;
 /** A call that gets the same reply this many times, without sleeping in between, is in a busy loop. */
 const spinLimit = 5;
 /** If no call ends for this virtual time in ms, the wait is recorded as a standstill. */

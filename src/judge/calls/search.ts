@@ -8,7 +8,8 @@ import { seededRandom } from '../../base/random.js';
 import type { CallPlan, CallsCoverage } from '../../contract/index.js';
 import { CallFindings } from './call-findings.js';
 import { crowdSizes, tryCrowd } from './crowd.js';
-import { arrivalsIn } from './leases.js';
+import { mostHeldMs } from './scheduler.js';
+import { arrivalsIn, lastWakingIn } from './leases.js';
 import { tryTick } from './ticks.js';
 import { faultStories } from './fault-stories.js';
 import { conflicts, rankOf } from './forks.js';
@@ -51,6 +52,8 @@ interface Task {
   readonly rank: number;
   readonly pair: Pair;
   readonly story: CallStory;
+  /** True if the second call arrives as the first one wakes up. No other late call gets switches. */
+  readonly isAtWaking?: true;
 }
 
 /** The default budgets for interleavings and for faults, as numbers of requests that the app sends. */
@@ -350,6 +353,10 @@ export class CallSearch {
           pair,
           story: { ...story, arrivesMs },
         });
+      // No switch holds the second call back for a long sleep, so it would never meet the steps that follow.
+      const wakingMs = second.id === id && this.#haveConflict(story) ? lastWakingIn(alone, mostHeldMs) : undefined;
+      if (wakingMs !== undefined)
+        this.#open.push({ rank: 0.5, pair, story: { ...story, arrivesMs: Math.floor(wakingMs) }, isAtWaking: true });
       const hasFreeJobs =
         alone.jobs.length > 0 && (independent.has(name) || alone.jobs.every(({ isInCall }) => !isInCall));
       if (hasFreeJobs && second.name === name && second.id !== id)
@@ -411,8 +418,9 @@ export class CallSearch {
     const { switches, isOneProcess } = story;
     if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
     if (switches.length > 0 && this.#rankOfPair(pair) === 0) this.#interleaved.add(callsOf(story));
-    if (story.hasRetry || story.arrivesMs !== undefined) return;
-    if (await pair.deservesRetry(run)) this.#open.push({ ...task, story: { ...story, hasRetry: true } });
+    if (story.hasRetry || (story.arrivesMs !== undefined && !task.isAtWaking)) return;
+    if (!task.isAtWaking && (await pair.deservesRetry(run)))
+      this.#open.push({ ...task, story: { ...story, hasRetry: true } });
     const usual = [];
     for (const order of bothOrders) usual.push(...(await pair.inOrder(order)).steps);
     const counts = new Map<number, number>();
@@ -425,8 +433,8 @@ export class CallSearch {
       const rank = own + 3 * switches.length + this.#rankOfPair(pair) + Math.min(0.9, turn / 50);
       const next = { ...story, switches: [...switches, { caller: fork.caller, step: fork.step }] };
       (switches.length < (this.options.only?.mostSwitches ?? 2) ? this.#open : this.#deeper).push({
+        ...task,
         rank,
-        pair,
         story: next,
       });
     }
