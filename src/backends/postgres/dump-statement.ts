@@ -44,7 +44,7 @@ export function dumpStatementOf(text: string): DumpStatement {
   const roles = {
     start: isConfig && first === 'search_path' && second === '',
     setting: isConfig || /^(Variable|Constraints)Set/.test(kind),
-    // Of the commands of psql, only \connect and \encoding get here.
+    // Only two psql commands get here: \connect and \encoding.
     'new database': /^(Create|Drop)db/.test(kind) || text.startsWith('\\'),
     database:
       kind.startsWith('AlterDatabase') || about === 'OBJECT_DATABASE' || top.AlterRoleSetStmt?.database !== undefined,

@@ -2,9 +2,9 @@
 import type { Item } from './items.js';
 
 export interface Difference<T = Item> {
-  /** What only the concurrent run has. */
+  /** The items that only the concurrent run has. */
   readonly extra: readonly T[];
-  /** What only the sequential run has. */
+  /** The items that only the sequential run has. */
   readonly missing: readonly T[];
 }
 

@@ -103,7 +103,7 @@ function leftover(gap: Gap): Ruling {
   if (story.run.fault !== null && item.ttlMs === undefined) return false;
   if (item.kind === 'key') return extra.length > 0 && differenceOf(extra, versions).extra.length === 0 && 'question';
   if (item.change === 'added') return missing.length === 0 && !hasDoneItsWork(gap, caller) && 'question';
-  // What the other call has changed must still have a value from some sequential run.
+  // Each column that the other call has changed must still have a value from some sequential run.
   const isKept = (path: string): boolean =>
     extra[0]?.fields.has(path) === true && versions.some((one) => agreeOn(one, extra[0], path));
   return missing.every(({ change, fields }) => change === 'changed' && [...fields.keys()].every(isKept)) && 'question';

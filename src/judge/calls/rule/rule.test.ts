@@ -13,7 +13,7 @@ type Data = Partial<Written>;
 interface App {
   /** The data after one call, and after two. */
   readonly data: readonly [Data, Data];
-  /** Of the first call, and of the second. */
+  /** The answers of the first and the second call. */
   readonly answers: readonly [unknown, unknown];
   readonly steps: readonly [string, string];
   /** Plays a later call that finds this content in the key. */

@@ -50,7 +50,7 @@ async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspici
   );
   orders.sort((a, b) => sizeOf(differenceOf(here!, a)) - sizeOf(differenceOf(here!, b)));
   const contrast = contrastOf(differenceOf(here!, orders[0]!), here!, orders, (item) => evidence.isQueried(item));
-  // What a later call makes of a stale key says more than the key.
+  // The wrong answer of a later call explains a stale key better than its content does.
   const isStale = open.every(({ item }) => item.kind === 'key') && open.some(({ missing }) => missing.length === 0);
   const found: Suspicion = {
     name: 'race',

@@ -39,7 +39,7 @@ export interface Suspicion {
   readonly subject?: string;
   /** After a fault: `lost` if a repeated call succeeds without its work, `unavoidable` if only an effect is wrong. */
   readonly outcome?: 'lost' | 'unavoidable';
-  /** What is wrong in a race. */
+  /** The part of the outcome that a race makes wrong. */
   readonly harm?: 'effects' | 'data' | 'answers';
   /** All that is wrong in its data and effects, in the words of `subjectsOf`. */
   readonly harms?: readonly string[];

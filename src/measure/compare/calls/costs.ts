@@ -114,7 +114,7 @@ export async function countCosts(player: Player, folder: string): Promise<readon
       if (known === undefined && span.kind === 'lock')
         for (const [, rival] of runs)
           if (await blocks(player, run, span, rival)) hold.blocks.push(rival.calls[0]!.name);
-      // Of several holds with one name, the longest counts.
+      // The longest hold counts if several have the same name.
       holds.set(
         name,
         known === undefined
