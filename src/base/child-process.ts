@@ -17,6 +17,7 @@ import { loadLimitVariable } from './user-code/load-limit.js';
 import { hideSecrets } from './passwords.js';
 import { foundVariable } from './python-packages.js';
 import { checkPipes } from './system-errors.js';
+import { passWarningsTo, warnUser, type Warning } from './user-code/warnings.js';
 
 /** Child processes get only these environment variables, because other variables may contain passwords. */
 const neededVariables = [
@@ -57,6 +58,7 @@ type Report =
    * the request.
    */
   | { readonly kind: 'alive' }
+  | Warning
   | { readonly kind: 'uncaught'; readonly reason: string };
 
 export interface ChildOptions {
@@ -124,6 +126,7 @@ export class Child<Sent, Received extends Message> {
     let uncaught: string | null = null;
     const receive = (message: Received | Report): void => {
       if (message.kind === 'uncaught') uncaught = (message as Extract<Report, { kind: 'uncaught' }>).reason;
+      else if (message.kind === 'warning') warnUser((message as Warning).text, (message as Warning).topic);
       else onMessage(message as Received);
     };
     child.on('message', receive);
@@ -280,6 +283,7 @@ export function exitWithParent(
   survives: (error: unknown) => boolean = () => false,
 ): void {
   for (const signal of signals) process.on(signal, () => {});
+  passWarningsTo(sendToParentNow);
   process.on('uncaughtException', (error: unknown) => {
     if (survives(error)) return;
     const reason = error instanceof Error ? `${error.name}: ${error.message}` : String(error);

@@ -10,6 +10,7 @@ import { thrownHint } from '../base/user-code/import-file.js';
 import { slowLoadHint } from '../base/user-code/lock-file.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
+import { compiledFolder } from '../base/user-code/compiled-folder.js';
 
 export type StrategyDescription = Omit<LockStrategy, 'open' | 'scripts'>;
 
@@ -41,6 +42,8 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
       `the strategy ${path} cannot be loaded: ${reason}`,
       `The file must not end or block the process when it is imported, or when its function judge() is called. ${slowLoadHint}`,
     );
+  const { tsconfigWithMetadata } = await import('../base/user-code/project-compiler.js');
+  if (tsconfigWithMetadata(order.file) !== null) compiledFolder();
   const main = new URL('./strategy-file-main.js', import.meta.url);
   const child = new RequestChild<DescribeRequest, DescribeAnswer>(path, main, {
     lostError,

@@ -89,6 +89,12 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
     });
   });
 
+  it('can have statements that need a commit, as in psql', async () => {
+    await run(`create type mood as enum ('a'); alter type mood add value 'b'; create table t (m mood default 'b');
+    create index concurrently quick on t (m); vacuum t;`);
+    await expect(ask('create index quick on t (m)')).rejects.toThrow('already exists');
+  });
+
   it('can come from a newer server, and names everything that is skipped', async () => {
     const lines = [
       '\\restrict abc',

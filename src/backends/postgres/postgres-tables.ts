@@ -24,12 +24,22 @@ const transactionEnd = /^(COMMIT|END|ROLLBACK|ABORT)(\s+(WORK|TRANSACTION))?$/i;
 /** Statements that need no savepoint, because they cannot be skipped, or would end the savepoint. */
 const unguarded = /^(INSERT|COPY|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE|SET\s+TRANSACTION|BEGIN|START)\b/i;
 
+/**
+ * 25001 is a statement that cannot run in a transaction, and 2D000 a procedure that commits.
+ * Statements about the whole server stay refused, because it can be the user's own.
+ */
+const needsCommit = (text: string, { code = '' }: SqlError): boolean =>
+  code === '2D000' ||
+  (code === '25001' &&
+    /^(VACUUM|REINDEX|CLUSTER|(CREATE|DROP)\s+(UNIQUE\s+)?INDEX|ALTER\s+(TABLE|TYPE))\b/i.test(text));
+
 export interface Skipped extends Statement {
   readonly reason: string;
 }
 
 /**
- * Runs an SQL file in one transaction, so a file with an error changes nothing, unless it has a `COMMIT` of its own.
+ * Runs an SQL file in one transaction, so a file with an error changes nothing, unless it has a `COMMIT` of its own,
+ * or a statement that needs one, such as `CREATE INDEX CONCURRENTLY`.
  * Returns the statements that were skipped. The caller must show them to the user: see `skippedText`.
  */
 export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<readonly Skipped[]> {
@@ -38,6 +48,15 @@ export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<
   const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
   const rules = new SqlRules();
   const skipped: Skipped[] = [];
+  const runAlone = async (text: string): Promise<string | null> => {
+    await send(client, 'ROLLBACK TO lockbench; COMMIT');
+    const reason = await send(client, text).then(
+      () => (rules.succeeded(), null),
+      (error: SqlError) => rules.whyHarmless(error) ?? Promise.reject(error),
+    );
+    await send(client, 'BEGIN');
+    return reason;
+  };
   /** Runs a statement. Returns the reason if it was skipped. */
   const run = async ({ text, data }: Statement): Promise<string | null> => {
     const isGuarded = !unguarded.test(text);
@@ -47,12 +66,15 @@ export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<
       await send(client, text, data);
       rules.succeeded();
     } catch (error) {
+      if (isGuarded && needsCommit(text, error as SqlError)) return runAlone(text);
       reason = isGuarded ? rules.whyHarmless(error as SqlError) : null;
       if (reason === null) throw error;
       await send(client, 'ROLLBACK TO lockbench');
     }
     if (isGuarded) await send(client, 'RELEASE lockbench');
     if (transactionEnd.test(text)) await send(client, 'BEGIN');
+    // A new value of an enum can be used only after a commit.
+    if (/^ALTER\s+TYPE\b.*\bADD\s+VALUE\b/is.test(text)) await send(client, 'COMMIT; BEGIN');
     return reason;
   };
   let current: Statement | null = null;

@@ -46,3 +46,12 @@ export function valuesIn(tree: unknown): readonly (string | number)[] {
 }
 
 export const hasSqlParser = (): boolean => parser !== undefined;
+
+/** Returns the tokens of a text, with their positions in bytes. None if the scanner refuses it. */
+export function tokensOf(text: string): readonly import('libpg-query').ScanToken[] {
+  try {
+    return parser!.scanSync(text).tokens;
+  } catch {
+    return [];
+  }
+}

@@ -4,6 +4,8 @@ import { LockbenchError, type Calls } from '../../contract/index.js';
 import { documentPath } from '../documents.js';
 import { readTextFile } from '../small-file.js';
 import { explainImportError, importFile } from './import-file.js';
+import { shareOwnFiles } from './guard/file-changes.js';
+import { compiledVariable } from './load-limit.js';
 
 const exportsCalls = [
   /\bexport\s+(const|let|var)\s+calls\b|\bexports\.calls\b|\bexport\s*\{[^}]*\bcalls\s*[,}]/,
@@ -27,13 +29,17 @@ export function isCallsFile(path: string): boolean {
 
 /** @param folder A temporary folder that all processes of the test share. */
 export async function loadCalls(file: string, folder: string): Promise<Calls> {
-  const { useProjectCompiler } = await import('./compiler-hooks.js');
-  const hasCompiler = useProjectCompiler(file, join(folder, 'compiled'));
-  const module = await importFile(file, false, hasCompiler).catch(async (cause: unknown) => {
-    if (cause instanceof LockbenchError) throw cause;
-    const { reason, hint } = await explainImportError(file, cause, true);
-    throw new LockbenchError('BAD_PLUGIN', `${file} cannot be loaded: ${reason}`, hint, { cause });
-  });
+  const { compilerFor } = await import('./compiler-hooks.js');
+  process.env[compiledVariable] = join(folder, 'compiled');
+  shareOwnFiles(folder);
+  // An app can also import TypeScript later, as in `setup`.
+  const module = await importFile(file, false, compilerFor(file) === null ? undefined : true).catch(
+    async (cause: unknown) => {
+      if (cause instanceof LockbenchError) throw cause;
+      const { reason, hint } = await explainImportError(file, cause);
+      throw new LockbenchError('BAD_PLUGIN', `${file} cannot be loaded: ${reason}`, hint, { cause });
+    },
+  );
   // TypeScript can compile `export default` to the field `default` of a CommonJS module.
   const exported = module['default'] as Record<string, unknown> | undefined;
   // CommonJS has no await at the top of a file, so it may export a promise.

@@ -14,16 +14,26 @@ import {
   tsconfigWithMetadata,
   type Project,
 } from './project-compiler.js';
+import { compiledFolder } from './compiled-folder.js';
+import type { Loader } from './typescript.js';
 
 interface CommonJsModule {
   readonly filename: string | null;
   _compile(code: string, file: string): void;
 }
 
-let project: Project;
+/** Node.js cannot remove a hook, so both threads share a switch. */
+let project: Project & { readonly isOn: Int32Array };
 
-export function initialize(given: Project): void {
+export function initialize(given: typeof project): void {
   project = given;
+}
+
+/** For a name in `imports` or `exports` of a package.json, the error of Node.js has the missing JavaScript file. */
+function sourceOf(name: string, parent: string, error: unknown): string | undefined {
+  if (project.isOn[0] === 0) return undefined;
+  const [, target] = /^(?:Cannot find module|Directory import) '(\/.*?)'(?: |$)/m.exec((error as Error).message) ?? [];
+  return resolveImport(project, name, parent) ?? (target && resolveImport(project, target, parent));
 }
 
 export const resolve: ResolveHook = async (name, context, next) => {
@@ -31,9 +41,9 @@ export const resolve: ResolveHook = async (name, context, next) => {
   try {
     return await next(name, context);
   } catch (error) {
-    const found = parentURL.startsWith('file:') ? resolveImport(project, name, fileURLToPath(parentURL)) : undefined;
+    const found = parentURL.startsWith('file:') ? sourceOf(name, fileURLToPath(parentURL), error) : undefined;
     if (found === undefined) throw error;
-    return { url: pathToFileURL(found).href, shortCircuit: true };
+    return { url: pathToFileURL(found).href + new URL(parentURL).search, shortCircuit: true };
   }
 };
 
@@ -52,35 +62,41 @@ function wrapperOf(file: string, code: string): string {
 
 export const load: LoadHook = (url, context, next) => {
   const file = url.startsWith('file:') ? fileURLToPath(url) : '';
-  if (!isTypeScript(file)) return next(url, context);
+  if (!isTypeScript(file) || project.isOn[0] === 0) return next(url, context);
   const code = compiledText(project, file);
   return { format: 'module', source: isEsModule(file) ? code : wrapperOf(file, code), shortCircuit: true };
 };
 
-/**
- * Registers the hooks if the project of a file needs decorator metadata, and has a compiler. Returns true if it did.
- * @param folder A temporary folder for the output.
- */
-export function useProjectCompiler(file: string, folder: string): boolean {
+/** Returns a loader if the project of a file needs decorator metadata, and has a compiler. */
+export function compilerFor(file: string): Loader | null {
   const tsconfig = tsconfigWithMetadata(file);
   const compiler = tsconfig && compilerOf(tsconfig);
-  if (tsconfig === null || compiler === null) return false;
-  mkdirSync(folder, { recursive: true });
-  initialize({ tsconfig, compiler, folder });
+  return tsconfig === null || compiler === null
+    ? null
+    : async () => registerHooks(file, { tsconfig, compiler, folder: compiledFolder() });
+}
+
+function registerHooks(file: string, given: Project): () => void {
+  mkdirSync(given.folder, { recursive: true });
+  initialize({ ...given, isOn: new Int32Array(new SharedArrayBuffer(4)).fill(1) });
   process.setSourceMapsEnabled(true);
   register(import.meta.url, { data: project });
-  for (const ending of ['.ts', '.cts', '.tsx'])
-    createRequire(file).extensions[ending] = (module, path) =>
+  const [{ extensions }, endings] = [createRequire(file), ['.ts', '.cts', '.tsx']];
+  for (const ending of endings)
+    extensions[ending] = (module, path) =>
       (module as unknown as CommonJsModule)._compile(compiledText(project, path), path);
   const original = Reflect.get(Module, '_resolveFilename') as (...args: unknown[]) => string;
   Reflect.set(Module, '_resolveFilename', (name: string, parent?: CommonJsModule, ...rest: unknown[]) => {
     try {
       return original.call(Module, name, parent, ...rest);
     } catch (error) {
-      const found = resolveImport(project, name, parent?.filename ?? file);
+      const found = sourceOf(name, parent?.filename ?? file, error);
       if (found === undefined) throw error;
       return found;
     }
   });
-  return true;
+  return () => {
+    project.isOn[0] = 0;
+    for (const ending of endings) delete extensions[ending];
+  };
 }

@@ -6,6 +6,7 @@ import { Socket } from 'node:net';
 import { basename } from 'node:path';
 import threads from 'node:worker_threads';
 import type { BackendName } from '../../contract/index.js';
+import { stackHere } from './user-code.js';
 
 export interface Connected {
   readonly host: string;
@@ -129,6 +130,6 @@ export function watchUnseenCode(onStart: (what: string) => void): void {
  * Their threads and processes do not belong to the user's code.
  */
 export function isCompiling(): boolean {
-  const { stack = '' } = new Error();
+  const { stack = '' } = stackHere(20);
   return ['/node_modules/esbuild/', '/base/user-code/project-compiler.'].some((path) => stack.includes(path));
 }

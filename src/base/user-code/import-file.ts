@@ -1,21 +1,21 @@
-/** Imports a user's JavaScript file. Also supports TypeScript if the user has installed tsx. */
+/** Imports a user's JavaScript or TypeScript file: a full strategy, a lock file or a file of calls. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { createRequire, register } from 'node:module';
-import { basename, join } from 'node:path';
+import Module, { createRequire, register } from 'node:module';
+import { basename } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../packages.js';
-import { enterRevision, tsconfigInRevision } from './revision-folder.js';
+import { enterRevision } from './revision-folder.js';
 import { encodingOf } from '../small-file.js';
 import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
+import { guardBackgroundWork, runAs, watchNewFile } from './guard/background-work.js';
+import { isLoaderError, loadersFor, type Loader } from './typescript.js';
+import { around } from './guard/started-code.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
 
-/** After an import error with one of these codes, the import is retried with the TypeScript loader tsx. */
-const typeScriptErrors = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX', 'ERR_MODULE_NOT_FOUND'];
-
-const { cache } = createRequire(import.meta.url);
+const { cache, resolve: resolveHere } = createRequire(import.meta.url);
 /** Maps each file to the URL of its latest import. A retry needs a new URL, because Node.js caches failed imports. */
 const latestUrls = new Map<string, string>();
 /**
@@ -25,24 +25,58 @@ const latestUrls = new Map<string, string>();
 const standIns = new SharedArrayBuffer(1024);
 let copies = 0;
 let isHookRegistered = false;
-let hasTypeScript = false;
+/** 1 once a loader for TypeScript is chosen. Until then, the module hook refuses TypeScript, as Node 20 does. */
+const hasLoader = new Int32Array(new SharedArrayBuffer(4));
+/** The loaders that were not tried yet. */
+let loaders: Loader[] | undefined;
+let removeLoader = (): unknown => null;
+/** Other imports wait for the first import of a file, because its failure changes the loader. */
+let importing: Promise<unknown> = Promise.resolve();
 
 /**
  * Imports a file. For a file from a git revision, also changes the working directory, so call it in a child process.
  * @param isNew If true, bypasses the module cache for the file and for the user's other modules. Their top-level code
  *   runs again, and can open new Redis connections.
- * @param hasCompiler True if other hooks load TypeScript, so that tsx must not.
+ * @param needsLoader True to choose a loader for TypeScript at once. Default: if the file is TypeScript, or fails without one
  */
-export async function importFile(file: string, isNew: boolean, hasCompiler = false): Promise<UserModule> {
-  hasTypeScript ||= hasCompiler;
-  registerHook();
-  enterRevision(file);
+export function importFile(
+  file: string,
+  isNew: boolean,
+  needsLoader = /\.([cm]?ts|tsx)$/.test(file),
+): Promise<UserModule> {
+  const imported = importing.then(async () => {
+    registerHook();
+    enterRevision(file);
+    if (needsLoader && hasLoader[0] === 0) await nextLoader(file);
+    guardBackgroundWork();
+    if (!latestUrls.has(file)) watchNewFile();
+    return importWithLoaders(file, isNew);
+  });
+  if (!latestUrls.has(file)) importing = imported.catch(() => {});
+  return imported;
+}
+
+/** Returns false if no further loader is left. */
+async function nextLoader(file: string): Promise<boolean> {
+  const loader = (loaders ??= await loadersFor(file)).shift();
+  const isFirst = Atomics.exchange(hasLoader, 0, 1) === 0;
+  // The first retry can also succeed through a loader that was preloaded with `--import`.
+  if (loader === undefined) return isFirst;
+  await removeLoader();
+  removeLoader = await loader();
+  return true;
+}
+
+/** If no loader can read the file, throws the error of the best one. */
+async function importWithLoaders(file: string, isNew: boolean): Promise<UserModule> {
   try {
-    return (await import(urlOf(file, isNew))) as UserModule;
+    return (await runAs('load', () => import(urlOf(file, isNew)))) as UserModule;
   } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException;
-    if (!typeScriptErrors.includes(code) || hasTypeScript || !(await registerTypeScript(file))) throw error;
-    return (await import(urlOf(file, true))) as UserModule;
+    const isTelling = hasLoader[0] === 1 || error instanceof SyntaxError;
+    if (!isLoaderError(error) || !(await nextLoader(file))) throw error;
+    return importWithLoaders(file, true).catch((next: unknown) => {
+      throw isTelling && isLoaderError(next) ? error : next;
+    });
   }
 }
 
@@ -74,8 +108,12 @@ function registerHook(): void {
   isHookRegistered = true;
   const index = new URL('../../index.js', import.meta.url).href;
   // The hook restores `context.parentURL`, because Node.js shares one context object between all hooks.
-  const hook = `let names;
-  export const initialize = (data) => void (names = data);
+  const hook = `let names, hasLoader;
+  export const initialize = (data) => void ([names, hasLoader] = data);
+  export function load(url, context, next) {
+    if (hasLoader[0] === 1 || !/^file:[^?]*[.][cm]?ts([?]|$)/.test(url)) return next(url, context);
+    throw Object.assign(new Error('no loader for ' + url), { code: 'ERR_UNKNOWN_FILE_EXTENSION' });
+  }
   const find = async (name, context, next) => {
     try {
       return await next(name, context);
@@ -97,7 +135,11 @@ function registerHook(): void {
     const isOwn = /^file:[^?]*$/.test(found.url) && !found.url.includes('/node_modules/');
     return copy !== undefined && isOwn ? { ...found, url: found.url + copy } : found;
   }`;
-  register(`data:text/javascript,${encodeURIComponent(hook)}`, { data: standIns });
+  register(`data:text/javascript,${encodeURIComponent(hook)}`, { data: [standIns, hasLoader] });
+  // A loader turns the imports of a CommonJS project into `require`, which does not ask the hook.
+  around(Module, '_resolveFilename', (args, go) =>
+    args[0] === 'lockbench' ? resolveHere('../../index.js') : go(args),
+  );
 }
 
 /** Returns the packages that the user's code has loaded from lockbench's dependencies, such as "ioredis 6.2.0". */
@@ -105,32 +147,6 @@ export function standInPackages(): readonly string[] {
   const names = Buffer.from(standIns).toString().replaceAll('\0', '').split(' ');
   const packages = names.flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
   return [...new Set(packages)].map((name) => `${name} ${installedPackage(name)?.version ?? ''}`.trim());
-}
-
-/** Loads tsx from the folder of the file or from the current folder. Returns false if it is not installed there. */
-async function registerTypeScript(file: string): Promise<boolean> {
-  for (const from of [file, join(process.cwd(), 'index.js')]) {
-    let manifest: string;
-    try {
-      manifest = createRequire(from).resolve('tsx/package.json');
-    } catch {
-      continue;
-    }
-    hasTypeScript = true;
-    // For a file from an older git revision, uses the tsconfig.json of that revision. The path aliases in the current
-    // tsconfig.json would point to the current code.
-    const tsconfig = tsconfigInRevision(file);
-    if (tsconfig !== null) process.env['TSX_TSCONFIG_PATH'] = tsconfig;
-    // Registers both loaders of tsx: the ESM loader for `import`, and the CommonJS loader for `require`.
-    for (const path of ['dist/esm/api/index.mjs', 'dist/cjs/api/index.mjs']) {
-      const { register: start } = (await import(new URL(path, pathToFileURL(manifest)).href)) as {
-        register(options?: { tsconfig: string }): unknown;
-      };
-      start(tsconfig === null ? undefined : { tsconfig });
-    }
-    return true;
-  }
-  return false;
 }
 
 export const thrownHint = 'The file, or a module that it imports, threw this error while it was loaded.';
@@ -141,18 +157,15 @@ export interface Explained {
 }
 
 /** Returns the way out if the project needs decorator metadata, which tsx and Node cannot write. Otherwise returns null. */
-async function metadataHint(file: string, hasCalls: boolean): Promise<string | null> {
+async function metadataHint(file: string): Promise<string | null> {
   const { compilerOf, tsconfigWithMetadata } = await import('./project-compiler.js');
   const tsconfig = tsconfigWithMetadata(file);
-  if (tsconfig === null || (hasCalls && compilerOf(tsconfig) !== null)) return null;
-  const step = hasCalls
-    ? 'Install it: npm install --save-dev typescript'
-    : 'Build your project, and use the compiled JavaScript in place of the TypeScript files.';
-  return `tsconfig.json asks for decorator metadata, which only the compiler of TypeScript writes. ${step}`;
+  if (tsconfig === null || compilerOf(tsconfig) !== null) return null;
+  return 'tsconfig.json asks for decorator metadata, which only the compiler of TypeScript writes. Install it: npm install --save-dev typescript';
 }
 
 /** Returns the reason why a file could not be imported, and a hint on how to fix it. */
-export async function explainImportError(file: string, error: unknown, hasCalls = false): Promise<Explained> {
+export async function explainImportError(file: string, error: unknown): Promise<Explained> {
   if (!existsSync(file)) return { reason: 'the file does not exist', hint: 'Check the path.' };
   const { code, name, message }: NodeJS.ErrnoException = error instanceof Error ? error : new Error(String(error));
   const [, missing] = /^Cannot find (?:package|module) '([^./][^']*)'/.exec(message) ?? [];
@@ -164,7 +177,7 @@ export async function explainImportError(file: string, error: unknown, hasCalls 
     return {
       reason: message,
       hint:
-        (await metadataHint(file, hasCalls)) ??
+        (await metadataHint(file)) ??
         `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`,
     };
   // tsx reports syntax errors as TransformError.
@@ -184,7 +197,7 @@ export async function explainImportError(file: string, error: unknown, hasCalls 
     hint:
       isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code))
         ? 'The file must be a JavaScript module that Node can import.'
-        : ((hasTypeScript ? await metadataHint(file, hasCalls) : null) ?? thrownHint),
+        : ((hasLoader[0] === 1 ? await metadataHint(file) : null) ?? thrownHint),
   };
 }
 

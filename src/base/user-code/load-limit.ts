@@ -3,6 +3,8 @@ import { every, nowMs } from '../clock.js';
 
 export const usualLoadLimitMs = 120_000;
 export const loadLimitVariable = 'LOCKBENCH_LOAD_TIMEOUT_MS';
+/** Names the folder in which all processes of a run share the output of `tsc`. */
+export const compiledVariable = 'LOCKBENCH_COMPILED';
 const progressEveryMs = 3_000;
 
 /** The files whose progress is shown now. Several processes can load one file. */

@@ -16,6 +16,7 @@ import { explainImportError, importFile, type UserModule } from './import-file.j
 import { hidePasswords } from '../passwords.js';
 import { serverVariables } from './server-variables.js';
 import { printable } from '../terminal-text.js';
+import { runAs } from './guard/background-work.js';
 
 const execModules = new URL('../../../strategies/shared/exec-module.js', import.meta.url).href;
 
@@ -107,7 +108,7 @@ export function lockModuleOf(exported: unknown, file: string): LockModule | null
   if (typeof exported === 'function' && !isLock(exported))
     return exported.length === withLockParameters
       ? () => ({ withLock: exported }) as unknown as ModuleLock
-      : (exported as LockModule);
+      : (servers) => runAs('setup', () => (exported as LockModule)(servers));
   if (isLock(exported) && (typeof exported === 'function' || !('open' in exported))) return () => exported;
   if (isObject(exported) && ['judge', 'open', 'topology'].some((field) => field in exported)) return null;
   throw new LockbenchError(

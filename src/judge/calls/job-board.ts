@@ -18,6 +18,8 @@ export interface Job {
   /** Null until it has started. */
   owner: Owner | null;
   isInCall?: boolean;
+  /** True for a tick that runs before the call of its lane. */
+  readonly isEarly?: true;
 }
 
 /** Limits the jobs that follow from one call, because a job can queue itself again. */
@@ -32,6 +34,19 @@ export class JobBoard {
   readonly independent = new Set<string>();
   /** The queued jobs that no story has run, in words. */
   readonly leftOut = new Set<string>();
+  /** The handlers that were kept from a file or a program, with the reason. Their jobs run only for calls in `awaiting`. */
+  readonly stopped = new Map<number, string>();
+  /** The calls that have ended after a stopped job. */
+  readonly endedAfterStop = new Set<string>();
+  /** Those of them that do not end without their jobs. */
+  readonly awaiting = new Set<string>();
+  /** The handlers for which a call or a job has stored a job. */
+  readonly fed = new Set<number>();
+  /** The handlers whose jobs have run to their end, with their error. Null once a job has succeeded. */
+  readonly ended = new Map<number, string | null>();
+  /** The reason why the jobs of a loaded worker cannot be run. */
+  whyUnfit: string | null = null;
+  #calls: CallStory['calls'] = [];
   #waiting = new Set<string>();
   #isCrossed = false;
 
@@ -49,14 +64,30 @@ export class JobBoard {
     return this.all.find((job) => job.owner === owner);
   }
 
-  begin({ tick, isCrossed }: Pick<CallStory, 'tick' | 'isCrossed'>): void {
-    [this.all, this.#isCrossed, this.#waiting] = [[], isCrossed === true, new Set()];
+  /** Returns the time in ms from the start of a story to the tick of a handler. */
+  dueMsOf(tick: number): number {
+    const facts = this.handlers[tick]!;
+    return facts.kind === 'cron' ? facts.atMs - this.epochMs : facts.kind === 'timer' ? facts.everyMs : 0;
+  }
+
+  /** Returns a text that is the same for jobs that do the same work. */
+  contentOf({ unit, entry }: Job): string {
+    if (entry === null) return unit;
+    const fields = ['HMGET', entry.prefix + entry.id, 'name', 'data', 'delay', 'atm'];
+    // A child of a flow belongs to its parent.
+    const [values, hasParent] = this.snapshot()!.send(entry.database, [fields, ['HEXISTS', fields[1]!, 'parentKey']]);
+    return JSON.stringify([entry.prefix, values, hasParent === 1 && unit.replace(/\.\d+$/, '')]);
+  }
+
+  begin({ calls, tick, early }: CallStory, isCrossed: boolean): void {
+    this.#calls = calls;
+    [this.all, this.#isCrossed, this.#waiting] = [[], isCrossed, new Set()];
     for (const { entry } of this.#newEntries())
       this.leftOut.add(`the jobs that are in ${entry!.prefix}* from the start`);
     if (tick === undefined) return;
-    const facts = this.handlers[tick]!;
-    const dueMs = facts.kind === 'cron' ? facts.atMs - this.epochMs : facts.kind === 'timer' ? facts.everyMs : 0;
-    this.all = [0, 1].map((lane) => ({
+    const dueMs = early === undefined ? this.dueMsOf(tick) : 0;
+    this.all = (early === undefined ? [0, 1] : [early]).map((lane) => ({
+      ...(early !== undefined && { isEarly: true as const }),
       unit: `${letterOf(lane)}.tick`,
       handler: tick,
       entry: null,
@@ -103,6 +134,7 @@ export class JobBoard {
       ({ owner, entry }) => owner !== null || entry === null || this.#waiting.has(JSON.stringify(entry)),
     );
     for (const one of entries) {
+      if (this.stopped.has(one.handler) && !this.awaiting.has(this.#calls[lane]?.name ?? '')) continue;
       const countUnder = (unit: string): number =>
         this.all.filter((job) => job.entry !== null && job.unit.startsWith(`${unit}.`)).length;
       const number = countUnder(parent) + 1;

@@ -1,7 +1,7 @@
 /** Keeps track of what runs in each lane of a story, and of the jobs that can start there. */
 import type { CallPlan } from '../../contract/index.js';
 import type { Owner } from './app/protocol.js';
-import { Undecided } from './gates/gate.js';
+import { Undecided, Untestable } from './gates/gate.js';
 import type { Job } from './job-board.js';
 import type { App, Held, Stage } from './stage.js';
 import { letterOf } from './story.js';
@@ -66,6 +66,11 @@ export class Lanes {
     return jobs.find(({ owner }) => !this.stage.answers.has(owner!));
   }
 
+  /** Returns whether the call of a lane is the next thing to start there. */
+  isCallNext(call: Running): boolean {
+    return call.owner === null && typeof call.unit !== 'object' && !this.runningJob(call) && !this.heldOf(call);
+  }
+
   /** Returns the jobs that a lane may start, now or later. A job that its call waits for runs within that call. */
   #jobsOf(call: Running): readonly Job[] {
     const { jobs } = this.stage;
@@ -75,7 +80,7 @@ export class Lanes {
     return jobs.pending.filter((job) =>
       typeof unit === 'object'
         ? job === unit
-        : job.lane === caller && (isEnded ? unit === undefined : mayBeAwaited(job)),
+        : job.lane === caller && (isEnded || job.isEarly ? unit === undefined : mayBeAwaited(job)),
     );
   }
 
@@ -109,7 +114,9 @@ export class Lanes {
     const [call, parent] = [this.laneOf(mover) ?? this.all[0]!, jobs.of(mover)?.unit];
     for (const one of this.all) {
       const job = one.jobs.at(-1);
-      if (job?.entry == null || answers.get(job.owner!)?.value !== false) continue;
+      const value = job?.entry && answers.get(job.owner!)?.value;
+      if (typeof value === 'string') throw new Untestable(value);
+      if (job === undefined || value !== false) continue;
       // The time doubles, because the limit of a queue can be for a second or for a day.
       if (storyMs > longestLimitMs) throw new Undecided(`${jobs.handlers[job.handler]!.name} never gets its turn`);
       jobs.postpone(job, 2 * storyMs + 100);

@@ -3,14 +3,14 @@ import type { Lease, Run } from './record.js';
 import { itemsOf } from './rule/items.js';
 import type { Stage } from './stage.js';
 
-/** Nothing that lasts longer than this, in ms, counts as a lease, because no realistic pause lasts that long. */
+/** For a fault, nothing that lasts longer than this, in ms, counts as a lease, because no realistic pause lasts that long. */
 const longestLeaseMs = 900_000;
 /** A switch already lets the other call work during a shorter sleep. */
 const leastSleepMs = 20;
 const mostArrivals = 8;
 
 /** Returns the leases that the steps of the story have written, and that have not ended. */
-export async function leasesOf(stage: Stage): Promise<readonly Lease[]> {
+export async function leasesOf(stage: Stage, longestMs = longestLeaseMs): Promise<readonly Lease[]> {
   const { servers, steps, storyMs, clockMs, jobs } = stage;
   const written = new Set(steps.flatMap(({ access }) => access.writes));
   const keys = (servers.redis?.keys() ?? []).filter(({ name }) => written.has(name) && !jobs.isQueueKey(name));
@@ -37,7 +37,7 @@ export async function leasesOf(stage: Stage): Promise<readonly Lease[]> {
     const [ms, isKey] = [storyMs + inMs - fromMs, name === source];
     // Rounds up by the real time that has passed since the write. A time within 500 ms can be a rounded present time.
     const unit = isKey ? 10 : ms > 10_000 ? 1000 : 100;
-    return inMs > 0 && inMs <= longestLeaseMs && (isKey || ms > 500)
+    return inMs > 0 && inMs <= longestMs && (isKey || ms > 500)
       ? { name, source, endMs: fromMs + Math.ceil(ms / unit) * unit }
       : [];
   });

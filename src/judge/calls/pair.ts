@@ -6,7 +6,7 @@ import { isCallMistake } from '../../contract/finding-names.js';
 import type { CallPlan, Excuse } from '../../contract/index.js';
 import { Undecided } from './gates/gate.js';
 import type { Player, PlayOptions } from './player.js';
-import type { Run } from './record.js';
+import { hangText, type Run } from './record.js';
 import { deservesRetry } from './retry.js';
 import { differenceOf, sizeOf } from './rule/difference.js';
 import { onlyTexts, type Noise } from './rule/noise.js';
@@ -29,9 +29,10 @@ export interface Confirmed {
 /** Returns how far ahead a control run must start, so that a time in whole seconds moves as it can in this run. */
 export const aheadFor = ({ ms }: Run): number => ms && Math.min(ms, 60_000) + 1000;
 
-export const twoWays = (what: string, where: string): Undecided =>
+/** @param followsMemory True if the value was seen to depend on the earlier calls of its process. */
+export const twoWays = (what: string, where: string, followsMemory = false): Undecided =>
   new Undecided(
-    `${what} ends in two ways from the same rows and keys, which shows in ${where}. The app may keep something in memory. Turn that off for the test, or name it in ignore`,
+    `${what} ends in two ways from the same rows and keys, which shows in ${where}. ${followsMemory ? 'The app keeps something in memory. Turn that off for the test, or' : 'The cause is not known. If the difference is harmless,'} name it in ignore`,
   );
 
 /** Plays and judges a story twice more. Returns null unless both replays give a suspicion with the same name. */
@@ -44,6 +45,7 @@ export async function replayed(
   if ((await judge(await play({})))?.name !== name) return null;
   const run = await play({ isTraced: true });
   const suspicion = await judge(run);
+  if (run.isCutShort) throw new Undecided('work in the background was stopped in the middle of a story');
   return suspicion?.name === name ? { story, run, suspicion } : null;
 }
 
@@ -59,11 +61,18 @@ export class Pair {
   constructor(
     private readonly player: Player,
     private readonly noise: Noise,
-    { calls, isOneProcess, tick }: Pick<CallStory, 'calls' | 'isOneProcess' | 'tick'>,
+    { calls, isOneProcess, tick, early }: Pick<CallStory, 'calls' | 'isOneProcess' | 'tick' | 'early'>,
     private readonly later: readonly CallPlan[],
     private readonly excuse: (excuse: Excuse) => void,
   ) {
-    this.story = { calls, isOneProcess, switches: [], fault: null, ...(tick !== undefined && { tick }) };
+    this.story = {
+      calls,
+      isOneProcess,
+      switches: [],
+      fault: null,
+      ...(tick !== undefined && { tick }),
+      ...(early !== undefined && { early }),
+    };
   }
 
   async inOrder(order: readonly number[], more: PlayOptions = {}): Promise<Run> {
@@ -72,7 +81,7 @@ export class Pair {
     if (!this.#orders.has(key)) {
       const run = await this.player.play(this.story, options);
       if (run.hanging !== null && more.later === undefined)
-        throw new Undecided(`${run.hanging} never ends, even if the calls run one after the other`);
+        throw new Undecided(`${hangText(run)}, even if the calls run one after the other`);
       this.#orders.set(key, { run, options });
     }
     return this.#orders.get(key)!.run;
@@ -116,7 +125,7 @@ export class Pair {
       postgres: player.stage.servers.postgres,
       isQueried: ({ kind, name }) => player.queried.has(`${kind === 'key' ? 'Redis' : 'PostgreSQL'} ${name}`),
       inOrder: async (order) => noise.outcomeOf(await this.inOrder(order)),
-      otherOrders: (refused) => unitOrders(run, refused, (options) => this.inOrder(bothOrders[0], options)),
+      otherOrders: (refused) => unitOrders(run, refused, (options) => this.inOrder(bothOrders[0], options), noise),
       afterwards: async (of, only) => {
         const { call, ...rest } = only ?? {};
         const options =

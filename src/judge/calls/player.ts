@@ -4,9 +4,17 @@ import { documentPath } from '../../base/documents.js';
 import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
 import { slowLoadHint } from '../../base/user-code/lock-file.js';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
-import { background, type Answer, type HandlerFacts, type Loaded, type Owner, type Task } from './app/protocol.js';
+import {
+  background,
+  type Answer,
+  type HandlerFacts,
+  type Loaded,
+  type Owner,
+  type PendingTimer,
+  type Task,
+} from './app/protocol.js';
 import { Undecided, Untestable } from './gates/gate.js';
-import { failureOf, type LaterCall, type Run, type Step } from './record.js';
+import { failureOf, type LaterCall, type Run, type Step, type UnitState } from './record.js';
 import type { Actor } from './lanes.js';
 import { Scheduler } from './scheduler.js';
 import type { CallServers, CallsPlan } from './servers.js';
@@ -24,6 +32,8 @@ export interface PlayOptions {
   readonly units?: readonly string[];
   /** With `units`: those that do not run. */
   readonly skipped?: readonly string[];
+  /** With `units`: true to record the state before each unit. Default: false */
+  readonly recordsStates?: boolean;
   /** True to record the leases that end while a call works. Default: false */
   readonly findsLeases?: boolean;
   /** Extra calls to run after the story, to reveal what it has left behind. Default: none */
@@ -47,6 +57,15 @@ const slowStepMs = 3;
 const backgroundMs = 65_000;
 const mostBackgroundTimers = 150;
 
+/** A job of a queue was kept from a file or a program. Earlier runs cannot be compared with those that lack such jobs. */
+export class JobStopped extends Error {}
+
+/** Repeats `work` until it meets no further job that must be left out. */
+export const withoutStoppedJobs = <T>(work: () => Promise<T>): Promise<T> =>
+  work().catch((error: unknown) =>
+    error instanceof JobStopped ? withoutStoppedJobs(work) : Promise.reject(error as Error),
+  );
+
 export class Player {
   loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
   /** True if a call has never ended, so that the processes must be replaced. */
@@ -57,6 +76,8 @@ export class Player {
   readonly queried = new Set<string>();
   readonly stage: Stage;
   #given: unknown;
+  /** The virtual time that `setup` took. Stories begin after it, so that its rows are not from the future. */
+  #setupMs = 0;
   #startState: StartState | null = null;
 
   constructor(
@@ -69,7 +90,8 @@ export class Player {
 
   async open(ids: readonly number[] = usualIds): Promise<void> {
     await this.#startApps(async (first) => {
-      this.stage.begin();
+      const loadMs = this.stage.storyMs;
+      this.stage.begin(null, loadMs);
       const { value, thrown } = await this.#finish(
         first,
         await this.stage.start(first, { kind: 'setup', ids }),
@@ -85,7 +107,7 @@ export class Player {
           place: thrown.place ?? failed?.places.map(placeText)[0] ?? null,
         });
       }
-      this.#given = value;
+      [this.#given, this.#setupMs] = [value, loadMs + this.stage.storyMs];
       await this.servers.save();
     });
     const snapshot = this.servers.postgres?.snapshot;
@@ -137,7 +159,7 @@ export class Player {
     const ask = async (app: App, names?: readonly string[]): Promise<readonly HandlerFacts[]> => {
       const owner = await stage.start(app, { kind: 'handlers', ...(names && { names }) });
       const { value, error } = await this.#finish(app, owner, 'looking for jobs');
-      if (error !== null) stage.jobs.leftOut.add(`the jobs of the app (${error})`);
+      stage.jobs.whyUnfit ??= error;
       return (value ?? []) as readonly HandlerFacts[];
     };
     const isFirst = stage.jobs.epochMs === 0;
@@ -193,7 +215,7 @@ export class Player {
 
   async #reset(
     { isTraced = false, shiftsSequences = false, seed = 0, aheadMs = 0 }: PlayOptions,
-    tick: number | undefined,
+    { tick, early }: CallStory,
   ): Promise<void> {
     const { stage, servers } = this;
     if (this.isSpoiled) {
@@ -211,18 +233,22 @@ export class Player {
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced, tick })));
     await stage.flow();
     const shiftMs = (): number =>
-      stage.jobs.handlers[tick ?? -1]?.kind === 'cron' ? stage.jobs.epochMs - wallClock().getTime() : aheadMs;
-    stage.begin(null, shiftMs());
+      stage.jobs.handlers[tick ?? -1]?.kind === 'cron'
+        ? stage.jobs.epochMs - wallClock().getTime()
+        : this.#setupMs + aheadMs;
+    const earlyMs = early === undefined ? 0 : stage.jobs.dueMsOf(tick!);
+    stage.begin(null, shiftMs() + earlyMs);
     await servers.restore(shiftsSequences);
-    stage.begin(seed, shiftMs());
+    stage.begin(seed, shiftMs() + earlyMs);
   }
 
   /** @param firstProcess The process of the first call. */
   async play(story: CallStory, options: PlayOptions = {}, firstProcess = 0): Promise<Run> {
     const { stage, servers } = this;
     const { order, aheadMs } = options;
-    await this.#reset(options, story.tick);
-    stage.jobs.begin({ ...(story.tick !== undefined && { tick: story.tick }), ...(order === undefined && story) });
+    await this.#reset(options, story);
+    stage.jobs.begin(story, order === undefined && story.isCrossed === true);
+    const stoppedBefore = stage.jobs.stopped.size;
     // A function or a view can still read the real clock.
     const fromMs = stage.clockMs - (aheadMs ?? 0);
     const actors = story.calls.map((call, caller) => ({
@@ -240,12 +266,16 @@ export class Player {
     const answers: (Answer | null)[] = actors.map(() => null);
     let scheduler = new Scheduler(stage, actors, this.#given, calm);
     let hanging: string | null = null;
+    const states: UnitState[] = [];
     for (const group of groups) {
+      if (options.recordsStates) states.push(await this.#stateOf(choices.at(-1)!, answers));
       scheduler = new Scheduler(
         stage,
         group,
         this.#given,
-        order === undefined ? story : { ...calm, findsLeases: options.findsLeases === true },
+        order === undefined
+          ? { ...story, isTraced: options.isTraced === true }
+          : { ...calm, findsLeases: options.findsLeases === true },
         aheadMs === undefined ? 0 : slowStepMs,
       );
       hanging = await scheduler.run();
@@ -253,11 +283,19 @@ export class Player {
         if (owner !== null) answers[group[at]!.caller] = stage.answers.get(owner) ?? null;
       if (hanging !== null) break;
     }
+    if (hanging === null && stage.jobs.stopped.size > stoppedBefore)
+      stage.jobs.endedAfterStop.add(story.calls[0]!.name);
+    this.#noteJobs(stoppedBefore);
     for (const { name, caller } of actors)
       if (answers[caller] != null && failureOf(answers[caller]) === null) this.succeeded.add(name);
     if (servers.bypasses > 0) throw bypassError();
     const { forks, standstills, fault, switchedAt, retriedAt } = scheduler;
+    const hasBackground = stage.backgroundSteps.some(
+      ({ access }) => access.writes.length > 0 || access.verb === 'effect',
+    );
     const seen = {
+      states,
+      isCutShort: stage.stopped.some((owner) => hasBackground || stage.callers.has(owner)),
       calls: story.calls,
       answers,
       choices,
@@ -278,7 +316,7 @@ export class Player {
       trips: [...stage.trips],
       effects: [...stage.effects],
       crash: stage.crash?.error ?? null,
-      hasBackground: stage.backgroundSteps.some(({ access }) => access.writes.length > 0 || access.verb === 'effect'),
+      hasBackground,
       isHolding: stage.lines.some(({ connection }) => connection.isHolding),
       connections: Math.max(
         ...stage.apps.map(({ lines }) => [...lines.values()].filter(({ gate }) => gate === servers.postgres).length),
@@ -292,7 +330,16 @@ export class Player {
         { ...seen, rows },
         order === undefined
           ? null
-          : JSON.stringify([story.calls, order, story.tick, choices, [...stage.jobs.independent]]),
+          : JSON.stringify([
+              story.calls,
+              order,
+              story.tick,
+              story.early,
+              choices,
+              [...stage.jobs.independent],
+              stoppedBefore,
+              stage.jobs.awaiting.size,
+            ]),
       );
     const keys = this.#keys();
     const isWhole = hanging === null && answers.every((one) => one !== null);
@@ -318,6 +365,31 @@ export class Player {
     };
   }
 
+  async #stateOf(ready: readonly string[], answers: Run['answers']): Promise<UnitState> {
+    const { jobs, effects, storyMs } = this.stage;
+    const contents = new Map(jobs.pending.map((job) => [job.unit, jobs.contentOf(job)]));
+    const data = { rows: await this.#rows(), keys: this.#keys(), effects: [...effects], answers: [...answers] };
+    return { ...data, ms: storyMs, contents: ready.map((unit) => contents.get(unit) ?? unit) };
+  }
+
+  /** Records the jobs that have run to their end. Throws if one was stopped. */
+  #noteJobs(stoppedBefore: number): void {
+    const { jobs, answers, stopped } = this.stage;
+    const cut = jobs.all.filter(({ owner }) => stopped.includes(owner!));
+    if (jobs.stopped.size > stoppedBefore && cut.some(({ entry }) => entry !== null)) throw new JobStopped();
+    if (cut.length > 0) throw new Undecided(jobs.stopped.get(cut[0]!.handler));
+    for (const { owner, handler } of jobs.all) {
+      const answer = answers.get(owner ?? -1);
+      if (answer !== undefined && jobs.ended.get(handler) !== null) jobs.ended.set(handler, answer.error);
+    }
+  }
+
+  async pendingTimers(): Promise<readonly PendingTimer[]> {
+    const app = this.stage.apps[0]!;
+    return (await this.#finish(app, await this.stage.start(app, { kind: 'timers' }), 'looking for timers'))
+      .value as PendingTimer[];
+  }
+
   /** Yields one call or job after the other, and adds to `choices` which ones could have come instead. */
   *#unitsOf(
     actors: readonly Actor[],
@@ -341,7 +413,11 @@ export class Player {
   }
 
   #keys(): Run['keys'] {
-    return (this.servers.redis?.snapshot.changes() ?? []).filter(({ name }) => !this.stage.jobs.isQueueKey(name));
+    const [{ jobs }, keys] = [this.stage, this.servers.redis?.snapshot.changes() ?? []];
+    for (const { name } of keys.filter(({ isNew, value }) => isNew && Object(value).data !== undefined))
+      jobs.fed.add(jobs.handlers.findIndex((one) => one.kind === 'queue' && name.startsWith(one.prefix)));
+    jobs.fed.delete(-1);
+    return keys.filter(({ name }) => !jobs.isQueueKey(name));
   }
 
   async #rows(): Promise<Run['rows']> {

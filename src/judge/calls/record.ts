@@ -37,7 +37,7 @@ export interface Step {
 }
 
 /** Any request or effect of a call, also one that is no step, such as BEGIN. */
-export interface Trip extends Pick<Step, 'server' | 'connection' | 'commands' | 'places' | 'atMs'> {
+export interface Trip extends Pick<Step, 'job' | 'server' | 'connection' | 'commands' | 'places' | 'atMs'> {
   readonly step: Step | null;
   /** The number of round trips, one after the other, that the call has needed when the reply comes. */
   readonly depth: number;
@@ -95,6 +95,11 @@ export interface JobRecord {
   readonly isInCall: boolean;
 }
 
+export interface UnitState extends Pick<Run, 'rows' | 'keys' | 'effects' | 'answers' | 'ms'> {
+  /** The queue, name and data of each unit that can start, in the order of its choice. */
+  readonly contents: readonly string[];
+}
+
 export interface LaterCall extends CallPlan {
   /** Two answers, because the call runs twice, one run after the other. */
   readonly answers: readonly Answer[];
@@ -118,9 +123,13 @@ export interface Run {
   readonly jobs: readonly JobRecord[];
   /** In a run of single units: the units that could start at each point, the chosen one first. */
   readonly choices: readonly (readonly string[])[];
+  /** With the option `recordsStates`: the state before each of these choices. */
+  readonly states?: readonly UnitState[];
+  /** True if work that was kept from a file or a program can have changed the outcome. */
+  readonly isCutShort?: boolean;
   /** In such a run, the units that were left out. */
   readonly skipped: readonly string[];
-  /** The leases that have ended while the first call was working alone. */
+  /** The leases that have ended while a call was working. Only recorded with `findsLeases` or `isTraced`. */
   readonly expired: readonly Lease[];
   readonly forks: readonly Fork[];
   readonly standstills: readonly Standstill[];
@@ -150,6 +159,12 @@ export interface Run {
 
 /** Returns the message of a call that has thrown, or a text such as "status 500". Null if the call has succeeded. */
 export const failureOf = ({ error, value }: Answer): string | null => error ?? serverErrorIn(value);
+
+/** Says why a run has not ended. */
+export const hangText = ({ hanging, crash, ms }: Pick<Run, 'hanging' | 'crash' | 'ms'>): string =>
+  crash === null
+    ? `${hanging} ${ms < 60_000 ? 'never ends' : `has not ended after ${Math.round(ms / 60_000)} minutes`}`
+    : `${hanging} does not end after an error that nobody handles ("${crash}")`;
 
 /** Returns whether a write has changed something, or a request has got its lock. */
 export const hasTakenEffect = ({ result }: Step): boolean => result?.hasChanged ?? result?.isEmpty === false;

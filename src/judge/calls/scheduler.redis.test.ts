@@ -1,42 +1,25 @@
 /** Plays stories on one app and one server, and looks at the order of the steps. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
-import { makeTempFolder, removeTempFolders } from '../../cli/testing.js';
-import { Player } from './player.js';
-import { CallServers } from './servers.js';
+import { expect, it } from 'vitest';
+import { playerOf } from './player.testing.js';
+import { findingOf } from './tell.js';
 import { letterOf, parseCallStory } from './story.js';
 import { arrivalsIn } from './leases.js';
 import { unitOrders } from './unit-orders.js';
+import { Noise } from './rule/noise.js';
 
-const file = join(makeTempFolder(), 'app.mjs');
-writeFileSync(
-  file,
+const player = playerOf(
   `import Redis from 'ioredis';
   const redis = new Redis(process.env.REDIS_URL).on('error', () => {});
   const add = async () => redis.set('n', Number(await redis.get('n')) + 1);
-  async function locked() {
+  async function locked(_, work = add) {
     while (!(await redis.set('lock', 1, 'PX', 5000, 'NX'))) await new Promise((go) => setTimeout(go, 100));
-    await add();
+    await work();
     await redis.del('lock');
   }
   const slow = async () => (await redis.set('lock', 1, 'PX', 5000, 'NX')) && new Promise((go) => setTimeout(go, 8000)).then(add);
   const jobs = { double: async () => redis.set('n', 2 * (await redis.get('n'))) };
-  export default { setup: () => redis.set('n', 10), jobs, calls: { add, locked, slow, hang: () => new Promise(() => {}) } };`,
+  export default { setup: () => redis.set('n', 10), jobs, calls: { add, locked, long: () => locked(0, () => new Promise((go) => setTimeout(go, 8000))), slow, hang: () => new Promise(() => {}) } };`,
 );
-const guard = new GuardFolder(() => {});
-const plan = { file, label: 'app', variables: { redis: ['REDIS_URL'], postgres: [] }, sql: null, folder: guard.path };
-const servers = new CallServers({}, () => {});
-const player = new Player(plan, servers, new AbortController().signal);
-
-beforeAll(() => servers.start(plan).then(() => player.open()));
-afterAll(async () => {
-  await player.stage.endApps();
-  await servers.close();
-  guard.close();
-  removeTempFolders();
-});
 
 it.each([
   ['add:1,add:1', 'AABB', '12'],
@@ -44,6 +27,8 @@ it.each([
   ['add:1,add:1,switch@A.1,switch@B.1', 'ABAB', '11'],
   ['add:1,add:1,together', 'ABAB', '11'],
   ['add:1,add:1,error@A.1', 'AABB', '11'],
+  ['add:1,add:1,tick@1,before@A', 'AAAABB', '22'],
+  ['add:1,add:1,tick@1,before@B,switch@A.1', 'ABBBBA', '11'],
   ['add:1x3', 'ABCABC', '11'],
   ['locked:1,locked:1,switch@A.2', 'AABAABBBB', '12'],
   ['locked:1,locked:1,pause-holder@A.2', 'AABBBBAA', '11'],
@@ -70,9 +55,22 @@ it('finds the end of a lease, and lets a call arrive just before and just after 
 it('lists each order of two calls and two ticks once', async () => {
   const story = parseCallStory('add:1,add:1,tick@1');
   const values = new Map<string, unknown>();
-  for await (const { choices, keys } of unitOrders(await player.play(story), [], (more) =>
-    player.play(story, { order: [0, 1], ...more }),
+  for await (const { choices, keys } of unitOrders(
+    await player.play(story),
+    [],
+    (more) => player.play(story, { order: [0, 1], ...more }),
+    new Noise([]),
   ))
     values.set(choices.map(([unit]) => unit).join(), keys[0]!.value);
   expect([values.size, values.get('A,B,A.tick,B.tick'), values.get('B.tick,A,A.tick,B')]).toEqual([24, '48', '43']);
+});
+
+it.each([
+  ['long', true],
+  ['locked', false],
+])('says whether the lease of %s has run out', async (name, isTold) => {
+  const story = parseCallStory(`${name}:1,locked:1`);
+  const run = await player.play(story, { isTraced: true });
+  const { text } = findingOf({ story, run, suspicion: { name: 'race', atOnce: 'go wrong', focus: [] } }, '');
+  expect(text!.includes('lock expires after 5.00s, while A still works'), text).toBe(isTold);
 });

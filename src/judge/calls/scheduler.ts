@@ -20,7 +20,10 @@ export const mostHeldMs = 500;
 const spinLimit = 5;
 /** If no call ends for this virtual time in ms, the wait is recorded as a standstill. */
 const standstillMs = 1000;
+/** Calls hang if none ends for this time in ms, plus the time that they need alone. */
 const hangMs = 300_000;
+/** The limit for a call or job that runs alone, as long as it sleeps or makes progress. */
+const longestWorkMs = 6 * 3_600_000;
 /** After the calls have ended, their timers still fire for this time in ms, to finish work that was not awaited. */
 const afterMs = 1000;
 /** Background timers fire only if no timer of a call is due within this time in ms, or after a wait of `longWaitMs`. */
@@ -64,6 +67,7 @@ export class Scheduler {
     private readonly given: unknown,
     private readonly story: Pick<CallStory, 'switches' | 'fault' | 'isTogether' | 'hasRetry' | 'arrivesMs'> & {
       readonly findsLeases?: boolean;
+      readonly isTraced?: boolean;
     },
     private readonly slowMs = 0,
   ) {
@@ -108,9 +112,9 @@ export class Scheduler {
     }
   }
 
-  #fire(timer: Parameters<Stage['fire']>[0]): Promise<void> {
+  #fire(timer: Parameters<Stage['fire']>[0], isLong = false): Promise<void> {
     const call = this.#lanes.laneOf(timer.owner);
-    if (call !== undefined) [this.#mover, call.polls] = [timer.owner, call.polls + 1];
+    if (call !== undefined) [this.#mover, call.polls] = [timer.owner, call.polls + Number(!isLong)];
     return this.stage.fire(timer);
   }
 
@@ -129,7 +133,7 @@ export class Scheduler {
 
   #canGo(call: Running): boolean {
     if (call.app.isFrozen || this.#isSpinning(call)) return false;
-    return call.owner === null && !call.isEnded && call.jobs.length === 0
+    return this.#lanes.isCallNext(call)
       ? this.#hasArrived(call)
       : (this.#lanes.heldOf(call) ?? this.#lanes.nextJob(call)) !== undefined;
   }
@@ -187,17 +191,22 @@ export class Scheduler {
     if (job !== undefined) {
       if (job.dueMs > stage.storyMs) stage.skip(job.dueMs - stage.storyMs);
       if (this.#lanes.open.every(({ owner }) => owner === null)) this.#wait.fromMs = stage.storyMs;
-      [job.isInCall, call.isEnded, call.jobs] = [!call.isEnded, false, [...call.jobs, job]];
+      [job.isInCall, call.isEnded, call.jobs] = [!call.isEnded && !job.isEarly, false, [...call.jobs, job]];
       stage.jobs.prepare(job);
       this.#mover = await stage.start(
         app,
-        { kind: 'job', handler: job.handler, seed: stage.seedOf(job.unit) },
+        {
+          kind: 'job',
+          handler: job.handler,
+          seed: stage.seedOf(job.unit),
+          isAwaited: job.isInCall && stage.jobs.awaiting.has(name),
+        },
         caller,
         job,
       );
       return stage.flow();
     }
-    if (call.owner === null && call.jobs.length === 0) {
+    if (this.#lanes.isCallNext(call)) {
       // A sender waits before it tries again.
       if (this.fault?.kind === 'error') stage.skip(await this.#leaseMs(Math.max));
       if (this.fault?.kind === 'error' || this.story.arrivesMs !== undefined)
@@ -263,6 +272,7 @@ export class Scheduler {
     const { stage } = this;
     if (ended === null) this.#noteStandstill();
     const { fromMs, state, expired } = this.#wait;
+    if (ended !== null && this.#calls.length === 1) stage.longestMs = Math.max(stage.longestMs, stage.storyMs - fromMs);
     if (state !== null) this.standstills.push({ ms: stage.storyMs - fromMs, ended, expired, ...state });
     this.#wait = { fromMs: stage.storyMs, at: stage.steps.length, state: null, expired: null };
   }
@@ -312,27 +322,35 @@ export class Scheduler {
     const isTimed = this.story.arrivesMs !== undefined || this.story.findsLeases === true;
     const timer = isNear && waitedMs < longWaitMs && !isTimed ? own : stage.nextTimer(() => true);
     const nextMs = Math.max(0, Math.min(timer?.inMs ?? Infinity, blockedMs, isSpinning ? 1 : Infinity));
-    if (waitedMs + nextMs > hangMs) return false;
     // In a long wait, timers fire a little late, which skips most polls of the app. The delay is limited to a quarter
     // of the shortest TTL, so that a lease is still renewed in time. A call that works wakes up on time.
     const workingMs =
       stage.nextTimer((owner) => (this.#lanes.laneOf(owner)?.polls ?? Infinity) < leastPolls)?.inMs ?? Infinity;
+    if (this.#hangs(waitedMs + nextMs, workingMs)) return false;
     const ms = Math.max(
       nextMs,
       waitedMs < standstillMs
         ? 0
         : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4, workingMs, this.#lanes.nextStartMs),
     );
-    if (isTimed && ms > 0 && this.#calls[1]?.owner == null)
-      this.expired.push(...(await leasesOf(stage)).filter(({ endMs }) => endMs <= stage.storyMs + ms));
+    if (ms > 0 && (this.story.isTraced || this.story.findsLeases))
+      this.expired.push(...(await leasesOf(stage, longestWorkMs)).filter(({ endMs }) => endMs <= stage.storyMs + ms));
     if (waitedMs + ms >= standstillMs) {
       this.#noteStandstill();
       this.#wait.expired ??= this.#contestedKey(ms);
     }
     stage.skip(ms);
     for (const call of this.#calls) call.repeats.clear();
-    await (timer !== null && timer.inMs <= ms ? this.#fire({ ...timer, inMs: 0 }) : stage.flow());
+    await (timer !== null && timer.inMs <= ms
+      ? this.#fire({ ...timer, inMs: 0 }, timer.inMs >= longWaitMs)
+      : stage.flow());
     return true;
+  }
+
+  /** @param workingMs The time until a call wakes up that is not polling. */
+  #hangs(waitedMs: number, workingMs: number): boolean {
+    const isWorking = workingMs < Infinity && this.#calls.length === 1 && this.stage.crash === null;
+    return waitedMs > (isWorking ? longestWorkMs : hangMs + Math.max(2, this.#calls.length) * this.stage.longestMs);
   }
 
   /** Returns a key that expires within `ms`, and that two calls have tried to write. */

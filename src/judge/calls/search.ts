@@ -16,7 +16,7 @@ import { conflicts, rankOf } from './forks.js';
 import { Undecided, Untestable } from './gates/gate.js';
 import { Pair, type Confirmed } from './pair.js';
 import type { Player } from './player.js';
-import { failureOf, type Run, type Step } from './record.js';
+import { failureOf, type Run } from './record.js';
 import { subjectsOf } from './rule/items.js';
 import { Noise } from './rule/noise.js';
 import { writesIn } from './rule/refusals.js';
@@ -25,7 +25,8 @@ import { callFaults, callsOf, ids, isCrowd, narrowName, type CallFault, type Cal
 import { TimeUp } from './stage.js';
 import { withOwnPlaces } from './step-lines.js';
 import type { Suspicion } from './rule/suspicion.js';
-import { failureText, untestedWork, warmUp, whySqlFails } from './warm-up.js';
+import { failureText, warmUp, whySqlFails } from './warm-up.js';
+import { Untested } from './untested.js';
 
 export interface SearchOptions {
   /** Faults after which a wrong outcome counts as a mistake. If the list is not empty, no other faults are injected. */
@@ -86,10 +87,7 @@ export class CallSearch {
   readonly #postponed = new Set<string>();
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
-  #notTested: readonly string[] = [];
-  /** The steps of each tick that was tested, and the reason for each one that was not, by the index of its handler. */
-  readonly #ticks = new Map<number, readonly Step[]>();
-  readonly #untestedTicks = new Map<number, string>();
+  readonly #untested: Untested;
   /** The pairs of calls, such as `pay+refund`, whose requests have been interleaved in some story. */
   readonly #interleaved = new Set<string>();
   /** The parts of the search that have not ended, besides the interleavings. */
@@ -105,6 +103,7 @@ export class CallSearch {
     private readonly options: SearchOptions,
   ) {
     this.#noise = new Noise(player.loaded.ignore);
+    this.#untested = new Untested(player, this.#alone);
     this.findings = new CallFindings(options.accepted, options.faults, options.isCompared === true);
   }
 
@@ -126,7 +125,6 @@ export class CallSearch {
 
   get coverage(): CallsCoverage {
     const orders = this.played['orders'] ?? 0;
-    const { handlers } = this.player.stage.jobs;
     return {
       names: this.player.loaded.names,
       pairs: [this.#pairs.size, new Set([...this.#pairs, ...this.#open.map(({ pair }) => pair)]).size],
@@ -142,15 +140,8 @@ export class CallSearch {
         ]),
       ],
       excused: this.findings.excused,
-      notTested: [...[...this.#untestedTicks].map(([at, why]) => `${handlers[at]!.name} (${why})`), ...this.#notTested],
-      jobs: [
-        ...new Set(
-          [
-            ...[...this.#alone.values()].flatMap(({ jobs }) => jobs),
-            ...handlers.filter((_, at) => this.#ticks.has(at) && !this.#untestedTicks.has(at)),
-          ].map(({ name }) => name),
-        ),
-      ],
+      notTested: this.#untested.all,
+      jobs: this.#untested.testedJobs,
       alwaysThrowing: this.#throwing.map(({ calls, answers }) => ({
         name: calls[0]!.name,
         error: failureOf(answers[0]!)!,
@@ -184,9 +175,12 @@ export class CallSearch {
   async #warmUp(names: readonly string[]): Promise<void> {
     this.#firstRequest = this.player.stage.requests;
     for (const name of names) this.#alone.set(name, await warmUp(this.player, this.#noise, name));
+    await this.#untested.noteTimers();
+    const { whyUndecided } = this.#untested;
+    if (whyUndecided !== null) this.undecided.push(whyUndecided);
   }
 
-  #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess' | 'tick'>): Pair {
+  #pairOf(story: Pick<CallStory, 'calls' | 'isOneProcess' | 'tick' | 'early'>): Pair {
     const isWriting = ({ name }: CallPlan): number => writesIn(this.#alone.get(name)!.steps).length;
     const used = [...new Set(story.calls.map(({ id }) => id))];
     // Calls that write less come first, because a call that writes may repair the wrong data that the story has left.
@@ -211,8 +205,9 @@ export class CallSearch {
     if (story.tick !== undefined) {
       if ((this.player.stage.jobs.handlers[story.tick]?.kind ?? 'queue') === 'queue')
         throw new Undecided('the app has no such timer or cron job. It may have changed since the story was written');
-      const { confirmed } = await tryTick(this.player, this.#noise, this.#pairOf(story).story);
-      if (story.switches.length === 0) await this.#report(confirmed);
+      const { early, ...usual } = this.#pairOf(story).story;
+      const { confirmed } = await tryTick(this.player, this.#noise, usual);
+      if (story.switches.length === 0 && early === undefined) await this.#report(confirmed);
     }
     const pair = this.#pairOf(story);
     this.#pairs.add(pair);
@@ -247,9 +242,9 @@ export class CallSearch {
   #checkAlone(): boolean {
     const runs = [...this.#alone.values()];
     const first = `${runs[0]!.calls[0]!.name} ${failureText(runs[0]!)}`;
-    const isIdle = runs.every(
-      (run) => this.#noise.outcomeOf(run).items.length + run.keys.length + run.jobs.length === 0,
-    );
+    const isIdle =
+      this.player.stage.jobs.fed.size === 0 &&
+      runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length + run.jobs.length === 0);
     if (this.player.succeeded.size > 0) {
       if (isIdle) throw new Undecided(`no call changes a row or a key, or has an effect. ${first}`);
       return false;
@@ -318,8 +313,7 @@ export class CallSearch {
         if ((run?.connections ?? 0) < size) break;
       }
     this.#unfinished.delete('crowds');
-    if (!this.#hasMistake && options.forMs !== undefined)
-      this.#notTested = await untestedWork(player, this.#alone, [...this.#ticks.values()].flat());
+    if (!this.#hasMistake && options.forMs !== undefined) await this.#untested.watchBackground();
     if (!options.isCompared) await this.#playFaults(starts.filter((pair) => this.#rankOfPair(pair) === 0));
     this.#unfinished.delete('faults');
     await playOrders(Infinity);
@@ -328,8 +322,7 @@ export class CallSearch {
     const sample = isLimited ? Math.max(leastSample, (this.played['orders'] ?? 0) / 4) : Infinity;
     for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
       await this.#playTask(this.#deeper.splice(Math.floor(random() * this.#deeper.length), 1)[0]!, 'random');
-    if (!this.#hasMistake && options.forMs === undefined)
-      this.#notTested = await untestedWork(player, this.#alone, [...this.#ticks.values()].flat());
+    if (!this.#hasMistake && options.forMs === undefined) await this.#untested.watchBackground();
   }
 
   /** Adds the stories in which B arrives late, a job meets its own call, or a timer ticks. */
@@ -363,27 +356,48 @@ export class CallSearch {
         this.#open.push({ rank: 0.5, pair, story: { ...story, isCrossed: true } });
     }
     for (const [tick, { kind }] of handlers.entries())
-      for (const name of kind === 'queue' ? [] : arrivals.keys()) {
-        const pairs = starts
-          .filter((one) => this.#rankOfPair(one) === 0 && one.story.calls[0]!.name === name)
-          .map(({ story }) => this.#pairOf({ ...story, tick }));
-        const { story } = pairs.find((one) => one.story.calls[1]!.name === name)!;
-        const tried = await this.#counted('ticks', () => tryTick(player, this.#noise, story), tick);
-        if (!tried?.steps.length) continue;
-        this.#ticks.set(tick, [...(this.#ticks.get(tick) ?? []), ...tried.steps]);
-        await this.#report(tried.confirmed);
-        // The tick of the other process, or a call, can also come while this tick sleeps.
-        const [fromMs, toMs] = [tried.steps[0]!.atMs, tried.steps.at(-1)!.atMs];
-        const late =
-          toMs === fromMs
-            ? []
-            : arrivalsIn(await player.play(story, { order: [0], findsLeases: true })).filter((ms) => ms > fromMs);
-        for (const pair of pairs)
-          this.#open.push(
-            { rank: 0.5, pair, story: pair.story },
-            ...late.map((arrivesMs) => ({ rank: 2, pair, story: { ...pair.story, arrivesMs } })),
-          );
-      }
+      for (const [name, times] of kind === 'queue' ? [] : arrivals)
+        await this.#addTickStories(
+          starts
+            .filter((one) => this.#rankOfPair(one) === 0 && one.story.calls[0]!.name === name)
+            .map(({ story }) => ({ ...story, tick })),
+          times,
+        );
+  }
+
+  /**
+   * @param stories One for each second call, with the same first call and the same tick.
+   * @param arrivals The times at which the first call sleeps.
+   */
+  async #addTickStories(stories: readonly CallStory[], arrivals: readonly number[]): Promise<void> {
+    const { player } = this;
+    const own = stories.find(({ calls }) => calls[0]!.name === calls[1]!.name)!;
+    const tried = await this.#counted('ticks', () => tryTick(player, this.#noise, own), own.tick);
+    if (!tried?.steps.length) return;
+    const add = (story: CallStory, times: readonly number[]): void => {
+      const pair = this.#pairOf(story);
+      this.#open.push(
+        { rank: 0.5, pair, story },
+        ...times.map((arrivesMs, at) => ({ rank: at === 0 ? 0.6 : 2, pair, story: { ...story, arrivesMs } })),
+      );
+    };
+    const writes = writesIn(tried.steps).length > 0;
+    if (writes) {
+      this.#untested.noteTick(own.tick!, tried.steps);
+      await this.#report(tried.confirmed);
+      // The tick of the other process, or a call, can also come while this tick sleeps.
+      const [fromMs, toMs] = [tried.steps[0]!.atMs, tried.steps.at(-1)!.atMs];
+      const late = toMs === fromMs ? [] : arrivalsIn(await player.play(own, { order: [0], findsLeases: true }));
+      for (const story of stories)
+        add(
+          story,
+          late.filter((ms) => ms > fromMs),
+        );
+    }
+    if (!tried.steps.some((step) => conflicts(step, this.#alone.get(own.calls[0]!.name)!.steps))) return;
+    if (writes) add({ ...own, early: 0 }, []);
+    // A tick that is idle before and after a call can still find work while that call runs.
+    add({ ...own, early: 1 }, arrivals);
   }
 
   #noteThrowing(names: readonly string[]): void {
@@ -442,7 +456,7 @@ export class CallSearch {
 
   /** Counts a story, and runs it. Returns null if it has no result. */
   async #counted<T>(kind: string, play: () => Promise<T>, tick?: number): Promise<T | null> {
-    if (tick !== undefined && this.#untestedTicks.has(tick)) return null;
+    if (tick !== undefined && this.#untested.failedTicks.has(tick)) return null;
     const count = (): void => void (this.played[kind] = (this.played[kind] ?? 0) + 1);
     this.options.onProgress?.(this.stories + 1, this.#endMs - nowMs());
     try {
@@ -452,7 +466,7 @@ export class CallSearch {
     } catch (error) {
       if (!(error instanceof Undecided) || error instanceof Untestable) throw error;
       count();
-      if (tick !== undefined) this.#untestedTicks.set(tick, error.message);
+      if (tick !== undefined) this.#untested.failedTicks.set(tick, error.message);
       // A story with a fault can make the search undecided only if the user has asked for faults with `--fault`.
       else if (!callFaults.some((fault) => fault === kind) || this.options.faults.length > 0)
         this.undecided.push(error.message);
@@ -465,6 +479,11 @@ export class CallSearch {
       kind,
       async () => {
         const run = await this.player.play(story);
+        if (story.tick !== undefined)
+          this.#untested.noteTick(
+            story.tick,
+            run.steps.filter(({ job }) => job?.includes('.tick')),
+          );
         if (this.options.isCompared)
           for (const name of this.#noise.outcomeOf(run).items.flatMap((item) => subjectsOf(item, item.fields.keys())))
             this.changed.add(name);

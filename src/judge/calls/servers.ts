@@ -112,7 +112,7 @@ export class CallServers {
   /** Saves the state from which each story starts. */
   async save(): Promise<void> {
     this.redis?.snapshot.save();
-    if (this.postgres !== null) this.postgres.readsClock = await this.postgres.snapshot.adaptDefaults();
+    if (this.postgres !== null) this.postgres.readsClock = await this.postgres.snapshot.adaptDefinitions();
     const moved = (await this.postgres?.snapshot.save()) ?? [];
     if (moved.length > 0)
       this.note(

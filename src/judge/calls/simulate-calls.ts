@@ -4,7 +4,7 @@ import { LockbenchError, type Simulation, type Story } from '../../contract/inde
 import { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
 import { withFallbacks } from './fallbacks.js';
 import { Undecided } from './gates/gate.js';
-import { Player } from './player.js';
+import { Player, withoutStoppedJobs } from './player.js';
 import { CallSearch, type SearchOptions } from './search.js';
 import { CallServers, type CallsPlan } from './servers.js';
 import { callFaults, type CallStory } from './story.js';
@@ -70,7 +70,7 @@ async function playOn<T>(request: CallsRequest & CallsPlan, servers: CallServers
   try {
     await servers.start(request);
     await player.open();
-    return await use(player, request);
+    return await withoutStoppedJobs(() => use(player, request));
   } catch (error) {
     throw error instanceof Undecided
       ? new LockbenchError('BAD_PLAN', `${request.label} cannot be tested: ${error.message}`)

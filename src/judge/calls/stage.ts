@@ -30,6 +30,7 @@ import { JobBoard } from './job-board.js';
 import type { Step, Trip } from './record.js';
 import type { CallServers } from './servers.js';
 import type { Thrown } from '../../base/user-code/app-errors.js';
+import { stoppedText } from '../../base/user-code/guard/background-work.js';
 
 /** One process of the app. */
 export class App {
@@ -106,6 +107,12 @@ export class Stage {
   crash: { readonly app: App; readonly error: string; readonly thrown: Thrown } | null = null;
   /** Addresses outside the test to which background work has tried to connect. */
   readonly keptAway = new Set<string>();
+  /** The owners of the work that was kept from a file or a program in this story. */
+  stopped: Owner[] = [];
+  /** The first such work outside a job, in words. */
+  stoppedWork: string | null = null;
+  /** The longest virtual time in ms that one lane has needed alone. */
+  longestMs = 0;
   /** After this real time in ms, the next message to the app throws `TimeUp`. */
   endMs = Infinity;
   #seed: number | null = null;
@@ -140,7 +147,7 @@ export class Stage {
     [this.storyMs, this.#startMs, this.#seed] = [0, aheadMs, seed];
     this.#starts.clear();
     this.#depths.clear();
-    this.trips = [];
+    [this.trips, this.stopped] = [[], []];
     this.servers.redis?.setClock(this.clockMs);
     this.callers.clear();
     [this.steps, this.effects, this.backgroundSteps, this.crash] = [[], [], [], null];
@@ -221,6 +228,13 @@ export class Stage {
         return void this.answers.set(owner, event.answer);
       case 'kept-away':
         return void this.keptAway.add(event.address);
+      case 'stopped': {
+        const job = this.jobs.of(owner);
+        if (job === undefined) this.stoppedWork ??= stoppedText(event.what);
+        else if (!this.jobs.stopped.has(job.handler))
+          this.jobs.stopped.set(job.handler, `it was about to ${event.what}`);
+        return void this.stopped.push(owner);
+      }
       case 'crash':
         this.crash ??= { app, error: event.error, thrown: event.thrown };
     }
@@ -289,8 +303,10 @@ export class Stage {
     const commands = 'line' in held ? held.request.commands : [];
     // The messages of a handshake have no command, and take no time.
     const depth = held.depth + Number(commands.length > 0 && repeated === null);
-    if (caller !== undefined && job === undefined && (line === null || depth > held.depth)) {
+    const isOfQueue = job !== undefined && step === null && line?.gate !== postgres;
+    if (caller !== undefined && !isOfQueue && (line === null || depth > held.depth)) {
       this.trips.push({
+        ...(job !== undefined && { job }),
         server: line?.gate.server ?? null,
         connection: line?.id ?? 0,
         commands,

@@ -29,6 +29,8 @@ export interface CallStory {
   readonly isCrossed?: true;
   /** The index of a handler that runs once in each process, after its call. */
   readonly tick?: number;
+  /** If set, the story begins at the time of the tick, which runs only in this lane, before its call. */
+  readonly early?: number;
   /** The fault to inject into the first call after it has done `step` steps. */
   readonly fault: { readonly kind: CallFault; readonly step: number } | null;
 }
@@ -69,6 +71,7 @@ export function callStoryText(story: CallStory): string {
     ...(isOneProcess ? [story.isTogether ? 'together' : 'one-process'] : []),
     ...(story.isCrossed ? ['crossed'] : []),
     ...(story.tick === undefined ? [] : [`tick@${story.tick + 1}`]),
+    ...(story.early === undefined ? [] : [`before@${letterOf(story.early)}`]),
     ...(story.arrivesMs === undefined ? [] : [`arrive@${story.arrivesMs}`]),
     ...switches.map(({ caller, step }) => `switch@${letterOf(caller)}.${step}`),
     ...(story.hasRetry ? ['retry'] : []),
@@ -103,6 +106,7 @@ export function parseCallStory(text: string): CallStory {
     else if (part === 'crossed') story = { ...story, isCrossed: true };
     else if (/^tick@[1-9]\d*$/.test(part)) story = { ...story, tick: Number(part.split('@')[1]) - 1 };
     else if (/^arrive@\d{1,9}$/.test(part)) story = { ...story, arrivesMs: Number(part.split('@')[1]) };
+    else if (/^before@[AB]$/.test(part)) story = { ...story, early: Number(part.endsWith('B')) };
     else if (part === 'retry') story = { ...story, hasRetry: true };
     else if (kind === 'switch')
       story = { ...story, switches: [...story.switches, { caller: Number(letter === 'B'), step: Number(step) }] };
@@ -114,6 +118,7 @@ export function parseCallStory(text: string): CallStory {
     throw wrong('a story with "together" has no switch and no fault');
   if (story.hasRetry && (story.switches.length !== 1 || story.fault !== null))
     throw wrong('a story with "retry" has one switch and no fault');
+  if (story.early !== undefined && story.tick === undefined) throw wrong('a story with "before" needs a tick');
   if (!isCrowd(story)) return story;
   if (new Set(story.calls).size > 1 || story.switches.length > 0 || story.fault !== null)
     throw wrong('a story has two calls, or one crowd such as pay:1x25');

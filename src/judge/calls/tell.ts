@@ -7,7 +7,7 @@ import type { LockFinding, StoryEvent, Trouble } from '../../contract/index.js';
 import { shortTokens } from '../findings/words.js';
 import { shortText } from './gates/gate.js';
 import type { Confirmed } from './pair.js';
-import type { Run, Step } from './record.js';
+import { hasTakenEffect, type Run, type Step } from './record.js';
 import { writeAfterRefusal } from './retry.js';
 import { placeFinder, stepLines, stepText, type Line } from './step-lines.js';
 import { isCrowd, letterOf, narrowName, type CallFault } from './story.js';
@@ -66,8 +66,9 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
 
 /** Says when B arrives, and names the lease that has ended by then, if B uses it. */
 function arrivalText({ steps, expired, calls, jobs }: Run, arrivesMs: number): string {
-  const lease = expired.find(({ source }) =>
-    steps.some(({ caller, access }) => caller === 1 && access.reads.includes(source)),
+  const lease = expired.find(
+    ({ source, endMs }) =>
+      endMs <= arrivesMs && steps.some(({ caller, access }) => caller === 1 && access.reads.includes(source)),
   );
   const { job } = steps.findLast(({ caller, atMs }) => caller === 0 && atMs < arrivesMs) ?? {};
   const own = steps.filter((step) => step.caller === 0 && step.job === job);
@@ -76,6 +77,24 @@ function arrivalText({ steps, expired, calls, jobs }: Run, arrivesMs: number): s
   return lease === undefined
     ? `${works}. If B arrives after ${after(arrivesMs)}, `
     : `${works}, but ${lease.name} expires after ${after(lease.endMs)}. If B arrives after that, `;
+}
+
+/** Names a lease that has run out while its holder was still at work, if the other lane has used it after that. */
+function expiryTexts({ steps, expired }: Run): readonly string[] {
+  return expired
+    .flatMap(({ name, source, endMs }) => {
+      const take = steps.findLast(
+        (one) => one.atMs < endMs && one.access.changes.includes(source) && hasTakenEffect(one),
+      );
+      const later = steps.filter(({ atMs }) => atMs >= endMs);
+      const isOverrun =
+        later.some(({ caller, job }) => caller === take?.caller && job === take.job) &&
+        later.some(({ caller, access }) => caller !== take!.caller && access.reads.includes(source));
+      return isOverrun
+        ? `${name} expires after ${formatMs(endMs - take!.atMs)}, while ${take!.job ?? letterOf(take!.caller)} still works`
+        : [];
+    })
+    .slice(0, 1);
 }
 
 function sentenceOf(found: Confirmed, place: Place | undefined): string {
@@ -91,13 +110,19 @@ function sentenceOf(found: Confirmed, place: Place | undefined): string {
     [
       isCrowd(story) ? calls.length : 'two',
       'calls',
-      ...(run.jobs.length === 0 ? [] : [story.tick === undefined ? 'and their jobs' : 'and a tick in each process']),
+      ...(run.jobs.length === 0
+        ? []
+        : [
+            story.tick === undefined
+              ? 'and their jobs'
+              : `and a tick${story.early === undefined ? ' in each process' : ''}`,
+          ]),
       ...(fault === null && story.arrivesMs === undefined ? [isInTurn ? 'in a row' : 'at once'] : []),
       ...how,
     ].join(' ');
   const condition =
     fault !== null
-      ? `if ${faultText(fault.kind, run)}${at}${fault.kind === 'error' ? ' and the sender tries again' : ''}, `
+      ? `if ${faultText(fault.kind, run)}${at}${fault.kind === 'error' ? ' and the sender tries again' : fault.kind === 'pause-holder' ? ' and its lease runs out' : ''}, `
       : story.arrivesMs === undefined
         ? ''
         : arrivalText(run, story.arrivesMs);
@@ -107,6 +132,9 @@ function sentenceOf(found: Confirmed, place: Place | undefined): string {
     ...(suspicion.inTurn === undefined
       ? []
       : [`${fault === null ? 'One after the other' : 'Without the fault'}, they ${suspicion.inTurn}`]),
+    ...(suspicion.until === undefined && run.expired.every(({ endMs }) => endMs > (story.arrivesMs ?? 0))
+      ? expiryTexts(run)
+      : []),
     ...(suspicion.outcome === 'unavoidable'
       ? ['Any app can fail between an outside effect and its record, so this is told only once']
       : []),

@@ -1,8 +1,8 @@
-/** Tries a timer, a cron job or a marked handler after one call: in one process, and then in both. */
+/** Tries a timer, a cron job or a marked handler beside one call: in one process, and then in both. */
 import { Undecided } from './gates/gate.js';
 import { replayed, type Confirmed } from './pair.js';
 import type { Player, PlayOptions } from './player.js';
-import { hasTakenEffect, type Run, type Step } from './record.js';
+import { hangText, hasTakenEffect, type Run, type Step } from './record.js';
 import { differenceOf } from './rule/difference.js';
 import { effectItem } from './rule/items.js';
 import { onlyTexts, type Noise } from './rule/noise.js';
@@ -70,7 +70,8 @@ function repeatSuspicion(once: Run, twice: Run, story: CallStory, player: Player
 }
 
 /**
- * Returns the steps of the tick, and a finding if each process repeats its effect. No steps if it changes nothing.
+ * Returns the steps of the tick, and a finding if each process repeats its effect. It runs after the call, or without it
+ * if it then changes nothing.
  * Throws `Undecided` if its runs cannot be compared.
  */
 export async function tryTick(
@@ -78,20 +79,30 @@ export async function tryTick(
   noise: Noise,
   story: CallStory,
 ): Promise<{ steps: readonly Step[]; confirmed: Confirmed | null }> {
+  const calls = ['B'];
   const play = async (ticks: readonly string[], more: PlayOptions = {}): Promise<Run> => {
-    const skipped = ['B', 'A.tick', 'B.tick'].filter((unit) => !ticks.includes(unit));
+    const skipped = [...calls, 'A.tick', 'B.tick'].filter((unit) => !ticks.includes(unit));
     const run = await player.play(story, { ...more, order: [0, 1], units: [], skipped });
     const { error } = run.jobs.find(({ unit }) => unit === ticks[0]) ?? {};
     if (run.hanging !== null || error != null)
-      throw new Undecided(run.hanging === null ? `it throws "${error}"` : 'it never ends');
+      throw new Undecided(run.hanging === null ? `it throws "${error}"` : hangText({ ...run, hanging: 'it' }));
     return run;
   };
-  const once = await play(['A.tick']);
+  let once = await play(['A.tick']);
+  const isIdle = (): boolean => writesIn(stepsOfTick(once, 'A')).length === 0;
+  if (isIdle()) {
+    calls.push('A');
+    once = await play(['A.tick']);
+  }
   const steps = stepsOfTick(once, 'A');
-  if (writesIn(steps).length === 0) return { steps: [], confirmed: null };
-  if (once.jobs.some(({ isJob }) => !isJob)) throw new Undecided('it returns no promise');
-  if (noise.learn(once, await play(['A.tick'])) !== null)
-    throw new Undecided('it depends on the memory of its process');
+  if (
+    once.jobs.some(({ isJob }) => !isJob) &&
+    (await player.pendingTimers()).some(({ owner }) => player.stage.jobs.of(owner))
+  )
+    throw new Undecided('it sleeps, and returns no promise');
+  if (isIdle()) return { steps, confirmed: null };
+  const unstable = noise.learn(once, await play(['A.tick']));
+  if (unstable !== null) throw new Undecided(`it ends in two ways, which shows in ${unstable}`);
   noise.learn(once, await play(['B.tick']), onlyTexts);
   const twice = (options: PlayOptions): Promise<Run> => play(['A.tick', 'B.tick'], options);
   const judge = (run: Run): Promise<Suspicion | null> =>

@@ -1,11 +1,25 @@
 /** Lists the sequential runs of whole calls and whole jobs. Which jobs exist shows only while such a run is played. */
 import { anything, Undecided } from './gates/gate.js';
 import type { PlayOptions } from './player.js';
-import type { Run } from './record.js';
+import type { Run, UnitState } from './record.js';
 import { turnedDown, writesIn } from './rule/refusals.js';
 import { letterOf } from './story.js';
+import { itemText } from './rule/difference.js';
+import type { Noise } from './rule/noise.js';
 
-const mostOrders = 150;
+const mostOrders = 1000;
+/** With more calls and jobs than this, orders that lead to the same state are continued only once. */
+const mostPlainUnits = 5;
+
+function stateText(run: Run, { contents, ...state }: UnitState, noise: Noise): string {
+  const { items, answers } = noise.outcomeOf({ ...run, ...state });
+  return JSON.stringify([
+    state.ms,
+    contents.toSorted(),
+    items.map(itemText).sort(),
+    answers.map((one) => one && itemText(one)),
+  ]);
+}
 
 /** Returns the jobs that have failed, or were turned down and have only written what nobody reads, such as a log. */
 function refusedJobs(run: Run): readonly string[] {
@@ -30,7 +44,9 @@ export async function* unitOrders(
   story: Run,
   refused: readonly number[],
   play: (options: PlayOptions) => Promise<Run>,
+  noise: Noise,
 ): AsyncIterable<Run> {
+  const recordsStates = story.calls.length + story.jobs.length > mostPlainUnits;
   const stepUnits = story.steps.map(({ job, caller }) => job ?? letterOf(caller));
   const guesses = [[...new Set(stepUnits)], [...new Set(stepUnits.toReversed())].reverse()];
   const [calls, jobs] = [refused.map(letterOf), refusedJobs(story)];
@@ -38,14 +54,20 @@ export async function* unitOrders(
   for (const skipped of omissions.values()) for (const units of guesses) yield await play({ units, skipped });
   for (const skipped of omissions.values()) {
     const open: (readonly string[])[] = [[]];
+    const seen = new Set<string>();
     for (const [count, units] of open.entries()) {
       if (count >= mostOrders)
         throw new Undecided(`a story fits none of ${mostOrders} orders of its jobs, and there are more`);
-      const run = await play({ units, skipped });
+      const run = await play({ units, skipped, ...(recordsStates && { recordsStates }) });
       yield run;
       const chosen = run.choices.map(([first]) => first!);
-      for (let at = units.length; at < chosen.length; at += 1)
-        open.push(...run.choices[at]!.slice(1).map((other) => [...chosen.slice(0, at), other]));
+      for (let at = units.length; at < chosen.length; at += 1) {
+        const state = run.states?.[at];
+        if (state !== undefined && seen.size === seen.add(stateText(run, state, noise)).size) break;
+        const contents = state?.contents ?? run.choices[at]!;
+        const others = run.choices[at]!.filter((_, index) => index > 0 && contents.indexOf(contents[index]!) === index);
+        open.push(...others.map((other) => [...chosen.slice(0, at), other]));
+      }
     }
   }
 }

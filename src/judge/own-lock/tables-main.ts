@@ -10,6 +10,7 @@ import { errorOf } from '../../base/user-code/user-code.js';
 import { LockbenchError, type LockServers } from '../../contract/index.js';
 import { nameServers } from './named-servers.js';
 import type { SetupAnswer, SetupRequest } from './tables.js';
+import { runAs } from '../../base/user-code/guard/background-work.js';
 
 interface WithSetup {
   setup?(servers: LockServers): unknown;
@@ -18,7 +19,7 @@ interface WithSetup {
 async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer> {
   const owners = [await importPlugin('strategy', file), await importFile(file, false)] as readonly WithSetup[];
   try {
-    await owners.find((owner) => typeof owner.setup === 'function')?.setup!({ urls });
+    await runAs('setup', () => owners.find((owner) => typeof owner.setup === 'function')?.setup!({ urls }));
     return { kind: 'ready' };
   } catch (cause) {
     const { text, place } = errorOf(cause);

@@ -14,11 +14,18 @@ const numberedTimers = new Map<number, VirtualTimer>();
 /** The maximum timer delay. Node.js replaces larger delays with 1 ms. */
 const longestDelayMs = 2 ** 31 - 1;
 
+/** Async hooks recognise an interval of Node.js by this field. */
+class IntervalScope extends AsyncResource {
+  get _repeat(): boolean {
+    return true;
+  }
+}
+
 class VirtualTimer implements WatchedTimer {
   onEnd: (() => void) | null = null;
   readonly #id: number;
   /** Preserves the `AsyncLocalStorage` context for the timer's callback. */
-  readonly #scope = new AsyncResource('Timeout');
+  readonly #scope: AsyncResource;
   #event: TimedEvent;
   #hasRef = true;
   #isCleared = false;
@@ -31,6 +38,7 @@ class VirtualTimer implements WatchedTimer {
     private readonly run: () => void,
     private readonly isRepeated: boolean,
   ) {
+    this.#scope = new (isRepeated ? IntervalScope : AsyncResource)(delayMs === 0 ? 'Immediate' : 'Timeout');
     this.#event = this.#start();
     this.#id = this.#event.order;
     time.onTimer?.(this);

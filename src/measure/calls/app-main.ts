@@ -6,6 +6,7 @@ import { replaceExit } from '../../base/user-code/user-code.js';
 import { LockbenchError, type CallsOutcome, type Plan } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';
 import type { Outcomes } from './session.js';
+import { runAs, usualRules } from '../../base/user-code/guard/background-work.js';
 
 export type AppRequest = { readonly app: AppSource } & (
   | { readonly kind: 'setup'; readonly ids: readonly number[]; readonly thresholds: Plan['thresholds'] }
@@ -51,13 +52,13 @@ answerRequests(
       onCrash = (error) =>
         reject(new LockbenchError('BAD_PLUGIN', `the app has ended its process${thrownText(thrownOf(error))}`));
       const run = async (): Promise<void> => {
-        const file = await loadApp(request.app, reject);
+        const file = await loadApp(request.app, reject, usualRules);
         if (request.kind === 'setup') checkThresholds(request.thresholds, Object.keys(file.calls));
         try {
           const isSetup = request.kind === 'setup';
-          const value = await (isSetup
-            ? file.setup?.({ ids: request.ids })
-            : file.check?.(outcomeOf(request.outcomes, request.given)));
+          const value = await runAs('setup', () =>
+            isSetup ? file.setup?.({ ids: request.ids }) : file.check?.(outcomeOf(request.outcomes, request.given)),
+          );
           resolve({
             kind: 'ran',
             given: isSetup ? copyOfGiven(value) : null,

@@ -24,6 +24,8 @@ export interface Seen {
   readonly clients: Set<'redis' | 'pg' | 'postgres.js'>;
   /** By the name of the package. */
   readonly pools: Map<string, PoolCounts>;
+  /** The loaded packages that lack a private part which lockbench needs. */
+  readonly unfit: readonly string[];
 }
 
 const header = 'x-lockbench-call';
@@ -97,10 +99,22 @@ function followRequests(): (call: Stopwatch) => void {
 
 /** Call this after the app has loaded. `forget` must get each call that has ended. */
 export async function watchClients(file: string, locks: Locks): Promise<Seen & { forget(call: Stopwatch): void }> {
-  const seen: Seen = { clients: new Set(), pools: new Map() };
+  const seen: Omit<Seen, 'unfit'> = { clients: new Set(), pools: new Map() };
   const require = createRequire(file);
-  const loaded = (ending: string): Foreign[] =>
-    Object.entries(require.cache).flatMap(([path, module]) => (path.endsWith(ending) ? module?.exports : []));
+  const unfit = new Set<string>();
+  /** Returns a class from each loaded copy of a package, if it has all these members. */
+  const loaded = (name: string, path: string, exported: string | null, ...members: string[]): Foreign[] => {
+    const folders = Object.keys(require.cache).flatMap(
+      (one) => new RegExp(`^.*/node_modules/${name}/(?!node_modules/)`).exec(one)?.[0] ?? [],
+    );
+    return [...new Set(folders)].flatMap((folder) => {
+      const all: Foreign = require.cache[folder + path]?.exports;
+      const found = exported === null ? all : all?.[exported];
+      if (members.every((member) => member in Object(found?.prototype))) return found;
+      unfit.add(name);
+      return [];
+    });
+  };
   const command = (call: Stopwatch, verb: unknown, args: readonly unknown[]): OnReply => {
     seen.clients.add('redis');
     return locks.command(call, String(verb).toLowerCase(), args);
@@ -112,19 +126,21 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
     one[known] = true;
     return go();
   };
-  for (const { default: Redis } of loaded('/ioredis/built/Redis.js'))
+  for (const Redis of loaded('ioredis', 'built/Redis.js', 'default', 'sendCommand'))
     wrap(Redis.prototype, 'sendCommand', sendCommand, ([one]) => {
       if (one[known] !== true) locks.outside(String(one.name).toLowerCase(), one.args);
     });
   // An automatic pipeline collects the commands of many calls, and sends them while the first of these calls runs.
-  for (const { default: Pipeline } of loaded('/ioredis/built/Pipeline.js'))
+  for (const Pipeline of loaded('ioredis', 'built/Pipeline.js', 'default', 'sendCommand'))
     wrap(Pipeline.prototype, 'sendCommand', (pipeline, args, go, call) =>
       pipeline.options?.enableAutoPipelining && pipeline._transactions === 0
         ? sendCommand(pipeline, args, go, call)
         : go(),
     );
   const outside = ([verb, ...args]: readonly unknown[]): void => locks.outside(String(verb).toLowerCase(), args);
-  for (const { default: Queue } of loaded('/client/dist/lib/client/commands-queue.js')) {
+  for (const Queue of ['@redis', '@node-redis'].flatMap((scope) =>
+    loaded(`${scope}/client`, 'dist/lib/client/commands-queue.js', 'default', 'addCommand'),
+  )) {
     wrap(
       Queue.prototype,
       'addCommand',
@@ -143,7 +159,7 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
       ([all]) => all.forEach(({ args }: Foreign) => outside(args)),
     );
   }
-  for (const Client of loaded('/pg/lib/client.js'))
+  for (const Client of loaded('pg', 'lib/client.js', null, 'query'))
     wrap(Client.prototype, 'query', (_, args, go, call) => {
       const [query, values] = args;
       seen.clients.add('pg');
@@ -154,7 +170,13 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
       );
       return timed(args, go, call, (result: Foreign) => onRows(result && ([result].flat().at(-1).rows ?? [])));
     });
-  for (const { Query } of [...loaded('/postgres/cjs/src/query.js'), ...(await modulesOfPostgresJs(require))])
+  const imported = await queriesOfPostgresJs(require);
+  if (imported === null) unfit.add('postgres');
+  const isRequired = Object.keys(require.cache).some((path) => path.includes('/node_modules/postgres/cjs/'));
+  for (const Query of [
+    ...(isRequired ? loaded('postgres', 'cjs/src/query.js', 'Query', 'handle') : []),
+    ...(imported ?? []),
+  ])
     wrap(Query.prototype, 'handle', (query, _, go, call) => {
       if (query.executed) return go();
       seen.clients.add('postgres.js');
@@ -177,21 +199,21 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
   const pools = [
     [
       'pg',
-      loaded('/pg-pool/index.js'),
+      loaded('pg-pool', 'index.js', null, 'connect', 'totalCount', 'idleCount', 'waitingCount'),
       'connect',
       (pool: Foreign) => pool.options.max,
       (pool: Foreign) => pool.totalCount - pool.idleCount + pool.waitingCount,
     ],
     [
       'knex',
-      loaded('/tarn/dist/Pool.js').map(({ Pool }) => Pool),
+      loaded('tarn', 'dist/Pool.js', 'Pool', 'acquire', 'numUsed', 'numPendingAcquires'),
       'acquire',
       (pool: Foreign) => pool.max,
       (pool: Foreign) => pool.numUsed() + pool.numPendingAcquires(),
     ],
     [
       'sequelize',
-      loaded('/sequelize-pool/lib/Pool.js').map(({ Pool }) => Pool),
+      loaded('sequelize-pool', 'lib/Pool.js', 'Pool', 'acquire', 'using', 'waiting'),
       'acquire',
       (pool: Foreign) => pool.maxSize,
       (pool: Foreign) => pool.using + pool.waiting,
@@ -202,7 +224,7 @@ export async function watchClients(file: string, locks: Locks): Promise<Seen & {
       wrap(Pool.prototype, method, (pool, args, go, call) =>
         timed(args, go, call, waitFor(library, Number(sizeOf(pool)) || null, call, Number(inUse(pool)))),
       );
-  return { ...seen, forget: followRequests() };
+  return { ...seen, unfit: [...unfit], forget: followRequests() };
 }
 
 /** From version 4 on, postgres.js publishes each transaction, and sets its field `connection` when it gets one. */
@@ -222,13 +244,14 @@ function watchTransactions(waitFor: (call: Stopwatch) => () => void): void {
   });
 }
 
-/** The ES module of postgres.js is not in the cache of `require`. */
-async function modulesOfPostgresJs(require: NodeJS.Require): Promise<Foreign[]> {
+/** The ES module of postgres.js is not in the cache of `require`. Returns null if its version does not fit. */
+async function queriesOfPostgresJs(require: NodeJS.Require): Promise<Foreign[] | null> {
   try {
     const path = require.resolve('postgres').replace(/(cjs\/)?src\/index\.js$/, 'src/query.js');
-    return [await import(pathToFileURL(path).href)].filter(({ Query }) => Query !== undefined);
-  } catch {
-    // The app does not have this package.
-    return [];
+    const { Query } = await import(pathToFileURL(path).href);
+    return 'handle' in Query.prototype ? [Query] : null;
+  } catch (error) {
+    // This code means that the app does not have the package.
+    return (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND' ? [] : null;
   }
 }

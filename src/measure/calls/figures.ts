@@ -133,9 +133,10 @@ export function callsLoadOf(
       ? ['With postgres.js, waiting for a connection is seen only at the start of a transaction, and from version 4 on']
       : []),
     ...new Set(
-      tallies.flatMap(({ keptAway }) =>
-        [...keptAway].map((address) => `Work in the background got no connection to ${address}`),
-      ),
+      tallies.flatMap(({ keptAway, unfit }) => [
+        ...keptAway,
+        ...unfit.map((name) => `lockbench cannot watch this version of ${name}, so its requests and waits are missing`),
+      ]),
     ),
   ];
   return {

@@ -3,13 +3,18 @@ import { loadCalls } from '../../base/user-code/calls-file.js';
 import { OwnNetwork, type NetworkRules } from '../../base/user-code/guard/own-network.js';
 import { serverVariables } from '../../base/user-code/server-variables.js';
 import type { Calls, CallsRun, StrategyPlan } from '../../contract/index.js';
+import { guardBackgroundWork, type BackgroundRules } from '../../base/user-code/guard/background-work.js';
 
 export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
   readonly file: string;
   readonly calls: NonNullable<StrategyPlan['calls']>;
 }
 
-export function loadApp({ file, calls, urls, folder }: AppSource, refuse: NetworkRules['refuse']): Promise<Calls> {
+export function loadApp(
+  { file, calls, urls, folder }: AppSource,
+  refuse: NetworkRules['refuse'],
+  background: BackgroundRules,
+): Promise<Calls> {
   for (const [server, url] of Object.entries(urls))
     Object.assign(process.env, serverVariables(calls[server as keyof typeof calls], { kind: 'single' }, [url]));
   new OwnNetwork({
@@ -18,5 +23,6 @@ export function loadApp({ file, calls, urls, folder }: AppSource, refuse: Networ
     onServer: () => true,
     refuse,
   });
+  guardBackgroundWork(background);
   return loadCalls(file, folder);
 }

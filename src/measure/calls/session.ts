@@ -14,6 +14,7 @@ import { Locks } from './locks.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
+import { runAs, stoppedText } from '../../base/user-code/guard/background-work.js';
 
 export interface CallCounts {
   readonly share: number;
@@ -38,7 +39,7 @@ export interface CallsTally extends Seen, Pick<Locks, 'keys'> {
   readonly outcomes: Outcomes | 'too many' | null;
   /** Number of calls that have not ended, also of the warm-up. */
   readonly running: number;
-  /** The other servers that work in the background has tried to reach. */
+  /** Sentences about work in the background that was kept from other servers, from files or from programs. */
   readonly keptAway: ReadonlySet<string>;
   /** Null without PostgreSQL, and in all workers but the first. */
   readonly sessions: SessionFigures | null;
@@ -59,6 +60,10 @@ export interface SessionSetup {
 /** The app counts as starting for this time in ms after it has loaded. Later connections come from background work. */
 const startMs = 1000;
 export const mostOutcomes = 200_000;
+const mostStops = 3;
+/** The calls that have not ended, and the stops, of all rounds: the app stays loaded in its process. */
+const [running, keptAway] = [new Set<Stopwatch>(), new Set<string>()];
+let hasServed = false;
 const released = Promise.resolve({ kind: 'released' } as const);
 
 /** Throws outside the current stack, where the app cannot catch the error. */
@@ -84,7 +89,6 @@ export class CallsSession implements LockSession, CallMix {
     private readonly file: Calls,
     private readonly locks: Locks,
     private readonly clients: Awaited<ReturnType<typeof watchClients>>,
-    private readonly keptAway: ReadonlySet<string>,
     private readonly sessions: SessionWatch | null,
   ) {
     const shares = sharesOf(file);
@@ -110,19 +114,31 @@ export class CallsSession implements LockSession, CallMix {
   }
 
   static async open(setup: SessionSetup): Promise<CallsSession> {
-    const keptAway = new Set<string>();
     let startedMs = Infinity;
-    const file = await loadApp(setup.app, (error, address) => {
-      if (nowMs() > startedMs && address !== undefined && currentCall.getStore() === undefined)
-        return void keptAway.add(address);
-      endWorker(error);
-    });
+    let clients: Awaited<ReturnType<typeof watchClients>> | null = null;
+    const file = await loadApp(
+      setup.app,
+      (error, address) => {
+        if (nowMs() > startedMs && address !== undefined && currentCall.getStore() === undefined)
+          return void keptAway.add(`Work in the background got no connection to ${address}`);
+        endWorker(error);
+      },
+      {
+        // The first calls can be waiting for the start.
+        isStarting: () => !hasServed && !clients?.clients.size,
+        isInCall: () => running.has(currentCall.getStore()!),
+        onStop(what) {
+          if (keptAway.size < mostStops) keptAway.add(`Not tested: ${stoppedText(what)}`);
+        },
+      },
+    );
     startedMs = nowMs() + startMs;
     if (setup.run.urls.postgres !== undefined) await loadSqlParser();
     const locks = new Locks(setup.run.locks);
     const url = setup.callers.includes(0) ? setup.run.urls.postgres : undefined;
     const sessions = url === undefined ? null : await watchSessions(url, () => setup.isMeasured(nowNs()));
-    return new CallsSession(setup, file, locks, await watchClients(setup.app.file, locks), keptAway, sessions);
+    clients = await watchClients(setup.app.file, locks);
+    return new CallsSession(setup, file, locks, clients, sessions);
   }
 
   #count(of: keyof Outcomes, text: string): void {
@@ -143,9 +159,10 @@ export class CallsSession implements LockSession, CallMix {
     const [id, caller] = [Number(key.slice(keyPrefix.length)) + 1, callers.pop()!];
     const call = new Stopwatch(name, request.isMeasured);
     this.#running.add(call);
+    running.add(call);
     try {
       const value: unknown = await currentCall.run(call, () =>
-        this.file.calls[name]!({ id, caller, given: run.given, effect }),
+        runAs('call', () => this.file.calls[name]!({ id, caller, given: run.given, effect })),
       );
       const isResponse = Object(value)[Symbol.toStringTag] === 'Response';
       // A body that nobody reads keeps its connection.
@@ -164,6 +181,8 @@ export class CallsSession implements LockSession, CallMix {
       throw error;
     } finally {
       callers.push(caller);
+      hasServed = true;
+      running.delete(call);
       request.hasGivenUp = call.wanted.size > 0;
       if (call.isMeasured && request.hasGivenUp) this.#calls.get(name)!.refused += 1;
       this.#end(call);
@@ -192,13 +211,13 @@ export class CallsSession implements LockSession, CallMix {
 
   /** Ends the counting. Calls that still run count with their time so far. */
   tally(): CallsTally {
-    const running = this.#running.size;
+    const { size } = this.#running;
     for (const call of this.#running) {
       this.#calls.get(call.name)!.unfinished += 1;
       for (const held of call.held.values()) held.mayBeReleased = true;
       this.#end(Object.assign(call, { isMeasured: true }));
     }
-    const { locks, clients, keptAway } = this;
+    const { locks, clients } = this;
     locks.finish();
     return {
       calls: this.#calls,
@@ -207,8 +226,9 @@ export class CallsSession implements LockSession, CallMix {
       clients: clients.clients,
       pools: clients.pools,
       outcomes: this.#outcomes,
-      running,
+      running: size,
       keptAway,
+      unfit: clients.unfit,
       sessions: this.sessions?.stop() ?? null,
     };
   }

@@ -69,9 +69,10 @@ function answerOf(document: CallsAgainstDocument): readonly string[] {
     const names = calls.flatMap(({ name }) => (others.some((one) => one.name === name) ? [] : name));
     return names.length === 0 ? [] : [`${title}: ${inWords(names)}`];
   };
+  const untested = document.notTested?.length ? [`Not tested: ${inWords(document.notTested)}`] : [];
   const passed = document.isIdentical
     ? `${strategy} is the same as on ${revision.name}: all files and packages are identical. So lockbench did not look for mistakes`
-    : `${strategy}: no new mistake was found${regressions.length > 0 ? '' : `, and no call holds a lock much longer than on ${revision.name}`}`;
+    : `${strategy}: no new mistake was found${regressions.length > 0 ? '' : `, and no ${untested.length > 0 ? 'tested ' : ''}call holds a lock much longer than on ${revision.name}`}`;
   return [
     ...document.newMistakes.flatMap((one) => [
       mistakeText(one),
@@ -89,8 +90,8 @@ function answerOf(document: CallsAgainstDocument): readonly string[] {
     ...(whyNoBaseline !== null
       ? [`${strategy}: nothing was compared, because ${whyNoBaseline}`]
       : document.exitCode === exitCodes.ok
-        ? [passed]
-        : []),
+        ? [[passed, ...untested].join('. ')]
+        : untested),
     ...regressions.flatMap((one) =>
       one.excuse === null
         ? []
@@ -168,15 +169,15 @@ function casesOf({
   isIdentical,
   baseline,
 }: CallsAgainstDocument): readonly TestCase[] {
-  const costCases = ({ name }: CallCosts): readonly TestCase[] => {
+  const costCases = ({ name, failure }: CallCosts): readonly TestCase[] => {
     const own = regressions.filter(({ call }) => call === name);
     if (own.length === 0)
       return [
         {
           name,
           group: 'cost',
-          outcome: baseline?.some((one) => one.name === name) ? 'passed' : 'skipped',
-          message: '',
+          outcome: failure === null && baseline?.some((one) => one.name === name) ? 'passed' : 'skipped',
+          message: failure ?? '',
         },
       ];
     return own.map((one) => {

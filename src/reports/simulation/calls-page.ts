@@ -55,6 +55,9 @@ function excusedTexts({ calls, findings }: Simulation): readonly string[] {
   return texts.length === 0 ? [] : [`Differs at once, and is excused: ${listed(texts)}.`];
 }
 
+const untestedLines = ({ calls }: Simulation): readonly string[] =>
+  calls!.notTested.length === 0 ? [] : [`Not tested: ${listed(calls!.notTested)}.`];
+
 function answerOf(simulation: Simulation, command: string): readonly string[] {
   const { strategy, findings, calls, stories } = simulation;
   const mistakes = findings.filter(({ isMistake }) => isMistake);
@@ -70,6 +73,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
         `If it is harmless, ${one.ignore === undefined ? '' : `put ${ignoreText(one)} into the file, or `}add --accept ${one.accept}`,
       ]),
       ...others,
+      ...untestedLines(simulation),
       ...excusedTexts(simulation),
       manual,
     ];
@@ -89,7 +93,8 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
     : findings.some(({ name, isAccepted }) => name === 'throws' && !isAccepted)
       ? ', but a call or job fails only beside another one'
       : '';
-  const untested = notTested.length === 0 ? '' : `; not tested: ${listed(notTested)}`;
+  const missing = [...alwaysThrowing.map(({ name }) => name), ...notTested];
+  const untested = missing.length === 0 ? '' : `; not tested: ${listed(missing)}`;
   const verdict =
     questions > 0
       ? `${questions} ${plural(questions, 'question')} that only you can answer${untested}.`
@@ -100,6 +105,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
       : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: ${verdict}${more}`,
     ...others,
+    ...(whyUndecided === undefined ? [] : untestedLines(simulation)),
     ...(whyUndecided === undefined ? alwaysThrowing : []).map(
       ({ name, error }) => `Not tested: a call of ${name} that succeeds. It failed in every story: "${error}".`,
     ),
@@ -112,7 +118,9 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
     ...excusedTexts(simulation),
     ...(notTested.length === 0
       ? []
-      : [`To test a worker, put one round of it under jobs in the file: ${documentPath('calls.md')}#jobs`]),
+      : [
+          `To test a worker, put one round of it under jobs in the file. It may then change files: ${documentPath('calls.md')}#jobs`,
+        ]),
     ...(notCompared.length === 0
       ? []
       : [

@@ -9,7 +9,8 @@ import { backendIdOf, closeConnection, openConnection } from '../postgres-connec
 import { readCatalog, versionQuery, type Catalog, type Relation } from './app-catalog.js';
 import { createLog, hasLoggedRows, isLoggedRow, logTable, replacedRows, startLogging } from './change-log.js';
 import { Sequences } from './sequences.js';
-import { adaptDefaults, installClock, setClockAhead } from './story-clock.js';
+import { adaptDefinitions, installClock, setClockAhead } from './story-clock.js';
+import { parseExactJson } from '../../../base/exact-json.js';
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -66,7 +67,8 @@ export class PostgresSnapshot {
   #restores = 0;
   #catalogs = 0;
   #hasLog = false;
-  #aheadMs = 0;
+  /** How far the clock of the server is ahead of the real time, in ms. */
+  aheadMs = 0;
 
   private constructor(
     private readonly client: Client,
@@ -90,13 +92,13 @@ export class PostgresSnapshot {
     await this.client.query(installClock);
   }
 
-  adaptDefaults(): Promise<boolean> {
-    return adaptDefaults(this.client);
+  adaptDefinitions(): Promise<boolean> {
+    return adaptDefinitions(this.client);
   }
 
   /** Needs `installClock`. */
   async setClockAhead(ms: number): Promise<void> {
-    if (ms !== this.#aheadMs) await this.client.query(setClockAhead((this.#aheadMs = ms)));
+    if (ms !== this.aheadMs) await this.client.query(setClockAhead((this.aheadMs = ms)));
   }
 
   /** True if any run has taken a value from a sequence. */
@@ -199,14 +201,14 @@ export class PostgresSnapshot {
         ? [rowsOf(own, isLoggedRow(table)), rowsOf(replacedRows(table))]
         : [rowsOf(own), copy === undefined ? rowsOf(own, 'false') : rowsOf(copy)];
       return [
-        `select ${at} as at, true as "isAfter", row from (${now} except all ${saved}) x`,
-        `select ${at}, false, row from (${saved} except all ${now}) x`,
+        `select ${at} as at, true as "isAfter", row::text from (${now} except all ${saved}) x`,
+        `select ${at}, false, row::text from (${saved} except all ${now}) x`,
       ];
     });
-    const { rows } = await this.client.query<{ at: number; isAfter: boolean; row: Row }>(parts.join(' union all '));
+    const { rows } = await this.client.query<{ at: number; isAfter: boolean; row: string }>(parts.join(' union all '));
     return tables.map((table, at) => {
       const side = (isAfter: boolean): Row[] =>
-        rows.filter((one) => one.at === at && one.isAfter === isAfter).map(({ row }) => row);
+        rows.filter((one) => one.at === at && one.isAfter === isAfter).map(({ row }) => parseExactJson(row) as Row);
       return { table, after: side(true), before: side(false) };
     });
   }

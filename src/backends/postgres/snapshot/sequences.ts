@@ -15,13 +15,14 @@ interface Sequence {
   first: bigint;
 }
 
+/** Leaves out the sequence of `story-clock.ts`. */
 const listQuery = `select seqrelid::regclass::text as path, seqincrement as step, seqcache > 1 as "isCached",
     case when seqcycle then null when seqincrement > 0 then seqmax else seqmin end as limit,
     attrelid::regclass::text as table, quote_ident(attname) as column
   from pg_sequence join pg_class c on c.oid = seqrelid and relpersistence <> 't'
     left join pg_depend on classid = 'pg_class'::regclass and objid = seqrelid and deptype in ('a', 'i')
     left join pg_attribute on attrelid = refobjid and attnum = refobjsubid and atttypid in (20, 21, 23)
-  order by 1`;
+  where relnamespace <> 'information_schema'::regnamespace order by 1`;
 
 interface Listed {
   readonly path: string;

@@ -38,6 +38,7 @@ it.each([
   'psql --version && git rev-parse HEAD | cut -c1-7',
   'pg_restore dump | psql $DATABASE_URL',
   'redis-cli -p 7000 flushall',
+  'OTHER_URL=postgres://dev/app find migrations -name "*.sql" | xargs cat',
   'DIRECT_URL=postgres://dev/app knex migrate:latest',
 ])('lets this run without a word: %s', (command) => {
   expect(inspect(command)).toEqual({ others: [], named: [] });
@@ -45,6 +46,11 @@ it.each([
 
 it.each([
   ['psql app', socket],
+  ["cat <<END-NOTE\nDon't.\nEND-NOTE\nseed redis://dev\necho 'done'", 'dev:6379'],
+  ["echo $'it\\'s'; seed redis://dev; echo $'it\\'s'", 'dev:6379'],
+  ['for url in redis://dev; do seed $url; done', 'dev:6379'],
+  ['python3 <<X\nconnect("redis://dev")\nX', 'dev:6379'],
+  ['find . -exec psql -h dev -f {} +', 'dev:5432'],
   ['dropdb -U me app', socket],
   ['/usr/bin/psql -qh dev app', 'dev:5432'],
   ['psql "host=dev port = 6000"', 'dev:6000'],

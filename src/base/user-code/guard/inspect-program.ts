@@ -16,7 +16,8 @@ import {
   variablesInFile,
   type GivenAddress,
 } from './given-addresses.js';
-import { commandsOf, computed, expand, type Variables } from './shell-commands.js';
+import { computed, expand, type Variables } from './shell-commands.js';
+import { readScript } from './read-script.js';
 
 export interface ProgramContext {
   readonly env: Variables;
@@ -40,7 +41,8 @@ const shell = oneOf('sh bash dash zsh ash ksh');
 const harmless = oneOf(String.raw`: \[+ test true false echo printf set unset shift exit return break continue for
   case wait read type which pwd umask sleep cat ls cp mv rm ln mkdir mktemp touch chmod dirname basename readlink
   realpath head tail cut tr sort uniq wc tee grep sed awk jq date id whoami hostname uname nproc getconf ldd ps sysctl
-  sw_vers lsb_release git tar gzip gunzip zcat unzip openssl esbuild tsc tsgo`);
+  sw_vers lsb_release git tar gzip gunzip zcat unzip openssl esbuild tsc tsgo find rmdir stat du df diff cmp comm paste
+  seq expr tac nl od base64 cksum md5sum sha\d*sum printenv envsubst tput xz bzip2 zstd zip chown`);
 const assignment = /^([A-Za-z_]\w*)=(.*)$/s;
 const deepestScript = 8;
 
@@ -113,10 +115,28 @@ function inspectUnknown(program: string, args: readonly string[], context: Progr
 function inspectScript(script: string, start: ProgramContext, depth: number): readonly Inspected[] {
   const env = { ...start.env };
   let { cwd } = start;
-  const functions = [...script.matchAll(/(\w+)\s*\(\)/g)].map(([, name]) => name);
-  const run = (text: string, level: number): readonly Inspected[] =>
-    commandsOf(text).flatMap((raw) => {
+  const functions = [...script.matchAll(/(?:^|;)\s*(?:function\s+)?(\w+)\s*\(\)\s*[{(]/gm)].map(([, name]) => name);
+  /** A loop, a pipe or a function can pass any of these texts to a program. */
+  const texts: string[] = [];
+  const run = (text: string, level: number): readonly Inspected[] => {
+    const { commands, inputs, isComplete } = readScript(text);
+    const programs = runCommands(commands, level);
+    const unread = [...inputs, ...(isComplete ? [] : [text])]
+      .flatMap((one) => one.split('\n'))
+      .map((line) => expand(line.replace(/['"`]/g, ' '), env));
+    texts.push(...unread);
+    if (isComplete) return programs;
+    return [
+      ...programs,
+      ...unread.map((line) =>
+        inspectUnknown('a shell script that it cannot read', line.split(/[\s;()]+/), { ...start, env, cwd }),
+      ),
+    ];
+  };
+  const runCommands = (commands: readonly (readonly string[])[], level: number): readonly Inspected[] =>
+    commands.flatMap((raw) => {
       const words = raw.map((word) => expand(word, env));
+      texts.push(...words);
       const [name, ...args] = words as [string, ...string[]];
       const isSetting = /^(export|local|readonly|declare)$/.test(name) || words.every((one) => assignment.test(one));
       // A command such as `export $(cat .env)` or `. "$(dirname $0)/.env"` lets the file win over the environment.
@@ -131,7 +151,17 @@ function inspectScript(script: string, start: ProgramContext, depth: number): re
       if (included !== '' && level < deepestScript) return run(included, level + 1);
       return inspectProgram(words, { ...start, env, cwd }, level);
     });
-  return run(script, depth);
+  return run(script, depth).map((one) =>
+    one.isComplete ? one : { ...one, addresses: [...one.addresses, ...givenTo(texts)] },
+  );
+}
+
+/** Returns the commands that a usual tool starts. Null for any other program. */
+function commandsOfTool(name: string, args: readonly string[]): readonly (readonly string[])[] | null {
+  if (name === 'find') return args.flatMap((one, at) => (/^-(exec|ok)(dir)?$/.test(one) ? [args.slice(at + 1)] : []));
+  if (name === 'awk' && args.some((one) => /system\s*\(|\|\s*("|getline)/.test(one))) return null;
+  const isPlainXargs = name === 'xargs' && harmless.test(args.find((one) => !/^(-|\d+$|\{\}$)/.test(one)) ?? 'echo');
+  return harmless.test(name) || isPlainXargs || (name === 'command' && args[0] === '-v') ? [] : null;
 }
 
 export function inspectProgram(words: readonly string[], context: ProgramContext, depth = 0): readonly Inspected[] {
@@ -141,7 +171,8 @@ export function inspectProgram(words: readonly string[], context: ProgramContext
   const { env, cwd, shims, preload } = context;
   if (variable !== undefined) return inspectProgram(args, { ...context, env: { ...env, [variable]: value } }, depth);
   const name = basename(first);
-  if (harmless.test(name) || (name === 'command' && args[0] === '-v')) return [];
+  const started = commandsOfTool(name, args);
+  if (started !== null) return started.flatMap((one) => inspectProgram(one, context, depth));
   if (name === 'env' && args[0] === '-i') return inspectProgram(args.slice(1), { ...context, env: {} }, depth);
   if (/^(env|exec|command|time|nice|nohup|timeout)$/.test(name) && args[0]?.startsWith('-') !== true)
     return inspectProgram(args.slice(name === 'timeout' ? 1 : 0), context, depth);

@@ -43,10 +43,14 @@ function check(programs: readonly Inspected[], settings: GuardSettings, rules: S
   throw error;
 }
 
+/** Returns the name of a program, or of the first program in `sh -c`. */
+export const programOf = (words: readonly string[]): string =>
+  basename(words[1] === '-c' ? words[2]!.trim().split(/\s/)[0]! : words[0]!);
+
 export function guardPrograms(rules: StartRules): void {
   /** Checks a program, and returns its environment with the guard. */
   const admit = (words: string[], { env, cwd }: SpawnOptions, child: ChildProcess | null): Variables => {
-    rules.onProgram(basename(words[1] === '-c' ? words[2]!.trim().split(/\s/)[0]! : words[0]!), child);
+    rules.onProgram(programOf(words), child);
     const [known, place, given] = [rules.settings(), placeIn(stackHere()), env ?? process.env];
     const settings = { ...known, origin: known.origin ?? (place === null ? undefined : placeText(place)) };
     const shims = shimsIn(settings.folder);

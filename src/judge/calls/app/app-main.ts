@@ -32,6 +32,8 @@ import {
 } from './protocol.js';
 import { areThreadsBusy, startsJob } from './threads.js';
 import { placesOf, setTracing, traceHere } from './tracer.js';
+import { guardBackgroundWork, runAs } from '../../../base/user-code/guard/background-work.js';
+import { watchPendingTimers } from './jobs/pending-timers.js';
 
 /** Longest real time in ms for which a call may keep threads busy. */
 const threadLimitMs = 30_000;
@@ -60,6 +62,16 @@ let handlerLists: readonly ReturnType<Watcher>[] = [];
 const ticks = new Set<number>();
 /** The owner of the `load` task, and the virtual time at which the file was loaded. */
 let loaded = { owner: background, atMs: Infinity };
+
+/** The owners of running work that the user has named. */
+const named = new Set<number>();
+const pendingTimers = watchPendingTimers(time);
+
+function runNamed<T>(run: () => T): Promise<T> {
+  const owner = time.current.number;
+  named.add(owner);
+  return runAs('call', run).finally(() => named.delete(owner));
+}
 
 function uncontrolled(what: string, hint: string): void {
   refusal ??= new LockbenchError('BAD_PLAN', `${what}, which lockbench cannot control`, hint);
@@ -97,6 +109,11 @@ function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
       else sockets.take(socket, address, args);
       return false;
     },
+  });
+  guardBackgroundWork({
+    isInCall: () => named.has(time.current.number),
+    isStarting: () => isStarting,
+    onStop: (what) => events.push({ kind: 'stopped', owner: time.current.number, what }),
   });
   const globals = new Replacements();
   installTimers(globals, time);
@@ -159,18 +176,22 @@ async function resultOf(task: Task): Promise<unknown> {
       callNames.set(owner, handler.facts.name);
       if (handler.facts.kind !== 'queue') ticks.add(owner);
       if (task.seed !== null) random.seed(owner, task.seed);
-      return handler.run();
+      return handler.facts.kind === 'marked' || task.isAwaited
+        ? runNamed(() => handler.run())
+        : runAs('background', () => handler.run());
     }
+    case 'timers':
+      return pendingTimers(handlers.map(({ timer }) => timer));
     case 'setup':
       setTracing(true, mostSetupStacks);
-      return copyOfGiven(await file.setup?.({ ids: task.ids }));
+      return copyOfGiven(await runAs('setup', () => file.setup?.({ ids: task.ids })));
     case 'check':
-      if ((await file.check!(task.context)) === false) throw new Error('check returned false');
+      if ((await runNamed(() => file.check!(task.context))) === false) throw new Error('check returned false');
       return null;
     case 'call': {
       callNames.set(time.current.number, task.name);
       if (task.seed !== null) random.seed(time.current.number, task.seed);
-      const value: unknown = await file.calls[task.name]!({ ...task.context, effect });
+      const value: unknown = await runNamed(() => file.calls[task.name]!({ ...task.context, effect }));
       // Compares the class name instead of using `instanceof`, because the first use of `Response` loads a large
       // module.
       if (Object(value)[Symbol.toStringTag] !== 'Response') return plainData(value);

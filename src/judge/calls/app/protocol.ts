@@ -24,7 +24,10 @@ export type Task =
     }
   /** Lists the handlers. With `names`, keeps only these, in this order. */
   | { readonly kind: 'handlers'; readonly names?: readonly string[] }
-  | { readonly kind: 'job'; readonly handler: number; readonly seed: string | null }
+  /** A job that its call waits for has the rights of that call. */
+  | { readonly kind: 'job'; readonly handler: number; readonly seed: string | null; readonly isAwaited: boolean }
+  /** Lists the pending timers that belong to no handler. */
+  | { readonly kind: 'timers' }
   | { readonly kind: 'check'; readonly context: CallsOutcome };
 
 export type Stimulus =
@@ -57,6 +60,11 @@ export type HandlerFacts = { readonly name: string } & (
   | { readonly kind: 'marked' }
 );
 
+export interface PendingTimer {
+  readonly name: string;
+  readonly owner: Owner;
+}
+
 /** The result of the task `load`. */
 export interface Loaded {
   readonly names: readonly string[];
@@ -83,6 +91,8 @@ export type AppEvent = { readonly owner: Owner } & (
   | { readonly kind: 'end'; readonly answer: Answer }
   /** Work in the background has tried to connect to a server that is not part of the test. */
   | { readonly kind: 'kept-away'; readonly address: string }
+  /** Work that the user has not named was about to destroy a file, or to start a program. */
+  | { readonly kind: 'stopped'; readonly what: string }
   /** An error that would have ended a real process. */
   | { readonly kind: 'crash'; readonly error: string; readonly thrown: Thrown }
 );

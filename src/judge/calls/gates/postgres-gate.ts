@@ -31,6 +31,7 @@ import {
 import { sqlAccess, statementsOf, tableWithPolicies } from './sql-access.js';
 import { endsTransaction } from '../../../base/sql/read-sql.js';
 import { withTimeFunctions } from '../../../base/sql/time-keywords.js';
+import { setTransactionClock } from '../../../backends/postgres/snapshot/story-clock.js';
 
 const statementLimitMs = 30_000;
 const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
@@ -71,6 +72,12 @@ class PostgresConnection implements Connection {
   #awaited: 'byte' | 'ready' | 'close' | number = 0;
   #isHidden = false;
   #isInTransaction = false;
+  /** True between the reply that ends a transaction and the next request. */
+  #isIdle = false;
+  /** The offset that `now()` has in this session. Null if it is not set. */
+  #aheadMs: number | null = null;
+  /** True until the server has answered the request that sets this offset. */
+  #isSettingClock = false;
   #hasSessionLock = false;
   /** True if the next statement takes the snapshot of a whole transaction. */
   #takesSnapshot = false;
@@ -167,9 +174,19 @@ class PostgresConnection implements Connection {
     // After Flush (H), counts the replies, because the server answers each earlier message but sends no ReadyForQuery.
     else
       this.#write(
-        messages.map(onStoryClock).join(''),
+        this.#clockRequest(messages[0]!) + messages.map(onStoryClock).join(''),
         last === 'H' ? messages.length - 1 : last === 'X' ? 'close' : 'ready',
       );
+  }
+
+  /** Returns the request that gives the next transaction the present time of the story, if one is needed. */
+  #clockRequest({ type, body }: WireMessage): string {
+    const { aheadMs } = this.gate.snapshot;
+    // A simple query would destroy the unnamed statement that a Bind refers to.
+    const isStart = type === 'Q' || type === 'P' || (type === 'B' && body.split('\0')[1] !== '');
+    if (!this.#isIdle || !isStart || aheadMs === this.#aheadMs) return '';
+    [this.#aheadMs, this.#isSettingClock] = [aheadMs, true];
+    return wireMessage('Q', `${setTransactionClock(aheadMs)}\0`);
   }
 
   fail({ bytes }: GateRequest): void {
@@ -179,7 +196,7 @@ class PostgresConnection implements Connection {
 
   #write(bytes: string, awaited: 'byte' | 'ready' | 'close' | number): void {
     if (this.isClosed) return;
-    this.#awaited = awaited;
+    [this.#awaited, this.#isIdle] = [awaited, false];
     this.gate.isChanged = true;
     this.#socket.write(bytes, 'latin1');
   }
@@ -189,13 +206,18 @@ class PostgresConnection implements Connection {
     else this.#unread += bytes;
     for (const { type, body, bytes: whole } of messagesIn(this.#unread)) {
       this.#unread = this.#unread.slice(whole.length);
+      if (this.#isSettingClock && 'CZ'.includes(type)) {
+        this.#isSettingClock = type === 'C';
+        continue;
+      }
+      if (type === 'C' && /^(RESET|DISCARD)/.test(body)) this.#aheadMs = null;
       if (!this.#isHidden || type === 'A') this.#output += whole;
       if (type === 'S' && body.startsWith('is_superuser\0')) this.#isSuperuser = body.endsWith('\0on\0');
       if (type === 'E') this.gate.refusal ??= foreignServerError(body);
       if (type === 'K') this.pid = integerAt(body, 0, 4);
       if (type === 'T' && !this.#isHidden) this.#columns.set(this.#sql, body);
       if (type === 'Z') {
-        [this.#isInTransaction, this.#isHidden] = [body !== 'I', false];
+        [this.#isInTransaction, this.#isIdle, this.#isHidden] = [body !== 'I', body === 'I', false];
         if (body === 'I') this.#written = new Set();
       }
       // Z is ReadyForQuery. G (CopyInResponse) also ends the reply, because the server then waits for the data of COPY.

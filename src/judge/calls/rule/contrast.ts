@@ -24,7 +24,24 @@ const units = [
   ['s', 1000],
 ] as const;
 
-function valueText(json = 'null'): string {
+/** Returns the fields of the new row that a value points to, such as "price 100". */
+function linkedFields(value: string): readonly string[] {
+  const [, item] = /^a new row of .*? (\["row",.*)/s.exec(value) ?? [];
+  return item === undefined ? [] : (JSON.parse(item) as string[][]).at(-1)!;
+}
+
+/** @param rivals The values of the other outcomes. The text shows where it differs from them. */
+function valueText(json = 'null', rivals: readonly (string | undefined)[] = []): string {
+  const rival = rivals.find((one) => one !== undefined && one !== json && valueText(one) === valueText(json));
+  if (rival === undefined || timeIn(json) !== null) return shortValue(json);
+  const field = linkedFields(json).find((one) => !linkedFields(rival).includes(one));
+  if (json.startsWith('a new row of '))
+    return `${shortValue(json)}${field === undefined ? '' : ` (${shortValue(field)})`}`;
+  const at = json.split('').findIndex((letter, index) => letter !== rival[index]);
+  return `…${shortValue(json.slice(at - 12))}`;
+}
+
+function shortValue(json: string): string {
   const time = timeIn(json);
   if (time !== null) {
     const ms = (time[1] + time[2]) / 2;
@@ -40,7 +57,7 @@ function valueText(json = 'null'): string {
 }
 
 /** Returns a field of a key, such as `price: 100`. For an answer, begins with "answer" or "throw". */
-export function fieldText({ kind, fields, isThrown }: Item, path: string): string {
+export function fieldText({ kind, fields, isThrown }: Item, path: string, rivals: readonly Item[] = []): string {
   if (isThrown)
     return `throw ${
       fields.get('error')?.startsWith('"') === true
@@ -54,7 +71,14 @@ export function fieldText({ kind, fields, isThrown }: Item, path: string): strin
   const text =
     shown === undefined
       ? 'nothing'
-      : `${shown === '' ? '' : `${shown}: `}${fields.has(shown) ? valueText(fields.get(shown)) : 'nothing'}`;
+      : `${shown === '' ? '' : `${shown}: `}${
+          fields.has(shown)
+            ? valueText(
+                fields.get(shown),
+                rivals.map((one) => one.fields.get(shown)),
+              )
+            : 'nothing'
+        }`;
   return kind === 'answer' ? `answer ${text}` : text;
 }
 
@@ -80,10 +104,10 @@ function effectContrast(item: Item, story: readonly Item[], orders: readonly (re
 }
 
 /** Returns a whole column of a changed row, such as `["a", "b"]` for a list. */
-function columnText(item: Item | undefined, before: Item['before'], column: string): string {
+function columnValue(item: Item | undefined, before: Item['before'], column: string): string | undefined {
   const all = new Map([...(before ?? []), ...(item?.fields ?? [])]);
   const listed = [...all].filter(([path, value]) => path.startsWith(`${column}[`) && value !== 'null');
-  return valueText(listed.length === 0 ? all.get(column) : `[${listed.map(([, value]) => value).join(', ')}]`);
+  return listed.length === 0 ? all.get(column) : `[${listed.map(([, value]) => value).join(', ')}]`;
 }
 
 function rowContrast(item: Item, story: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
@@ -106,8 +130,12 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
     const wrong = columns.filter((column) => differing.every((some) => some.includes(column)));
     // If each column fits some order, it takes one for each order to show the difference.
     const shown = wrong.length > 0 ? wrong.slice(0, 2) : [...new Set(differing.flatMap((some) => some.slice(0, 1)))];
+    const valuesOf = (column: string): (string | undefined)[] =>
+      [mine!, ...others].map(([one]) => columnValue(one, before, column));
     const textOf = (items: readonly Item[]): string =>
-      shown.map((column) => `${column} ${columnText(items[0], before, column)}`).join(' and ');
+      shown
+        .map((column) => `${column} ${valueText(columnValue(items[0], before, column), valuesOf(column))}`)
+        .join(' and ');
     return {
       atOnce: `leave ${name} (${row}) with ${textOf(mine!)}`,
       inTurn: `leave ${either(others.map((items, at) => (isRemoved(orders[at]!) ? 'no such row' : textOf(items))))}`,
@@ -130,7 +158,8 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
     .map((one) => differingPaths(extra[0]!, one).toSorted((a, b) => orderOf(a) - orderOf(b)))
     .sort((a, b) => a.length - b.length);
   const textOf = (items: readonly Item[]): string => {
-    const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!)));
+    const rivals = [...extra, ...missing].map(({ fields }) => fields.get(paths[0]!));
+    const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!), rivals));
     return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} ${values.sort().join(' and ')}`;
   };
   const [, parent] = /^a new row of (\S+)/.exec(extra[0]?.fields.get(paths[0]!) ?? '') ?? [];
@@ -152,7 +181,7 @@ function keyContrast(item: Item, story: readonly Item[], orders: readonly (reado
     if (keys.length !== 1) return keys.length === 0 ? 'as it was at the start' : `${keys.length} times`;
     if (keys[0]!.change === 'removed') return 'deleted';
     const isLonger = path.startsWith('[') && countOf(mine) !== countOf(others[0]);
-    return `with ${isLonger ? `${countOf(keys)} ${countOf(keys) === 1 ? 'entry' : 'entries'}` : fieldText(keys[0]!, path)}`;
+    return `with ${isLonger ? `${countOf(keys)} ${countOf(keys) === 1 ? 'entry' : 'entries'}` : fieldText(keys[0]!, path, [mine!, ...others].flat())}`;
   };
   return { atOnce: `leave the key ${item.name} ${textOf(mine!)}`, inTurn: `leave it ${either(others.map(textOf))}` };
 }

@@ -3,6 +3,7 @@ import type { Row, TableChanges } from '../../../backends/postgres/snapshot/post
 import type { Answer } from '../app/protocol.js';
 import type { KeyChange } from '../gates/redis-snapshot.js';
 import type { Run } from '../record.js';
+import { parseExactJson } from '../../../base/exact-json.js';
 
 /** Maps a path such as `items[0].price` to its value as JSON. */
 export type Fields = ReadonlyMap<string, string>;
@@ -39,7 +40,7 @@ export const generalPath = (path: string): string => path.replace(/\[\d+\]/g, ''
 export function fieldsOf(value: unknown, path = '', fields = new Map<string, string>()): Fields {
   if (typeof value === 'string' && /^[[{]/.test(value))
     try {
-      return fieldsOf(JSON.parse(value), path, fields);
+      return fieldsOf(parseExactJson(value), path, fields);
     } catch {
       // The string only looks like JSON, so it stays a plain value.
     }

@@ -15,6 +15,7 @@ import type { Outcome } from './noise.js';
 import { isRefused } from './refusals.js';
 import type { Evidence, Suspicion } from './suspicion.js';
 import { waitSuspicion } from './waits.js';
+import { extraJobQuestion, leftLockQuestion } from './questions.js';
 
 export const bothOrders = [
   [0, 1],
@@ -180,6 +181,7 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<readonly 
     fitting.length === 0 ? await raceOf(context, gaps) : checkSuspicion(run),
     fitting.length > 0 && run.isHolding ? await laterSuspicion(story, [...allowed, fitting[0]!], evidence) : null,
     ...gaps.filter(({ order }) => order === fitting[0]).flatMap(questionsOf),
+    ...(run.fault === null ? [extraJobQuestion(story, whole), leftLockQuestion(story, whole)] : []),
     ...(fitting.length === 0 || isPlain ? [] : await answerSuspicions(context, fitting)),
     failed
       ? {

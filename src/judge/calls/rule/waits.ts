@@ -15,8 +15,12 @@ interface WaitContext {
 /** Calls count as waiting for each other only if the wait is this many ms longer than their sequential run. */
 const allowedMs = 1000;
 
-function endText({ answers }: Run, { ms, ended, expired }: Standstill): string {
-  if (ended === null) return ' for ever';
+function endText({ answers }: Run, { ms, ended, expired, waits }: Standstill): string {
+  // Calls that retry may get their lock when it expires.
+  if (ended === null)
+    return ms > 60_000 && [...waits.values()].includes('retry')
+      ? ` for more than ${Math.floor(ms / 60_000)} minutes`
+      : ' for ever';
   const error = answers[ended]?.error ?? null;
   const end =
     expired === null ? `${isCrowd({ calls: answers }) ? 'one' : letterOf(ended)} gives up` : `${expired} expires`;
@@ -43,7 +47,7 @@ function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext):
     if (holder === undefined || pool.size === 0 || (!isCrowd(run) && pool.processes > 1))
       return {
         name: 'deadlock',
-        atOnce: `wait${run.fault === null ? ' for each other' : ''}${end}`,
+        atOnce: `wait${run.fault === null && (pool.processes === 1 || !kinds.has('process')) ? ' for each other' : ''}${end}`,
         focus: [],
         until: at,
       };
@@ -56,6 +60,13 @@ function standstillOf(run: Run, { aloneMs, postgres, ...context }: WaitContext):
 
 /** Returns a deadlock, an exhausted pool, or a note about a deadlock that the app has survived. Otherwise null. */
 export function waitSuspicion(run: Run, context: WaitContext): Suspicion | null {
+  // A real process would have ended at that error, so the wait after it proves no deadlock.
+  if (run.hanging !== null && run.crash !== null)
+    return {
+      name: run.fault === null ? 'race' : 'crashes',
+      atOnce: `crash the process before ${run.hanging} answers, with an error that nobody handles: ${run.crash}`,
+      focus: [],
+    };
   const standstill = standstillOf(run, context);
   if (standstill !== null) return standstill;
   if (run.hanging !== null) {

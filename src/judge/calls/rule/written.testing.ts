@@ -33,6 +33,7 @@ function stepsOf(text: string, caller: number): readonly Step[] {
     return {
       caller,
       server: /^(select|insert|update)$/.test(verb!) ? 'PostgreSQL' : 'Redis',
+      commands: [[verb, target]],
       access: { verb, target, reads: [target], writes: changes, queries, changes },
       result: { error: null, isEmpty: failed !== '' },
     } as unknown as Step;

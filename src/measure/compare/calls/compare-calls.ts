@@ -58,13 +58,21 @@ async function testWorkTree(
   const named = thresholds.flatMap(({ call }) =>
     call === undefined ? [] : `:${callsOf({ calls: [{ name: call }] })}`,
   );
-  checkNames({ ...request, accepted: [...facts.accepted, ...named] }, player.loaded.names);
-  Object.assign(found, { candidate: await countCosts(player, '') });
+  const candidate = await countCosts(player, '');
+  checkNames(
+    { ...request, accepted: [...facts.accepted, ...named] },
+    candidate.map(({ name }) => name),
+  );
+  Object.assign(found, { candidate });
   if (facts.isIdentical) return { mistakes: [], changed: new Set(), isComplete: true };
   const { findings, changed, undecided, coverage } = await searchWith(player, request);
   const mistakes = findings.all.filter(({ isMistake }) => isMistake);
   Object.assign(found, {
     orders: coverage.orders,
+    notTested: [
+      ...(coverage.alwaysThrowing ?? []).map(({ name, error }) => `${name} (it always fails with "${error}")`),
+      ...coverage.notTested,
+    ],
     whyUndecided: undecided[0] ?? null,
     notes: findings.all.filter(({ isMistake }) => !isMistake),
     unclearMistakes: mistakes,
@@ -122,7 +130,9 @@ async function testBaseline(player: Player, request: CallsRequest, now: Searched
       );
       return (
         isGone &&
-        race.calls!.includes(one.call) &&
+        (race.calls!.includes(one.call) ||
+          race.job?.startsWith(one.call) === true ||
+          race.story!.lanes!.some((lane) => lane.endsWith(`: ${one.call}`))) &&
         !race.calls!.some((name) => gone.includes(name)) &&
         (one.cost !== 'cost.sharedLocks' || hasTwoIds(race))
       );

@@ -10,6 +10,7 @@ import { ids } from '../../../judge/calls/story.js';
 import { commonPattern } from '../../calls/commands.js';
 import { heldMs, type CallCosts, type Hold, type Sent, type SourceLine } from './document.js';
 import { spansIn, type Span } from './spans.js';
+import { playAlone } from '../../../judge/calls/warm-up.js';
 
 const calm = { isOneProcess: false, switches: [], fault: null } as const;
 
@@ -56,7 +57,7 @@ function holdOf(run: Run, { kind, from, to }: Span, folder: string): Omit<Hold, 
 
 /** Holds a call just before it releases a lock, and returns whether a call for the other id cannot get past that lock. */
 async function blocks(player: Player, holder: Run, { from, to }: Span, other: Run): Promise<boolean> {
-  const step = holder.trips.slice(0, to).filter((one) => one.step !== null).length;
+  const step = holder.steps.indexOf(holder.trips.slice(0, to).findLast((one) => one.step !== null)!.step!) + 1;
   // The second switch lets the other call sleep.
   const switches = [0, 1].map(() => ({ caller: 0, step }));
   const { steps } = await player.play({ ...calm, calls: [holder.calls[0]!, other.calls[0]!], switches });
@@ -85,23 +86,65 @@ function connectionsOf({ trips }: Run, spans: readonly Span[]): number {
   return Math.max(0, ...counts);
 }
 
+/** A run with only the requests of its call, or of one of its jobs. */
+type Part = Run & Pick<CallCosts, 'name' | 'failure'> & { readonly isTick: boolean };
+
+function partsOf(run: Run): readonly Part[] {
+  const partOf = (name: string, failure: string | null, unit?: string): Part => ({
+    ...run,
+    name,
+    failure,
+    isTick: unit?.includes('.tick') === true,
+    trips: run.trips.filter(({ job }) => job === unit),
+  });
+  return [
+    partOf(run.calls[0]!.name, failureOf(run.answers[0]!)),
+    ...run.jobs.map(({ name, error, unit }) => partOf(name, error, unit)),
+  ];
+}
+
+/** Runs each call alone, with its jobs, and then with each tick. Returns each part for both ids. */
+async function runAlone(player: Player): Promise<readonly (readonly [Part, Part])[]> {
+  const runs: (readonly [Part, Part])[] = [];
+  const add = async (name: string, tick?: number): Promise<void> => {
+    const alone = async (id: number, seed: number, process = 0): Promise<readonly Part[]> => {
+      const story = { ...calm, calls: [{ name, id }], isOneProcess: true, ...(tick !== undefined && { tick }) };
+      return partsOf(await playAlone(player, story, { isTraced: seed === 0, seed }, process));
+    };
+    // A first call also opens connections and loads scripts.
+    for (const process of [0, 1]) await alone(ids[0], process + 1, process);
+    const [parts, others] = [await alone(ids[0], 0), await alone(ids[1], 3)];
+    for (const [at, part] of parts.entries())
+      if (tick === undefined || part.isTick) runs.push([part, others[at] ?? part]);
+  };
+  for (const name of player.loaded.names) await add(name);
+  for (const [tick, { kind }] of player.stage.jobs.handlers.entries())
+    try {
+      for (const name of kind === 'queue' ? [] : player.loaded.names) await add(name, tick);
+    } catch (error) {
+      // The search names such a tick as not tested.
+      if (!(error instanceof Undecided)) throw error;
+    }
+  return runs;
+}
+
+/** Joins the jobs of one handler. The longest hold of each lock counts. */
+function joined(all: readonly CallCosts[]): CallCosts {
+  const holds = all.flatMap((one) => one.holds).sort((a, b) => heldMs(a) - heldMs(b));
+  return {
+    ...all[0]!,
+    roundTrips: Math.max(...all.map((one) => one.roundTrips)),
+    connections: Math.max(...all.map((one) => one.connections)),
+    holds: [...new Map(holds.map((one) => [one.name, one])).values()],
+    effects: [...new Map(all.flatMap((one) => one.effects).map((one) => [JSON.stringify(one), one])).values()],
+    failure: all.some(({ failure }) => failure === null) ? null : all[0]!.failure,
+  };
+}
+
 /** @param folder The working directory of this version of the app. */
 export async function countCosts(player: Player, folder: string): Promise<readonly CallCosts[]> {
-  const alone = async (name: string, id: number, seed: number, process = 0): Promise<Run> => {
-    const run = await player.play(
-      { ...calm, calls: [{ name, id }], isOneProcess: true },
-      { order: [0], isTraced: seed === 0, seed },
-      process,
-    );
-    if (run.hanging !== null) throw new Undecided(`${name} never ends, even if it runs alone`);
-    return run;
-  };
-  const runs: (readonly [Run, Run])[] = [];
-  for (const name of player.loaded.names) {
-    // A first call also opens connections and loads scripts.
-    for (const process of [0, 1]) await alone(name, ids[0], process + 1, process);
-    runs.push([await alone(name, ids[0], 0), await alone(name, ids[1], 3)]);
-  }
+  const runs = await runAlone(player);
+  const rivals = runs.flatMap(([, rival]) => (player.loaded.names.includes(rival.name) ? rival : []));
   const costs: CallCosts[] = [];
   for (const [run, withOtherId] of runs) {
     const [spans, others] = [spansOf(run), spansOf(withOtherId)];
@@ -111,9 +154,8 @@ export async function countCosts(player: Player, folder: string): Promise<readon
       const [one, other] = [span.name, otherName].map((text) => effectItem(text).source);
       const name = hideSecrets(span.name === otherName ? span.name : commonPattern(one!, other!));
       const [hold, known] = [{ name, ...holdOf(run, span, folder), blocks: [] as string[] }, holds.get(name)];
-      if (known === undefined && span.kind === 'lock')
-        for (const [, rival] of runs)
-          if (await blocks(player, run, span, rival)) hold.blocks.push(rival.calls[0]!.name);
+      if (known === undefined && span.kind === 'lock' && !run.isTick)
+        for (const rival of rivals) if (await blocks(player, run, span, rival)) hold.blocks.push(rival.calls[0]!.name);
       // The longest hold counts if several have the same name.
       holds.set(
         name,
@@ -126,9 +168,10 @@ export async function countCosts(player: Player, folder: string): Promise<readon
             },
       );
     }
-    const failure = failureOf(run.answers[0]!);
+    const { failure } = run;
     costs.push({
-      name: run.calls[0]!.name,
+      // A timer must keep its name if its line moves.
+      name: run.isTick ? run.name.replace(/:\d+$/, '') : run.name,
       roundTrips: Math.max(0, ...run.trips.map(({ depth }) => depth)),
       connections: connectionsOf(run, spans),
       holds: [...holds.values()],
@@ -143,5 +186,8 @@ export async function countCosts(player: Player, folder: string): Promise<readon
       failure: failure && hideSecrets(failure),
     });
   }
-  return costs;
+  return [...new Set(costs.map(({ name }) => name))].map((name) => {
+    const all = costs.filter((one) => one.name === name);
+    return player.loaded.names.includes(name) ? all[0]! : joined(all);
+  });
 }

@@ -98,6 +98,8 @@ export interface CallsAgainstDocument extends Pick<
   readonly thresholds: readonly ThresholdResult[];
   /** The orders of the work tree with up to two switches. */
   readonly orders: readonly [played: number, known: number];
+  /** The calls that always fail, and the work in the background that has not run. Default: none */
+  readonly notTested?: readonly string[];
   readonly newMistakes: readonly LockFinding[];
   readonly oldMistakes: readonly LockFinding[];
   /** Mistakes that may be new or old. */

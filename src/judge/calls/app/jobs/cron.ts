@@ -1,6 +1,7 @@
-/** Finds the running jobs of the package `cron`, which the scheduler of Nest uses too. */
+/** Finds the running jobs of the package `cron`, which the scheduler of Nest uses too. A job of another form keeps its timer, which the report names. */
 import { around } from '../../../../base/user-code/guard/started-code.js';
-import { cronFacts, onLoad, type Watcher } from './handler.js';
+import { cronFacts, type Watcher } from './handler.js';
+import { onLoad } from '../../../../base/user-code/on-load.js';
 
 interface CronJob {
   readonly cronTime: {
@@ -17,12 +18,19 @@ interface CronJob {
 export const watchCron: Watcher = () => {
   const jobs = new Set<CronJob>();
   onLoad(/\/cron\/dist\/job\.js$/, ({ CronJob }) => {
-    around(CronJob!.prototype, 'start', (args, go, job: CronJob) => (jobs.add(job), go(args)));
-    around(CronJob!.prototype, 'stop', (args, go, job: CronJob) => (jobs.delete(job), go(args)));
+    if (CronJob === undefined || !('start' in CronJob.prototype && 'stop' in CronJob.prototype)) return;
+    around(CronJob.prototype, 'start', (args, go, job: CronJob) => (jobs.add(job), go(args)));
+    around(CronJob.prototype, 'stop', (args, go, job: CronJob) => (jobs.delete(job), go(args)));
   });
   return () =>
     [...jobs]
-      .filter(({ cronTime }) => typeof cronTime.source === 'string')
+      .filter(
+        ({ cronTime, _callbacks, _timeout }) =>
+          typeof Object(cronTime).source === 'string' &&
+          'getNextDateFrom' in cronTime &&
+          Array.isArray(_callbacks) &&
+          _timeout,
+      )
       .map((job) => ({
         facts: cronFacts(job.cronTime.source as string, (ms) =>
           job.cronTime.getNextDateFrom(new Date(ms), job.cronTime.timeZone).valueOf(),

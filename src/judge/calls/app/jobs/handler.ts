@@ -1,12 +1,12 @@
 /** A handler is a function of the app that runs in the background. One run of it, until its promise settles, is a job. */
-import { Module } from 'node:module';
-import { around } from '../../../../base/user-code/guard/started-code.js';
 import type { HandlerFacts } from '../protocol.js';
 
 export interface Handler {
   readonly facts: HandlerFacts;
-  /** Resolves with false if there was no job to run. */
-  run(): Promise<boolean>;
+  /** Resolves with false if there was no job to run, and with the reason if the hook into its library has failed. */
+  run(): Promise<boolean | string>;
+  /** The timer that starts its jobs, unless `takeOver` ends that timer. */
+  readonly timer?: object;
   /** From now on, only the scheduler starts its jobs. */
   takeOver?(): void;
   /** True while a story has its tick. A timer then does not fire by itself. */
@@ -15,14 +15,6 @@ export interface Handler {
 
 /** Starts to watch a library before the app loads. Returns a function that lists the handlers afterwards. */
 export type Watcher = (isStarting: () => boolean) => () => readonly Handler[] | Promise<readonly Handler[]>;
-
-/** Calls `patch` with the exports of each matching CommonJS file, as soon as it has loaded. */
-export function onLoad(file: RegExp, patch: (exports: Record<string, { prototype: object }>) => void): void {
-  around(Module.prototype, 'load', (args, go, module: Module) => {
-    go(args);
-    if (file.test(String(args[0]))) patch(module.exports as never);
-  });
-}
 
 /** The first tick is at least this far away, so that short leases have ended by then in every test. */
 const leastWaitMs = 60_000;

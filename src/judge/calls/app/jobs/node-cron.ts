@@ -1,4 +1,4 @@
-/** Finds the running tasks of node-cron 3 and 4. */
+/** Finds the running tasks of node-cron 3 and 4. A task of another form keeps its timer, which the report names. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -39,6 +39,11 @@ function nextMatch({ timeMatcher }: NonNullable<Task['_scheduler']>, afterMs: nu
 
 function handlerOf(task: Task, at: number): Handler | [] {
   const { runner, _scheduler: scheduler } = task;
+  const parts =
+    scheduler === undefined
+      ? [Object(runner).isStarted, Object(runner).onMatch, Object(task.timeMatcher).getNextMatch]
+      : [Object(task._task)._execution];
+  if (parts.some((part) => typeof part !== 'function')) return [];
   // A coordinator decides outside the task which process runs it.
   if (!scheduler?.timeout && (runner?.isStarted() !== true || runner.runCoordinator !== undefined)) return [];
   const facts =
@@ -81,5 +86,6 @@ export const watchNodeCron: Watcher = (isStarting) => {
     if (folder !== undefined) folders.add(folder.startsWith('file:') ? fileURLToPath(folder) : folder);
     return go(args);
   });
-  return async () => (await Promise.all([...folders].map(tasksIn))).flat().flatMap(handlerOf);
+  return async () =>
+    (await Promise.all([...folders].map((folder) => tasksIn(folder).catch(() => [])))).flat().flatMap(handlerOf);
 };
