@@ -30,7 +30,7 @@ async function expectExit(node: string, words: string, files: Record<string, str
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
   for (const [name, text] of Object.entries({ 'sizes/index.ts': 'export enum Size { None }', ...files }))
     writeFileSync(join(cwd, name), text);
-  const env = { ...process.env, BENCH_STORIES: '1' };
+  const env = { ...process.env, BENCH_STORIES: '11' };
   const [code, output] = await new Promise<[unknown, string]>((resolve) =>
     execFile(node, [program, ...words.split(' '), './our.ts'], { cwd, env }, (error, out, err) =>
       resolve([error?.code ?? 0, out + err]),

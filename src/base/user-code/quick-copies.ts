@@ -7,6 +7,7 @@ import { register } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { forgetOwnCommonJs, type UserModule } from './import-file.js';
+import { runAs } from './guard/background-work.js';
 
 /** The exports of the module that `hook` returns when a file is imported with `query` at the end of its URL. */
 interface Source {
@@ -85,6 +86,6 @@ async function copy(main: string, modules: ReadonlyMap<string, OwnModule>): Prom
     const target = modules.get(identifier)!.imports.get(name)!;
     return typeof target === 'string' ? copies.get(target)! : target;
   });
-  await module.evaluate();
+  await runAs('load', () => module.evaluate());
   return module.namespace as UserModule;
 }

@@ -45,7 +45,7 @@ export async function loadersFor(file: string): Promise<Loader[]> {
 
 /** Returns whether an import has failed before the code ran, so that another loader may succeed. */
 export function isLoaderError(error: unknown): boolean {
-  const { code = '', name, message = '' } = Object(error) as NodeJS.ErrnoException;
+  const { code = '', name, message = '' } = Object(error) as Partial<NodeJS.ErrnoException>;
   return (
     /MODULE|IMPORT|PACKAGE|REQUIRE|FILE_EXTENSION|TYPESCRIPT|TYPE_STRIPPING/.test(code) ||
     name === 'TransformError' ||

@@ -12,7 +12,7 @@ const worker = (run, more = {}, name = 'deposits') => quiet(new Worker(name, run
 let call = (id) => queue.add('deposit', { id });
 let prepare;
 if (use === 'plain') worker(({ data }) => work(data.id));
-if (use === 'unfit') worker(() => {}).moveToActive = async () => Promise.reject(new Error('another signature'));
+if (use === 'unfit') worker(() => {}).moveToActive = async (...args) => (args.length < 3 ? Promise.reject(new Error('another signature')) : new Promise(() => {}));
 if (use === 'paused') {
   worker(({ data }) => work(data.id));
   prepare = () => queue.pause();

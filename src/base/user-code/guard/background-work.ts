@@ -64,6 +64,8 @@ let [isInstalled, hasTimers, hasStopped] = [false, false, false];
 let latestSetup: Work | undefined;
 
 const currentWork = (): Work | undefined => (executionAsyncResource() as Marked)[mark];
+const runIn = <T>(work: Work | undefined, run: () => T): T =>
+  Object.assign(new AsyncResource('lockbench'), { [mark]: work }).runInAsyncScope(run);
 const isRunning = (work?: Work): boolean => work?.origin.endedMs === Infinity;
 
 /** Returns whether the app or a library has set the timer of this stack, and not a database client or Node.js. */
@@ -124,7 +126,9 @@ function surviveStops(): void {
   };
   Object.defineProperty(process, 'exit', {
     get: () => (currentWork()?.stop === undefined ? exit : stopAgain),
-    set: (given) => void (exit = given),
+    set(given) {
+      exit = given;
+    },
   });
 }
 
@@ -152,7 +156,7 @@ function guardStarts(target: object, name: string, describe: (first: never) => s
 export function guardBackgroundWork(given?: BackgroundRules): void {
   if (isInstalled) return;
   [isInstalled, rules, hasTimers] = [true, given ?? usualRules, given !== undefined];
-  guardFiles({ isFree, refuse });
+  guardFiles({ isFree, refuse, unguarded: (run) => runIn(undefined, run) });
   guardStarts(
     childProcesses.ChildProcess.prototype,
     'spawn',
@@ -194,7 +198,7 @@ export async function runAs<T>(kind: Origin['kind'], run: () => T | Promise<T>):
   if (kind === 'setup') latestSetup = work;
   runningStarts += Number(isStart);
   try {
-    return await Object.assign(new AsyncResource('lockbench'), { [mark]: work }).runInAsyncScope(awaitedByLockbench);
+    return await runIn(work, awaitedByLockbench);
   } finally {
     if (kind !== 'background') work.origin.endedMs = nowMs();
     if (isStart) noteEndOfStart();

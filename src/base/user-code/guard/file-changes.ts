@@ -1,4 +1,5 @@
 /** Intercepts the functions of `node:fs` that delete, rename, truncate or overwrite, and lists the files that a run creates. */
+import { AsyncResource } from 'node:async_hooks';
 import fs from 'node:fs';
 import { devNull } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -12,6 +13,7 @@ export interface FileRules {
   isFree(verb: Verb): boolean;
   /** Returns the error for a change of an old file. Null to skip the change without an error. */
   refuse(what: string): Error | null;
+  unguarded(run: () => unknown): unknown;
 }
 
 interface Changes {
@@ -133,7 +135,10 @@ export function guardFiles(rules: FileRules): void {
       );
       if (harm === undefined) {
         if (created !== undefined) unlessWrong(() => noteCreation(pathOf(created)));
-        return go(args);
+        if (!/^(rm|rmdir|cp)$/.test(name)) return go(args);
+        // Node.js does the work of these functions later, through other guarded ones.
+        const bound = args.map((one) => (typeof one === 'function' ? AsyncResource.bind(one as () => void) : one));
+        return rules.unguarded(() => go(bound));
       }
       const error = rules.refuse(`${harm[0]} ${relative('', realPath(pathOf(harm[1]), typeof harm[1] === 'number'))}`);
       return error === null && find === opening ? go(args.with(0, devNull)) : endings[style](error, args);

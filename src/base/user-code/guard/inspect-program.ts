@@ -123,7 +123,7 @@ function inspectScript(script: string, start: ProgramContext, depth: number): re
     const programs = runCommands(commands, level);
     const unread = [...inputs, ...(isComplete ? [] : [text])]
       .flatMap((one) => one.split('\n'))
-      .map((line) => expand(line.replace(/['"`]/g, ' '), env));
+      .map((line) => expand(line.replace(/['"`)]|;(?!\w+=)/g, ' '), env));
     texts.push(...unread);
     if (isComplete) return programs;
     return [
