@@ -212,7 +212,9 @@ describe('calls on Redis', () => {
     const later = await run(appWith("await redis.incr('a')", timer), '--env', 'REDIS_URL');
     server.close();
     expect([code, later.code, connections]).toEqual([2, 0, 0]);
-    expect(flat(later.out)).toMatch(`not tested: work in the background that got no connection to ${address}`);
+    expect(flat(later.out)).toMatch(
+      `not tested: the timer at app.mjs:3 and work in the background that got no connection to ${address}`,
+    );
     expect(flat(err)).toMatch(`connects to ${address}`);
     expect(flat(err)).toMatch('by an effect');
   });

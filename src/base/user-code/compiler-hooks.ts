@@ -15,7 +15,6 @@ import {
   type Project,
 } from './project-compiler.js';
 import { compiledFolder } from './compiled-folder.js';
-import type { Loader } from './typescript.js';
 
 interface CommonJsModule {
   readonly filename: string | null;
@@ -68,7 +67,7 @@ export const load: LoadHook = (url, context, next) => {
 };
 
 /** Returns a loader if the project of a file needs decorator metadata, and has a compiler. */
-export function compilerFor(file: string): Loader | null {
+export function compilerFor(file: string): (() => Promise<() => void>) | null {
   const tsconfig = tsconfigWithMetadata(file);
   const compiler = tsconfig && compilerOf(tsconfig);
   return tsconfig === null || compiler === null

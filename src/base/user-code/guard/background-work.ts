@@ -103,12 +103,17 @@ const isStarting = ({ origin, isTimer }: Work): boolean =>
 const isAwaited = (): boolean =>
   /\bawaitedByLockbench\b|ModuleJob(Sync)?\.run|Module\._compile/.test(stackHere(200).stack!);
 
+/** After an `await` at the top level of a module, the outermost frame of the user's code has no name. */
+function isAtTopLevel(): boolean {
+  const frames = stackHere(200).stack!.split('\n');
+  return /at (async )?(file:|<anonymous>)/.test(frames.findLast((line) => !line.includes('node:'))!);
+}
+
 function isFree(verb: Verb | 'start'): boolean {
   const work = currentWork();
   if (work === undefined || rules.isInCall()) return true;
   const { kind, endedMs } = work.origin;
-  if (isRunning(work) && (kind !== 'load' || verb === 'overwrite' || /async file:\S+$/m.test(stackHere(200).stack!)))
-    return true;
+  if (isRunning(work) && (kind !== 'load' || verb === 'overwrite' || isAtTopLevel())) return true;
   if (kind === 'call' && !work.isTimer && nowMs() < endedMs + graceMs) return true;
   if ((verb === 'start' && isStarting(work)) || (kind !== 'background' && !work.isTimer && isAwaited())) return true;
   return isCompiling() || packagesIn(stackHere())[0] === 'tsx';

@@ -47,7 +47,7 @@ it.each([
 it.each([
   ['psql app', socket],
   ["cat <<END-NOTE\nDon't.\nEND-NOTE\nseed redis://dev\necho 'done'", 'dev:6379'],
-  ["echo $'it\\'s'; seed redis://dev; echo $'it\\'s'", 'dev:6379'],
+  ["echo $'it\\'s'; seed redis://dev && echo $'it\\'s'", 'dev:6379'],
   ['for url in redis://dev; do seed $url; done', 'dev:6379'],
   ['python3 <<X\nconnect("redis://dev")\nX', 'dev:6379'],
   ['find . -exec psql -h dev -f {} +', 'dev:5432'],

@@ -9,6 +9,7 @@ import type { Suspicion } from './suspicion.js';
 /** Asks about a call that checks, and leaves the write to its job. A second call then passes the same check. */
 export function extraJobQuestion({ run, items }: Outcome, whole: readonly Outcome[]): Suspicion | null {
   const queuedBy = ({ jobs }: Run): number => jobs.filter(({ unit }) => /^[AB]\.\d+$/.test(unit)).length;
+  if (queuedBy(run) < 2) return null;
   const differences = whole.map((one) => differenceOf(items, one.items));
   if (whole.some((one, at) => queuedBy(one.run) >= queuedBy(run) || sizeOf(differences[at]!) === 0)) return null;
   const contrast = contrastOf(
