@@ -3,6 +3,7 @@
  * This module decides whether to allow that. The policy is stored in an environment variable, so that child processes
  * and threads inherit it.
  */
+import type { Socket } from 'node:net';
 import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
 import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../base/user-code/connections.js';
 import { adviceFor } from '../base/user-code/server-use.js';
@@ -91,10 +92,35 @@ export interface GuardSetup {
   readonly lock: OwnLock;
   readonly topology: Pick<Topology, 'kind'>;
   /** Returns the servers that belong to the test, including the servers that only lockbench uses. */
-  named(): readonly Connected[];
+  named(): readonly (Connected & { readonly database?: string })[];
   announce(text: string): void;
   /** Called when a connection to a forbidden server is blocked. That connection never sends any data. */
   refuse(error: LockbenchError): void;
+}
+
+/** Refuses a lock that takes only the host and the port from its address, and would write to another database of Redis. */
+function requireDatabase(
+  socket: Socket,
+  database: string,
+  { lock, refuse }: Pick<GuardSetup, 'lock' | 'refuse'>,
+): void {
+  const write = socket.write.bind(socket);
+  socket.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
+    const text = Buffer.from(chunk).toString('latin1');
+    if (new RegExp(`\nselect\r\n\\$\\d+\r\n${database}\r`, 'i').test(text)) socket.write = write;
+    else if (/\*\d+\r\n\$\d+\r\n([hmp]?set(nx|ex)?|eval(sha)?|fcall|incr|[lr]push|[sz]add)\r/i.test(text)) {
+      const hint = 'Let the lock use its whole address, or remove the number from --redis.';
+      refuse(
+        new LockbenchError(
+          'OTHER_SERVER',
+          `${lock.label} does not select the database ${database}. Its write was not sent`,
+          hint,
+        ),
+      );
+      return true;
+    }
+    return write(chunk, ...(rest as []));
+  };
 }
 
 /**
@@ -111,6 +137,10 @@ export function guardConnections({ lock, topology, named, announce, refuse }: Gu
     const addresses = named().map(addressOf);
     const mayBeLearned = learnsAddresses && addresses.some((one) => used.has(one));
     used.add(address);
+    const { database } = named()[addresses.indexOf(address)] ?? {};
+    if (lock.backend === 'redis' && database !== undefined)
+      // `connect` puts the usual `write` back.
+      queueMicrotask(() => requireDatabase(socket, database, { lock, refuse }));
     if (addresses.includes(address)) return true;
     beforeFirstByte(socket, (protocol) => {
       if (protocol === 'redis' && mayBeLearned) return true;

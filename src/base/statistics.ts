@@ -62,20 +62,25 @@ export function meanInterval(values: readonly number[]): Interval | null {
   return { estimate: mean, low: mean - margin, high: mean + margin };
 }
 
-/** `studentT` is not exact enough for fewer values. */
-const leastPooledValues = 4;
+/** `studentT` is not exact enough for two degrees of freedom. */
+const tOfThreeValues = 4.303;
 
 /**
  * Returns the mean of all values and its 95 % confidence interval, for too few clusters for `clusteredBootstrap`. So
- * few clusters cannot show how much clusters differ, so the caller must assume it. Null for fewer than four values.
+ * few clusters cannot show how much clusters differ, so the caller must assume it. Null for fewer than `least` values.
  * @param leastDeviation Standard deviation between clusters. It is replaced if the clusters show a larger one.
  */
-export function pooledInterval(clusters: readonly (readonly number[])[], leastDeviation: number): Interval | null {
+export function pooledInterval(
+  clusters: readonly (readonly number[])[],
+  leastDeviation: number,
+  least: 3 | 4 = 4,
+): Interval | null {
   const values = clusters.flat();
-  if (values.length < leastPooledValues) return null;
+  if (values.length < least) return null;
   const means = clusters.filter((one) => one.length > 0).map(meanOf);
   const variance = Math.max(varianceOfMean(values) + leastDeviation ** 2 / means.length, varianceOfMean(means));
-  const [mean, margin] = [meanOf(values), studentT(z, values.length - 1) * Math.sqrt(variance)];
+  const t = values.length === 3 ? tOfThreeValues : studentT(z, values.length - 1);
+  const [mean, margin] = [meanOf(values), t * Math.sqrt(variance)];
   return { estimate: mean, low: mean - margin, high: mean + margin };
 }
 

@@ -20,6 +20,7 @@ import { resolvePlan } from '../plan/resolve.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
 import { parseStoredPlan, restorePlan, storedOptions } from '../plan/stored-plan.js';
 import { textOption, type Args } from './args.js';
+import { omit } from '../base/omit.js';
 
 export interface Scenario extends Named {
   readonly help: string;
@@ -40,7 +41,7 @@ export async function createPlan(args: Args): Promise<PlannedRun> {
     given['scenario'] === undefined
       ? {}
       : (await loadPlugin<Scenario>('scenario', textOption(given, 'scenario'))).options;
-  const raw = { ...scenario, ...given };
+  const raw = { ...(given['clients'] === undefined ? scenario : omit(scenario, 'workers', 'contenders')), ...given };
   const { external, warnings } = externalServers(raw);
   const plan = resolvePlan(raw, await catalogueFor(raw, true), freshSeed(), external);
   refuseUnusedServers(plan);

@@ -1,16 +1,17 @@
 import yargs from 'yargs';
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { nearest } from '../base/plugins.js';
+import { listPlugins, nearest } from '../base/plugins.js';
 import { allOptions } from '../plan/command-options.js';
 import { configSections } from '../plan/config.js';
 import { infoOptions, type Command, type Option } from '../plan/options.js';
 import { isBlank } from '../plan/read-options.js';
 import type { Args } from './args.js';
 import { formatNamed, formatOfFile } from './report-files.js';
+import { optionHint, withoutAliases, wordHint } from './habits.js';
 
 export async function parseArguments(words: readonly string[], commands: readonly string[]): Promise<Args> {
-  const cli = yargs([...words])
+  const cli = yargs(withoutAliases(words))
     .parserConfiguration({
       'camel-case-expansion': false,
       'parse-numbers': false,
@@ -33,19 +34,20 @@ export async function parseArguments(words: readonly string[], commands: readonl
     cli.option(name, kind === 'boolean' ? { type: 'boolean' } : { type: 'string', requiresArg: true });
   const args = (await cli.parseAsync()) as Args;
   refuseEmpty(args, words);
-  refuseUnknown(args, commands);
+  await refuseUnknown(args, commands);
   return args;
 }
 
-function refuseUnknown(args: Args, commands: readonly string[]): void {
+async function refuseUnknown(args: Args, commands: readonly string[]): Promise<void> {
   const known = [...Object.keys(allOptions), ...Object.keys(infoOptions)];
   for (const name of Object.keys(args)) {
     if (known.includes(name) || ['_', '$0'].includes(name)) continue;
     const near = nearest(name, known);
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `there is no option --${name}`,
+      `there is no option ${name.length === 1 ? '-' : '--'}${name}`,
       fileHint(args[name]) ??
+        optionHint(name, args) ??
         (formatOfFile(`a.${name}`) !== null || name === 'junit'
           ? `Did you mean --format ${formatNamed(name)}?`
           : null) ??
@@ -63,12 +65,14 @@ function refuseUnknown(args: Args, commands: readonly string[]): void {
     );
   if (!commands.includes(command)) {
     const near = nearest(command, commands);
+    const locks = (await listPlugins('strategy')).map(({ name }) => name);
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `there is no command ${JSON.stringify(command)}`,
-      near.length > 0
-        ? `Did you mean ${near.join(' or ')}?`
-        : `The commands are ${commands.join(', ')}. To choose a lock, use --strategy: ${commandLine('--strategy redlock')}`,
+      wordHint(command, locks) ??
+        (near.length > 0
+          ? `Did you mean ${near.join(' or ')}?`
+          : `The commands are ${commands.join(', ')}. To choose a lock, use --strategy: ${commandLine('--strategy redlock')}`),
     );
   }
   refuseMisplaced(args, command as Command);

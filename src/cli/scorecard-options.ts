@@ -7,7 +7,7 @@ import { LockbenchError, type Load, type LockSettings, type Plan } from '../cont
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { usualWaitMs, type WrittenCode } from '../scorecard/load.js';
-import { otherOptions, type RawOptions } from '../plan/options.js';
+import { runOptions, type RawOptions } from '../plan/options.js';
 import { parsedOption, type Args } from './args.js';
 import { codeLike, isDesign } from './code-to-keep.js';
 import { packagesAbove } from './init.js';
@@ -21,7 +21,7 @@ const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 2
  */
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
   const { rate, hold, keys = 1, latency, load, think, 'key-choice': choice } = givenOptions(args);
-  const clients = parsedOption(args, 'clients') ?? otherOptions['clients']!.default;
+  const clients = parsedOption(args, 'clients') ?? runOptions['clients']!.default;
   if (rate === undefined) {
     const given = ['clients', 'hold', 'keys', 'key-choice', 'load', 'think', 'latency'].find(
       (name) => args[name] !== undefined,

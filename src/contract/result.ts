@@ -100,6 +100,13 @@ export interface RepeatResult {
 }
 
 export interface FreeKey {
+  /** The round trips that one client needs to get a free lock. Null if they were not counted. Missing in older results. */
+  readonly acquireRoundTrips?: number | null;
+  /** CPU time in microseconds to get and release one lock. Null if it was not measured. Missing in older results. */
+  readonly clientCpuUs?: number | null;
+  readonly busiestServerCpuUs?: number | null;
+  /** True if the clients and the servers have shared the cores of one machine. Missing in older results. */
+  readonly isLocal?: boolean;
   /** Granted locks per second. Null if the measurement ended before the first lock was granted. */
   readonly throughputHz: number | null;
   readonly acquireUs: LatencySummary;

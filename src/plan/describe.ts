@@ -61,7 +61,7 @@ function hotText({ measurements }: Plan): string {
   const hot = measurements.find(({ name }) => name === 'hot');
   return hot === undefined
     ? ''
-    : `. For them, all clients want the same lock for ${formatSettingMs(hot.windowMs * hot.generations)}`;
+    : `. For them, all clients want the same lock for ${formatSettingMs(Math.round(hot.windowMs * hot.windows * hot.generations))}`;
 }
 
 /**

@@ -8,32 +8,30 @@
 import { freeKeySettings } from '../base/keys.js';
 import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs } from './threshold-time.js';
+import type { GivenOptions } from './read-options.js';
 
-type Given = Omit<Plan, 'measurements' | 'generations'>;
+export type Settings = Omit<Plan, 'measurements' | 'generations'>;
 type Measured = Pick<Plan, 'measurements' | 'generations'>;
 
-/**
- * A comparison of locks is repeated this many times, each time with new workers. Five repetitions are too few: with two
- * equally fast locks, the chance that the same lock wins all five is 1 in 16.
- */
-const neededGenerations = 6;
+/** A comparison starts new workers after this time in ms for each lock, because each start costs a warm-up. */
+const generationMs = 10_000;
+const mostGenerations = 6;
+/** Number of turns under contention for each set of workers. Each turn ends with a wait for its last requests. */
+const contendedTurns = 3;
 /**
  * Share of `--duration` for each measurement:
  * - free: no contention
  * - hot: all clients compete for one lock. With `--threshold`, it gets the whole duration
  * - late: clients release the lock after it has expired
  */
-const shares = { free: 0.3, hot: 0.5, late: 0.2 };
-/**
- * In a comparison of several locks, only this share of `--duration` is spent on measuring. The rest is reserved for
- * starting and stopping the workers.
- */
-const shareByTurns = 0.5;
+const shares = { free: 0.2, hot: 0.7, late: 0.1 };
+/** A shorter run, in ms, tests no late releases. */
+const leastForLateMs = 5000;
 /**
  * Length in ms of one lock's turn in the measurement without contention. The compared locks take short turns, so that a
  * slowdown of the machine affects all of them equally.
  */
-const freeWindowMs = 125;
+const freeWindowMs = 200;
 /** Minimum length in ms of a measurement with contention. Start-up and shutdown would distort a shorter one. */
 const minHotWindowMs = 500;
 /** A measurement with contention lasts at least this many times the hold time (`--hold`). */
@@ -51,24 +49,35 @@ const wholeLateTtlMs = 1000;
 const minLateTtls = 3;
 const lateHoldMs = 50;
 
-export interface MeasurementChoice {
-  readonly hasDefaultMeasurements: boolean;
-  /** True if the load is constant. Only then can the benchmark alternate between locks at short intervals. */
-  readonly isSteady: boolean;
-  /** True if the user has set `--duration`. */
-  readonly isDurationFixed: boolean;
-}
+/** Default warm-up in ms if a run has several measurements. It is short, because each measurement repeats it. */
+const shortWarmupMs = 300;
+const longestWarmupMs = 10_000;
 
-/** Returns the measurements of a run. Extends the default duration if a threshold needs more samples. */
-export function chooseMeasurements(
-  plan: Given,
-  { hasDefaultMeasurements, isSteady, isDurationFixed }: MeasurementChoice,
-): Measured & Pick<Plan, 'durationMs'> {
+/** Adds the measurements and their warm-up. Extends the default duration if a threshold needs more samples. */
+export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
+  // Only under a constant load can locks take turns.
+  const isSteady = plan.faults.length === 0 && plan.rateHz === null && plan.operations === null;
+  const isDefault = isSteady && !plan.trials && given.keys === undefined && given['key-choice'] === undefined;
+  const isDurationFixed = given.duration !== undefined || plan.operations !== null;
   const durationMs = isDurationFixed ? plan.durationMs : Math.max(plan.durationMs, thresholdTimeMs(plan));
-  const measured = hasDefaultMeasurements
+  const measured = isDefault
     ? defaultMeasurements(plan, plan.thresholds.length > 0 ? durationMs : null, isDurationFixed)
     : chosenMeasurement({ ...plan, durationMs }, isSteady);
-  return { ...measured, durationMs };
+  const whole = { ...plan, ...measured, durationMs };
+  return given.warmup === undefined ? withUsualWarmup(whole, isDefault) : whole;
+}
+
+function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {
+  const { external, faults, machines, strategies, measurements, durationMs } = plan;
+  // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
+  const mayRunFree = (isDefault || Object.keys(external).length === 0) && strategies[0].calls === undefined;
+  return {
+    ...plan,
+    ...((isDefault || measurements[0].windows > 1) && { warmupMs: shortWarmupMs }),
+    ...(mayRunFree &&
+      faults.length === 0 &&
+      machines === undefined && { steadyLimitMs: Math.min(longestWarmupMs, 2 * durationMs) }),
+  };
 }
 
 function hotWindowMs({ holdMs }: Pick<Plan, 'holdMs'>): number {
@@ -76,37 +85,34 @@ function hotWindowMs({ holdMs }: Pick<Plan, 'holdMs'>): number {
 }
 
 /** Returns a single measurement with the user's options, instead of the three default measurements. */
-function chosenMeasurement(plan: Given, isSteady: boolean): Measured {
-  const byTurns = isSteady && plan.strategies.length > 1 && plan.durationMs >= neededGenerations * hotWindowMs(plan);
-  const generations = byTurns ? neededGenerations : 1;
-  return {
-    generations,
-    measurements: [{ name: 'chosen', windows: 1, generations, windowMs: plan.durationMs / generations, settings: {} }],
-  };
+function chosenMeasurement(plan: Settings, isSteady: boolean): Measured {
+  const turns = turnsOf(plan, plan.durationMs, isSteady && plan.strategies.length > 1);
+  return { generations: turns.generations, measurements: [{ name: 'chosen', ...turns, settings: {} }] };
+}
+
+/** Divides the time of a measurement under contention. */
+function turnsOf(plan: Settings, totalMs: number, isCompared: boolean): Omit<Measurement, 'name' | 'settings'> {
+  const fitting = isCompared ? Math.floor(totalMs / hotWindowMs(plan) / contendedTurns) : 0;
+  if (fitting === 0) return { windows: 1, generations: 1, windowMs: totalMs };
+  const generations = Math.min(fitting, mostGenerations, Math.floor(plan.durationMs / generationMs) || 1);
+  return { windows: contendedTurns, generations, windowMs: totalMs / generations / contendedTurns };
 }
 
 /**
  * Returns the default measurements: without contention and with contention. Longer runs also test late releases.
  * @param thresholdMs Duration of the measurement with contention if `--threshold` is set. Otherwise null
  */
-function defaultMeasurements(
-  { durationMs, strategies, workers, contenders, holdMs }: Given,
-  thresholdMs: number | null,
-  isDurationFixed: boolean,
-): Measured {
-  const maxGenerations = strategies.length > 1 ? neededGenerations : 1;
-  const leastHotWindowMs = hotWindowMs({ holdMs });
-  const maxWindows = Math.floor((thresholdMs ?? durationMs * shares.hot) / leastHotWindowMs);
-  const generations = Math.max(1, Math.min(maxGenerations, maxWindows));
-  const measuredMs = generations === neededGenerations ? durationMs * shareByTurns : durationMs;
-  // Makes the measurement long enough for several lock holders, unless the user's --duration is too short for that.
-  const leastHotMs = maxWindows === 0 && isDurationFixed ? 0 : generations * leastHotWindowMs;
-  const hotMs = thresholdMs ?? Math.max(measuredMs * shares.hot, leastHotMs);
-  const freeMs = (measuredMs * shares.free) / generations;
-  const windows = strategies.length > 1 ? Math.max(1, Math.round(freeMs / freeWindowMs)) : 1;
+function defaultMeasurements(plan: Settings, thresholdMs: number | null, isDurationFixed: boolean): Measured {
+  const { durationMs, strategies, workers, contenders } = plan;
+  // Makes the measurement long enough for several lock holders, unless the user has set --duration.
+  const hotMs = thresholdMs ?? Math.max(Math.round(durationMs * shares.hot), isDurationFixed ? 0 : hotWindowMs(plan));
+  const turns = turnsOf(plan, hotMs, strategies.length > 1);
+  const { generations } = turns;
+  const freeMs = (durationMs * shares.free) / generations;
+  const windows = strategies.length > 1 ? Math.max(turns.windows, Math.round(freeMs / freeWindowMs)) : 1;
   const lateTtlMs = strategies.some(({ env }) => env !== undefined) ? wholeLateTtlMs : shortLateTtlMs;
-  const lateMs = Math.max(minLateMs, minLateTtls * lateTtlMs, measuredMs * shares.late);
-  const isLongEnough = durationMs * shares.late >= minLateMs;
+  const lateMs = Math.max(minLateMs, minLateTtls * lateTtlMs, durationMs * shares.late);
+  const isLongEnough = durationMs >= leastForLateMs;
   const common = { workload: 'hold', resource: 'none', extendEveryMs: null } as const;
   const measurements: Measurement[] = [
     {
@@ -116,13 +122,7 @@ function defaultMeasurements(
       windowMs: freeMs / windows,
       settings: freeKeySettings({ workers, contenders }),
     },
-    {
-      name: 'hot',
-      windows: 1,
-      generations,
-      windowMs: hotMs / generations,
-      settings: {},
-    },
+    { name: 'hot', ...turns, settings: {} },
     {
       name: 'late',
       windows: 1,

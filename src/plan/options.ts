@@ -268,7 +268,7 @@ const table = {
       default: Math.min(4, availableParallelism()),
       min: 1,
       max: 64,
-      help: 'number of workers. Each worker runs several clients, which share its connections',
+      help: 'number of workers. Each worker runs several clients, which share its connections. Also --threads',
       defaultText: 'number of CPU cores, but at most 4. With --machines: 1 on each machine',
       severalValues: 'commas',
     },
@@ -285,6 +285,23 @@ const table = {
       help: 'address of a Redis server through which the machines exchange messages, such as redis://host:6379. It must not be one of the servers under test',
       commands: ['run', 'worker'],
       worksWithPlan: true,
+    },
+    clients: {
+      kind: 'integer',
+      default: 8,
+      min: 1,
+      max: 2000,
+      help: 'number of clients in all workers together. Also -c',
+      defaultText: '--contenders for each worker',
+      commands: ['run', 'scorecard'],
+      byCommand: {
+        scorecard: {
+          help: 'with --rate: number of jobs that your system can work on at the same time',
+          defaultText: '8',
+        },
+      },
+      whyNot: { compare: 'it has one worker, whose clients --contenders sets' },
+      severalValues: 'commas',
     },
     contenders: {
       kind: 'integer',
@@ -348,7 +365,7 @@ const table = {
       ...duration,
       default: 10_000,
       minMs: 10,
-      help: 'length of the measurement',
+      help: 'length of the measurement. Also -d',
       defaultText: '10s, or 60s for a ramp',
     },
     warmup: {
@@ -361,7 +378,7 @@ const table = {
       default: 0,
       min: 1,
       max: 1_000_000_000,
-      help: 'end the measurement when clients have acquired this number of locks',
+      help: 'end the measurement when clients have acquired this number of locks. Also -n',
       defaultText: 'no limit',
     },
   }),
@@ -551,7 +568,7 @@ const table = {
     format: {
       kind: 'text',
       default: 'table',
-      help: 'format of the printed report, such as json or markdown. The command "list reporters" shows all formats',
+      help: 'format of the printed report, such as markdown or json (also --json). The command "list reporters" shows all formats',
       commands: [...testing, 'check', 'report'],
       isInConfigFile: false,
       worksWithPlan: true,
@@ -652,14 +669,6 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   explain: {
     ...text,
     help: 'test one lock with one fault, such as redlock:clock-jump, and print the details',
-    commands: ['scorecard'],
-  },
-  clients: {
-    kind: 'integer',
-    default: 8,
-    min: 1,
-    max: 2000,
-    help: 'with --rate: number of jobs that your system can work on at the same time',
     commands: ['scorecard'],
   },
   full: {

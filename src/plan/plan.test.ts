@@ -1,10 +1,9 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { LockbenchError } from '../contract/index.js';
-import { openCatalogue } from './catalogue.js';
+import { openCatalogue, type Catalogue } from './catalogue.js';
 import { describePlan } from './describe.js';
 import { missingUnits } from './missing-units.js';
 import { resolvePlan } from './resolve.js';
-import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { formatRetry, parseRetry } from './retry-text.js';
 import { parseStoredPlan, restorePlan } from './stored-plan.js';
@@ -42,13 +41,14 @@ describe('a plan', () => {
 
   it('measures two locks in turn, often enough to compare them', () => {
     const { measurements } = plan({ strategy: 'single,redlock', duration: '10s' });
-    expect(measurements.map(({ name, generations }) => [name, generations])).toEqual([
-      ['free', 6],
-      ['hot', 6],
-      ['late', 1],
+    expect(measurements.map(({ name, generations, windows }) => [name, generations, windows])).toEqual([
+      ['free', 1, 10],
+      ['hot', 1, 3],
+      ['late', 1, 1],
     ]);
     const measuredMs = measurements.reduce((sum, one) => sum + one.windowMs * one.windows * one.generations, 0);
-    expect(measuredMs).toBeLessThan(6000);
+    expect(measuredMs).toBeCloseTo(10_000);
+    expect(plan({ strategy: 'single,redlock', duration: '2m' }).generations).toBe(6);
   });
 
   it('gives each contestant its own options, client, nodes and retry', () => {

@@ -24,6 +24,7 @@ import { clientFor, clientsOf } from './resolve-client.js';
 import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
 import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
+import { serverVariables } from '../base/user-code/server-variables.js';
 
 const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
@@ -58,6 +59,7 @@ export function resolveStrategies(
   // Checks for unused options only if all locks are valid. Otherwise, an option of an invalid lock would look unused.
   if (plans.length === texts.length) checkUse(given, plans, problems);
   checkAddresses(plans, external, problems);
+  if (external.redis?.some((one) => 'database' in one)) checkDatabase(plans, problems);
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
       problems.add('--env', name, 'only the name of an environment variable, such as REDIS_URL');
@@ -112,6 +114,27 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
     );
   if (given.client !== undefined && usesNoClient)
     problems.refuse('--client', given.client, 'none of the strategies uses a Redis client');
+}
+
+/** Refuses the number of a Redis database if it cannot reach a lock, which would then write to database 0. */
+function checkDatabase(plans: readonly StrategyPlan[], problems: Problems): void {
+  for (const { label, topology, env = [] } of plans.filter(({ backend }) => backend === 'redis')) {
+    const [one, other] = ['/1', '/2'].map((path) =>
+      JSON.stringify(serverVariables(env, topology, [`redis://host:1${path}`])),
+    );
+    if (topology.kind === 'redis-cluster' || topology.kind === 'sentinel')
+      problems.refuse(
+        '--strategy',
+        label,
+        `with the topology ${topology.kind}, lockbench uses only database 0. Remove the number from --redis`,
+      );
+    else if (env.length > 0 && one === other)
+      problems.refuse(
+        '--env',
+        env.join(),
+        'none of these variables can pass on the database of --redis. Add one such as REDIS_DB, or remove the number',
+      );
+  }
 }
 
 function checkAddresses(plans: readonly StrategyPlan[], external: Addresses, problems: Problems): void {

@@ -66,6 +66,16 @@ export function resolveCostThresholds(
 }
 
 function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems): ThresholdPlan | null {
+  // k6 writes p(99)<50, and means ms.
+  const [, digits, condition] = /p\(([\d.]+)\)\s*(.*)/.exec(text) ?? [];
+  if (digits !== undefined) {
+    problems.refuse(
+      option,
+      text,
+      `a threshold names its latency and its unit. Did you mean 'wait.p${digits.replace('.', '')}${condition!.replace(/\d$/, '$&ms')}'?`,
+    );
+    return null;
+  }
   const parsed = parseThreshold(text);
   if (parsed === null) {
     problems.add(option, text, thresholdFormat);

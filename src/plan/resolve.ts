@@ -13,26 +13,23 @@ import {
 } from '../contract/index.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
 import { extendIntervalFor, minExtendIntervalMs } from '../base/keep-alive.js';
-import { parseHold } from '../base/hold.js';
 import type { Catalogue } from './catalogue.js';
-import { chooseMeasurements } from './measurements.js';
+import { withMeasurements, type Settings } from './measurements.js';
 import { hasMixedUnits, minMsWithoutUnit, missingUnits, mixedUnits } from './missing-units.js';
 import { Problems } from './problems.js';
-import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
+import { defaultValues, type GivenOptions } from './read-options.js';
 import { checkFaults, clusterConnects, resolveFaults, type ChosenFault } from './resolve-faults.js';
 import { callsDefaults, checkCalls } from './resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { resolveThresholds } from './resolve-thresholds.js';
 import type { RawOptions, RunValues } from './options.js';
+import { readLoadOptions, resolveLoad } from './resolve-load.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
 /** Additional time in ms at the end of a run with faults, so that their effects are visible. */
 const settlingMs = 1000;
-/** Default warm-up in ms if a run has several measurements. It is short, because each measurement repeats it. */
-const shortWarmupMs = 300;
-const longestWarmupMs = 10_000;
 const usualRampMs = 60_000;
 const usualBurstMs = 1000;
 const maxLatencyMs = 10_000;
@@ -45,29 +42,17 @@ const maxContenders = 65_535;
 
 export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number, external: Addresses = {}): Plan {
   const problems = new Problems();
-  const { first, last } = splitRamp(raw['rate']);
-  const hold = raw['hold'] === undefined ? null : parseHold(String(raw['hold']));
-  if (typeof hold === 'string') problems.add('--hold', String(raw['hold']), hold);
-  const typed = readOptions({ ...raw, rate: first, ...(hold !== null && { hold: undefined }) }, problems);
+  const { typed, hold, ramp } = readLoadOptions(raw, problems);
   const chosen = {
     ...callsDefaults(typed, catalogue),
     ...(typed.load === 'bursts' && { think: usualBurstMs }),
     ...typed,
   };
-  const rampToHz = readOptions({ rate: last }, problems).rate;
-  if (rampToHz !== undefined && rampToHz <= chosen.rate!)
-    problems.add('--rate', String(raw['rate']), 'a ramp from a low rate to a higher one, such as 100..5000');
-  if (rampToHz !== undefined && chosen.load === 'bursts')
-    problems.refuse('--load', 'bursts', 'a ramp cannot have bursts. Use several rates, such as --rate 100,200,400');
-  if (rampToHz !== undefined && chosen.operations !== undefined)
-    problems.refuse('--operations', String(chosen.operations), 'a ramp needs a fixed length. Use --duration');
   const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems);
   const given: GivenOptions = Object.assign({}, ...faults.map(({ fault }) => fault.defaults), chosen);
   const options: RunValues = { ...defaultValues, ...given };
-  const { persistence, fencing } = options;
-  const { machines } = given;
-  const workers = machines === undefined ? options.workers : machines * (given.workers ?? 1);
-  const trials = given.trials !== undefined;
+  const plain = plainSettings(given, options);
+  const { workers, trials, persistence } = plain;
 
   const { load, rateHz } = resolveLoad(given, catalogue, problems);
   const workload = problems.find('--workload', options.workload, 'workload', catalogue.workloads);
@@ -75,17 +60,12 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const servers = resolveServers(given, external, problems);
   const strategies = resolveStrategies(given, catalogue, problems, external);
   checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, raw, faults, external, problems);
-  if (machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
+  if (given.machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
   if (servers === 'external' && !options['allow-global-keys']) refuseGlobalKeys(strategies, problems);
   const latencyMs = resolveLatency(options.latency, strategies, problems);
   const resource = resolveResource(workload, strategies, given.resource ?? null, isolate, faults.length > 0, problems);
-  if (trials && given.repeat !== undefined)
-    problems.refuse('--trials', String(given.trials), '--repeat is also set. Use only one of these two options');
-  const { duration } = raw;
-  if (typeof duration === 'string' && /^\d+$/.test(duration) && Number(duration) < minMsWithoutUnit)
-    problems.add('--duration', duration, 'a duration with a unit, such as 10s or 10ms');
-  const durationMs =
-    given.duration ?? Math.max(defaultDurationMs(given, faults), rampToHz === undefined ? 0 : usualRampMs);
+  checkLength(raw, given, problems);
+  const durationMs = given.duration ?? Math.max(defaultDurationMs(given, faults), 'rampToHz' in ramp ? usualRampMs : 0);
   const named = namedServers(given, external);
   checkFaults(faults, { strategies, namedServers: named, persistence, workers, resource, durationMs }, problems);
   const extendEveryMs = resolveExtensions(given, problems);
@@ -93,85 +73,64 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   checkLimits({ ...options, workers }, strategies, problems);
   problems.throwIfAny(missingUnits(raw));
 
-  const settings: Omit<Plan, 'measurements' | 'generations'> = {
+  const settings: Settings = {
     schemaVersion: planSchemaVersion,
     seed: given.seed ?? seed,
     strategies,
-    repeat: given.trials ?? options.repeat,
-    trials,
+    ...plain,
+    ...hold,
+    ...ramp,
     servers,
-    image: options.image,
-    persistence,
     external: withoutSecrets(external),
-    keyPrefix: options['key-prefix'],
     isolate,
-    ...(machines === undefined ? {} : { machines }),
-    workers,
-    contenders: options.contenders,
-    keys: options['key-choice'] === 'own' ? workers * options.contenders : options.keys,
-    keyChoice: options['key-choice'],
-    workload: options.workload,
     resource,
-    fencing,
-    holder: options.holder,
     load,
     rateHz,
-    ...(rampToHz === undefined ? {} : { rampToHz }),
     durationMs,
-    warmupMs: options.warmup,
-    operations: given.operations ?? null,
-    ttlMs: options.ttl,
-    ...(typeof hold === 'object' && hold !== null ? hold : { holdMs: options.hold }),
-    thinkMs: options.think,
-    waitMs: options.wait,
     extendEveryMs,
-    lateEvery: null,
-    maxExtensions: options['max-extensions'],
     latencyMs,
     faults: faults.map(({ plan }) => plan),
     thresholds,
-    abortOnFail: options['abort-on-fail'],
   };
-  const isSteady = faults.length === 0 && rateHz === null && given.operations === undefined;
-  const hasDefaultMeasurements = isSteady && !trials && given.keys === undefined && given['key-choice'] === undefined;
-  const isDurationFixed = given.duration !== undefined || given.operations !== undefined;
-  const measured = chooseMeasurements(settings, { hasDefaultMeasurements, isSteady, isDurationFixed });
-  const warmupMs =
-    given.warmup ?? (hasDefaultMeasurements || measured.generations > 1 ? shortWarmupMs : defaultValues.warmup);
-  // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
-  const mayRunFree = hasDefaultMeasurements || Object.keys(external).length === 0;
-  const isAutomatic =
-    given.warmup === undefined &&
-    mayRunFree &&
-    faults.length === 0 &&
-    machines === undefined &&
-    catalogue.callsFiles.size === 0;
-  const steadyLimitMs = Math.min(longestWarmupMs, 2 * measured.durationMs);
-  return deepFreeze({ ...settings, ...measured, warmupMs, ...(isAutomatic && { steadyLimitMs }) });
+  return deepFreeze(withMeasurements(settings, given));
 }
 
-/** Splits the value of `--rate` if it is a ramp, such as `100..5000`. */
-function splitRamp(rate: RawOptions[string]): {
-  readonly first: RawOptions[string];
-  readonly last?: string | undefined;
-} {
-  const [, first = rate, last] = /^\s*([\d.]*\d)\s*(?:\.{2,3}|[-–…])\s*(\S+)\s*$/.exec(String(rate)) ?? [];
-  return { first, last };
+/** Returns the settings that follow from their options without a check. */
+function plainSettings(given: GivenOptions, options: RunValues) {
+  const { image, persistence, contenders, workload, fencing, holder } = options;
+  const { machines } = given;
+  const workers = machines === undefined ? options.workers : machines * (given.workers ?? 1);
+  return {
+    repeat: given.trials ?? options.repeat,
+    trials: given.trials !== undefined,
+    image,
+    persistence,
+    keyPrefix: options['key-prefix'],
+    ...(machines !== undefined && { machines }),
+    workers,
+    contenders,
+    keys: options['key-choice'] === 'own' ? workers * contenders : options.keys,
+    keyChoice: options['key-choice'],
+    workload,
+    fencing,
+    holder,
+    warmupMs: options.warmup,
+    operations: given.operations ?? null,
+    ttlMs: options.ttl,
+    holdMs: options.hold,
+    thinkMs: options.think,
+    waitMs: options.wait,
+    lateEvery: null,
+    maxExtensions: options['max-extensions'],
+    abortOnFail: options['abort-on-fail'],
+  } satisfies Partial<Plan>;
 }
 
-function resolveLoad(given: GivenOptions, catalogue: Catalogue, problems: Problems): Pick<Plan, 'load' | 'rateHz'> {
-  const rateHz = given.rate ?? null;
-  const load = given.load ?? (rateHz === null ? defaultValues.load : 'rate');
-  const shape = problems.find('--load', load, 'load shape', catalogue.shapes);
-  if (shape?.open === true && rateHz === null)
-    problems.refuse('--load', load, 'the number of lock requests per second is missing. Add it, such as --rate 500');
-  if (shape?.open === false && rateHz !== null)
-    problems.refuse(
-      '--rate',
-      String(rateHz),
-      `--rate works only with --load rate, random or bursts, but --load ${load} is set`,
-    );
-  return { load, rateHz };
+function checkLength({ duration }: RawOptions, { trials, repeat }: GivenOptions, problems: Problems): void {
+  if (trials !== undefined && repeat !== undefined)
+    problems.refuse('--trials', String(trials), '--repeat is also set. Use only one of these two options');
+  if (typeof duration === 'string' && /^\d+$/.test(duration) && Number(duration) < minMsWithoutUnit)
+    problems.add('--duration', duration, 'a duration with a unit, such as 10s or 10ms');
 }
 
 /** Reports options that cannot be combined with `--machines`, because they work only on the local machine. */

@@ -40,6 +40,13 @@ export function parseStrategies(texts: readonly string[]): readonly StrategyText
   return texts.flatMap((text) => parseText(text));
 }
 
+const aliases = new Map(
+  Object.entries({ 'master-replica': 'failover', 'primary-replica': 'failover', 'single-instance': 'single' }),
+);
+
+const usualName = (name: string): string =>
+  isPath(name) ? name : (aliases.get(name.toLowerCase()) ?? name.toLowerCase());
+
 function parseText(text: string): readonly StrategyText[] {
   if (isCommand(text)) return [{ name: text, settings: [] }];
   const found: { name: string; settings: [string, string][] }[] = [];
@@ -56,7 +63,7 @@ function parseText(text: string): readonly StrategyText[] {
       last.settings.push(setting(piece));
       continue;
     }
-    const name = at < 0 ? piece : piece.slice(0, at);
+    const name = usualName(at < 0 ? piece : piece.slice(0, at));
     found.push({ name, settings: at < 0 ? [] : [setting(piece.slice(at + 1))] });
   }
   return found;

@@ -47,7 +47,11 @@ function blockLines(block: Block): readonly string[] {
 
 function tableLines({ label, rows, columns, remarks }: Table): readonly string[] {
   const hasRemarks = rows.some(({ remark }) => remark !== undefined);
-  const titles = [label, ...columns.map(({ title }) => title), ...(hasRemarks ? ['remark'] : [])];
+  const titles = [
+    label,
+    ...columns.map(({ title, group = '' }) => (title.startsWith(group) ? title : `${group}: ${title}`)),
+    ...(hasRemarks ? ['remark'] : []),
+  ];
   return [
     line(titles.map(escaped)),
     line(titles.map((_, at) => (at === 0 ? ':--' : '--:'))),

@@ -31,7 +31,7 @@ describe('the table', () => {
   it('has two header lines and one line for each contestant', () => {
     const [top, head, single] = details(result([run('single')]));
     expect(top).toMatch(/hand- +-+ wait -+ +-+ acquire -+ +-+ release -+ +fair-/);
-    expect(head.replace(/ +/g, ' ')).toBe('strategy grants/s offs/s p50 p99 max p50 p99 p50 p99 ness violations');
+    expect(head.replace(/ +/g, ' ')).toBe('strategy grants/s offs/s p50 p95 p99 max p50 p99 p50 p99 ness violations');
     expect(single.replace(/ +/g, ' ')).toBe('single 3,120 2,950 8.12ms 41.2ms 212ms 412us 1.93ms 390us 1.72ms 0.998 0');
   });
 
@@ -57,12 +57,12 @@ describe('the table', () => {
     expect(last.slice(0, 4)).toEqual(['longest', 'outage', '7.00s', '-']);
   });
 
-  it('fits into 100 characters with all columns, even with very large figures', () => {
+  it('fits into 100 characters with all columns but the p95, even with very large figures', () => {
     const output = lines(
       result([widest, run(long), run('single-del', { verdicts: [undecided('mutual-exclusion', 'x')] })]),
     );
     expect(widthOf(output)).toBeLessThanOrEqual(100);
-    expect(output.join('\n')).not.toContain('too narrow');
+    expect(output.join('\n')).toContain('too narrow to show these columns: wait p95. ');
   });
 
   it.each([60, 72, 80, 90, 140])('stays within %d columns', (columns) => {
@@ -75,7 +75,7 @@ describe('the table', () => {
     const output = lines(result([widest]), 60)
       .join(' ')
       .replace(/ +/g, ' ');
-    expect(output).toContain('The terminal is too narrow to show these columns: acquire, release, fairness');
+    expect(output).toContain('The terminal is too narrow to show these columns: wait p95, acquire, release, fairness');
     expect(output).toContain('Use --format markdown to see them.');
   });
 
@@ -93,7 +93,7 @@ describe('the table', () => {
 
   it('prints a dash if there are too few samples', () => {
     const output = details(result([run('single', { waitUs: latency(8000, null, 9000, 400) })]));
-    expect(output[2]).toMatch(/8\.00ms +- +9\.00ms/);
+    expect(output[2]).toMatch(/8\.00ms +- +- +9\.00ms/);
   });
 
   it('shows medians with the range of all rounds', () => {

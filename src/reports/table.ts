@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import { inks, layOut } from './shared/grid.js';
@@ -14,7 +15,7 @@ import {
   type Reporter,
   type Table,
 } from './shared/page.js';
-import { groupBy, wrap } from './shared/text.js';
+import { groupBy, plural, wrap } from './shared/text.js';
 import { laneLines } from './shared/lanes.js';
 import { drawTimeline } from './shared/timeline.js';
 
@@ -102,22 +103,41 @@ function briefly(page: Page, answer: readonly string[], columns: number, width: 
     ...(folder === null ? [] : [`Results: ${folder}`]),
     ...(htmlFile === undefined ? [] : [`Report with all figures and charts: ${htmlFile}`]),
   ];
+  const important = blocks.flatMap(importantIn).length;
+  const hiddenLine = (count: number): readonly string[] =>
+    count >= important
+      ? []
+      : [
+          paint(
+            'yellow',
+            `${important - count} ${count > 0 ? 'more ' : ''}${plural(important - count, 'warning')}: see the report, or add --verbose`,
+          ),
+        ];
   const withFindings = (count: number): string =>
     joined([
       answer,
       ...blocks.flatMap((block) => inBrief(block, count)).map((block) => blockLines(block, columns, width, paint)),
-      closing,
+      [...hiddenLine(count), ...closing],
     ]);
   const texts = Array.from({ length: briefFindings + 1 }, (_, left) => withFindings(briefFindings - left));
-  return texts.find((text) => text.split('\n').length <= briefLines) ?? texts[texts.length - 1];
+  // A line that is wider than the terminal takes several rows.
+  const rowsOf = (text: string): number =>
+    stripVTControlCharacters(text)
+      .split('\n')
+      .reduce((rows, line) => rows + (Math.ceil(line.length / columns) || 1), 0);
+  return texts.find((text) => rowsOf(text) <= briefLines) ?? texts.at(-1)!;
 }
+
+const importantIn = (block: Block): readonly Finding[] =>
+  block.kind === 'findings' && block.isDetail !== true
+    ? block.findings.filter(({ level, isInAnswer }) => level !== 'note' && isInAnswer !== true)
+    : [];
 
 /** Shortens a section of the report. Drops details, and findings that the summary already mentions. */
 function inBrief(block: Block, count: number): readonly Block[] {
   if (block.isDetail === true) return [];
   if (block.kind !== 'findings') return [block];
-  const findings = block.findings
-    .filter(({ level, isInAnswer }) => level !== 'note' && isInAnswer !== true)
+  const findings = importantIn(block)
     .slice(0, count)
     .map((finding) => ({ ...finding, evidence: [] }));
   return findings.length === 0 ? [] : [{ ...block, findings }];

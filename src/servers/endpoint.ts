@@ -8,7 +8,7 @@ import type { Endpoint } from '../contract/index.js';
 export interface NodeEndpoint extends Endpoint {
   readonly username?: string;
   readonly password?: string;
-  /** Name of the database. Used only by PostgreSQL. */
+  /** The name of the database in PostgreSQL, or its number in Redis. */
   readonly database?: string;
   /** When to use TLS. Used only by PostgreSQL. Default: only if `tls` is true */
   readonly sslMode?: SslMode;

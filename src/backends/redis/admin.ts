@@ -61,6 +61,14 @@ export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Prom
     if (endpoint.password !== undefined)
       await admin.call('AUTH', ...(endpoint.username === undefined ? [] : [endpoint.username]), endpoint.password);
     await ping(admin);
+    if (endpoint.database !== undefined)
+      await admin.call('SELECT', endpoint.database).catch((cause: Error) => {
+        throw new LockbenchError(
+          'BAD_ARGUMENT',
+          `${endpoint.host}:${endpoint.port} refuses the database ${endpoint.database}: ${cause.message}`,
+          'Use another number in --redis, or none.',
+        );
+      });
   } catch (error) {
     admin.close();
     if (error instanceof LockbenchError) throw error;

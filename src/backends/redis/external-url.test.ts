@@ -71,7 +71,7 @@ describe('--redis', () => {
     ['[zz]:1', /host name in .* is missing or invalid/],
     ['a b:1', /host name in .* is missing or invalid/],
     ['http://a:1', /must begin with redis:.*, not with http:/],
-    ['redis://a:1/2', /only database 0/],
+    ['redis://a:1/two', /number of a database/],
     ['redis://a:1?x=y', /Remove the question mark/],
   ])('refuses %j', (text, expected) => {
     expect(problemsOf(text)[0]).toMatch(expected);

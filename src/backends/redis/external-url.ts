@@ -70,9 +70,10 @@ function parseItem(item: string, auth: RedisAuth): NodeEndpoint | string {
   if (!(port >= 1 && port <= highestPort))
     return `the port in ${JSON.stringify(item)} is not a number from 1 to ${highestPort}`;
   const rest = parts['rest'] ?? '';
-  if (rest !== '' && rest !== '/' && rest !== '/0')
-    return `remove ${rest} from ${item}, because lockbench uses only database 0`;
-  return { host, port, tls: scheme === 'rediss', ...auth };
+  if (!/^(\/\d{0,9}\/?)?$/.test(rest))
+    return `remove ${rest} from ${item}. Only the number of a database can follow the port, such as /3`;
+  const database = Number(rest.replaceAll('/', ''));
+  return { host, port, tls: scheme === 'rediss', ...auth, ...(database > 0 && { database: String(database) }) };
 }
 
 export interface ReadAuth {

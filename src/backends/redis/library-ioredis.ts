@@ -51,8 +51,9 @@ export function createCountedIoredis(
   };
 }
 
-function accessOptions({ host, tls, username, password }: NodeEndpoint) {
+function accessOptions({ host, tls, username, password, database }: NodeEndpoint) {
   return {
+    ...(database === undefined ? {} : { db: Number(database) }),
     ...(username === undefined ? {} : { username }),
     ...(password === undefined ? {} : { password }),
     ...(tls ? { tls: serverNameOption(host) } : {}),

@@ -36,6 +36,7 @@ export function createCountedNodeRedis(
     ...options,
     ...(username === undefined ? {} : { username }),
     ...(password === undefined ? {} : { password }),
+    ...(endpoint.database === undefined ? {} : { database: Number(endpoint.database) }),
     socket: {
       ...socket,
       host,

@@ -100,6 +100,6 @@ export class OtherRuns {
 function removalCommand(run: string, { endpoint }: Member): string {
   const { host, port, tls, username, password } = endpoint;
   const login = password === undefined ? '' : `${username === undefined ? '' : ` --user ${username}`} --askpass`;
-  const cli = `redis-cli -h ${host} -p ${port}${tls ? ' --tls' : ''}${login}`;
+  const cli = `redis-cli -h ${host} -p ${port}${tls ? ' --tls' : ''}${login}${endpoint.database === undefined ? '' : ` -n ${endpoint.database}`}`;
   return `${cli} --scan --pattern '${run}*' | xargs ${cli} del`;
 }

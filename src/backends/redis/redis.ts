@@ -5,9 +5,9 @@ export default {
   addressHelp:
     'addresses of your own Redis servers, such as host1:6379,host2:6379 or rediss://host:6379. List primaries first, then replicas, then sentinels',
   variableNames: /REDIS|VALKEY|KEYDB|DRAGONFLY/i,
-  url({ tls, username = '', password }, hostAndPort) {
+  url({ tls, username = '', password, database }, hostAndPort) {
     const login = password === undefined ? '' : `${encodeURIComponent(username)}:${encodeURIComponent(password)}@`;
-    return `${tls ? 'rediss' : 'redis'}://${login}${hostAndPort}`;
+    return `${tls ? 'rediss' : 'redis'}://${login}${hostAndPort}${database === undefined ? '' : `/${database}`}`;
   },
   servers: async () => (await import('./redis-servers.js')).redisServers,
   client: async () => (await import('./client/open.js')).openRedisClient,

@@ -23,6 +23,7 @@ import {
   designMs,
   longestEventMs,
   sides,
+  steadyLimitOf,
   type ComparePlan,
   type MeasurementSchedule,
   type Side,
@@ -46,7 +47,12 @@ export function designOf(
   canEndEarly = false,
   budgetShares = 1,
 ): MeasurementSchedule {
-  const design = designFor(plan.budgetMs, Math.max(measuredCycleMs, longestEventMs(plan)), canEndEarly);
+  const design = designFor(
+    plan.budgetMs,
+    Math.max(measuredCycleMs, longestEventMs(plan)),
+    canEndEarly,
+    steadyLimitOf(plan),
+  );
   if (!('neededMs' in design)) return design;
   const [given, needed] = [plan.budgetMs, design.neededMs].map((ms) => formatSettingMs(ms * budgetShares));
   throw new LockbenchError(
@@ -126,7 +132,15 @@ export class ComparisonRun {
     const { signal, store } = this.options;
     const { generations, slices: windows, sliceMs: windowMs, warmupMs } = design;
     const measurements = [{ name: 'free', windows, windowMs, generations, settings: {} }] as const;
-    const plan: Plan = { ...omit(this.options.benchmark, 'steadyLimitMs'), measurements, generations, warmupMs };
+    // A warm-up at full speed must not surprise the user's own servers.
+    const isSteady = warmupMs === steadyLimitOf(this.plan) && Object.keys(this.plan.external).length === 0;
+    const plan: Plan = {
+      ...omit(this.options.benchmark, 'steadyLimitMs'),
+      measurements,
+      generations,
+      warmupMs,
+      ...(isSteady && { steadyLimitMs: warmupMs }),
+    };
     const parts: BenchmarkContext = {
       plan,
       store,

@@ -51,7 +51,7 @@ export function noiseOf(generations: readonly WorkerSetResults[]): Noise {
   if ((pressureRatio ?? 0) > pressureLimit)
     tooNoisy.push(
       `the CPU was too busy: processes waited for a CPU core ${formatPercent(pressureRatio)} of the time, but at most ` +
-        `${formatPercent(pressureLimit)} is allowed. Stop other programs on this machine`,
+        `${formatPercent(pressureLimit)} is allowed. The comparison needs more free cores`,
     );
   if ((baselineVariation ?? 0) > variationLimit)
     tooNoisy.push(

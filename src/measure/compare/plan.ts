@@ -67,6 +67,21 @@ function generationMs({ slices, sliceMs, warmupMs }: Omit<MeasurementSchedule, '
   return startMs + 2 * warmupMs + slices * 2 * (sliceMs + gapMs);
 }
 
+const [longestWarmupMs, warmupShare] = [3000, 1 / 25];
+
+/**
+ * Returns the limit for the warm-up of each worker if two designs are compared, because they warm up at different speeds.
+ * Two versions of one lock are equally cold, and spend their time on measuring.
+ */
+export function steadyLimitOf(plan: ComparePlan): number | undefined {
+  const [one, other] = sides.map((side) =>
+    JSON.stringify([plan[side].name, plan[side].options, plan[side].client, plan[side].topology]),
+  );
+  const ms = Math.min(longestWarmupMs, Math.floor(warmupShare * plan.budgetMs));
+  const fits = !('neededMs' in designFor(plan.budgetMs, longestEventMs(plan), false, ms));
+  return one !== other && ms > 2 * usualTimes.warmupMs && fits ? ms : undefined;
+}
+
 export function designMs(design: MeasurementSchedule): number {
   return design.generations * generationMs(design);
 }
@@ -79,8 +94,10 @@ export function designFor(
   budgetMs: number,
   longestMs: number,
   canEndEarly = false,
+  steadyLimitMs?: number,
 ): MeasurementSchedule | { readonly neededMs: number } {
-  const { windowMs, warmupMs } = canEndEarly ? shortTimes : usualTimes;
+  const { windowMs, ...times } = canEndEarly ? shortTimes : usualTimes;
+  const warmupMs = steadyLimitMs ?? times.warmupMs;
   const sliceMs = Math.max(windowMs, Math.ceil(cyclesInWindow * longestMs));
   const generationsOf = (slices: number): number => Math.floor(budgetMs / generationMs({ slices, sliceMs, warmupMs }));
   const windowsOf = (generations: number): number =>

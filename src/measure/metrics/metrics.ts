@@ -62,7 +62,7 @@ export const latencyHelp: Readonly<Record<LatencyName, string>> = {
   wait: 'like response, but also counts the clients that were still waiting at the end',
 };
 
-export const statistics = ['mean', 'p50', 'p90', 'p99', 'p999', 'max', 'count'] as const;
+export const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max', 'count'] as const;
 
 /**
  * Latencies that the detailed results table shows. On a narrow terminal, columns with the lowest rank are dropped
@@ -70,6 +70,7 @@ export const statistics = ['mean', 'p50', 'p90', 'p99', 'p999', 'max', 'count'] 
  */
 const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
   'wait.p50': { rank: 4 },
+  'wait.p95': { rank: 0 },
   'wait.p99': {},
   'wait.max': { rank: 5 },
   'acquire.p50': { rank: 2 },
@@ -166,7 +167,7 @@ const allMetrics: readonly Metric[] = [
         ? calls.locks.reduce((total, { overruns }) => total + overruns, 0)
         : 'this run has no calls with a recognised lock that has a TTL',
   },
-  ...(['mean', 'p50', 'p90', 'p99', 'max'] as const).map(holdMetric),
+  ...(['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map(holdMetric),
   ...costNames.map(costMetric),
 ];
 
@@ -319,7 +320,9 @@ function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[numb
     unit,
     field: `${latency}${statistic[0].toUpperCase()}${statistic.slice(1)}${unit === 'us' ? 'Us' : ''}`,
     ...(shown && { column: { title: `${latency} ${statistic}`, group: latency, head: ['', statistic], ...shown } }),
-    ...((latency === 'wait' || latency === 'acquire') && { ofRound: (round) => round[`${latency}Us`][statistic] }),
+    ...((latency === 'wait' || latency === 'acquire') && {
+      ofRound: (round) => round[`${latency}Us`][statistic] ?? null,
+    }),
     of: (run) => figureOf(latency, statistic, latency === 'wait' ? run.waitUs : run.latencyUs[latency]),
   };
 }
@@ -329,6 +332,7 @@ const safetyFactor = 1.2;
 
 function figureOf(latency: string, statistic: (typeof statistics)[number], summary: LatencySummary): number | string {
   if (summary.count === 0 && statistic !== 'count') return `no ${latency} latency was measured`;
+  if (summary[statistic] === undefined) return `this result is from a version that did not store ${statistic}`;
   const needed = neededSamples(`${latency}.${statistic}`);
   const factor = Math.ceil((safetyFactor * needed) / Math.max(1, summary.count));
   return (

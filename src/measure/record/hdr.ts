@@ -46,6 +46,7 @@ export function summariseLatency(counts: Float64Array): LatencySummary {
     mean: count === 0 ? null : us(exactSumNs(counts) / count),
     p50: percentile(50),
     p90: percentile(90),
+    p95: percentile(95),
     p99: percentile(99),
     p999: percentile(99.9),
     max: count === 0 ? null : us(exactMaxNs(counts)),

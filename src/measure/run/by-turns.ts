@@ -47,7 +47,7 @@ export interface Turns extends BenchmarkContext {
 const shortWarmupMs = 100;
 
 function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
-  if (window > 0) return 0;
+  if (window > 0) return measurement.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);
   if (plan.steadyLimitMs === undefined)
     return measurement === due[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
   // The code is warm already, but the queue at a contended lock must still form.

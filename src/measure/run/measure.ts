@@ -8,7 +8,7 @@ import { ClockWatch } from './clock-watch.js';
 import type { WorkerPool } from '../worker/worker-pool.js';
 import type { FaultSchedule } from '../../faults/shared/fault-schedule.js';
 import type { RoundSpec } from './round-spec.js';
-import { sampleUsage, type UsageSample } from './usage.js';
+import { busiestServerMs, sampleUsage, type UsageSample } from './usage.js';
 import type { Watcher } from './live/watcher.js';
 import { isUnanswered } from '../record/counters.js';
 
@@ -32,6 +32,8 @@ export interface Measured {
   readonly begin: UsageSample;
   readonly end: UsageSample;
   readonly serverCpuMs: readonly number[];
+  /** CPU time of the busiest server from the first request to the last, in ms. Null if unknown. */
+  readonly busiestServerMs: number | null;
   readonly reports: readonly WorkerReport[];
   readonly lost: readonly string[];
   readonly standstillMs: number;
@@ -61,6 +63,7 @@ export async function measure(
   const readServerCpuMs = (): Promise<readonly number[]> =>
     servers.families.every((pids) => pids.length > 0) ? Promise.resolve([]) : servers.cpuMs();
   const cpuBeforeMs = await readServerCpuMs();
+  const idle = sampleUsage(servers.families);
   window[windowIndex.openNs] =
     nowNs() + (plan.warmupMs + (plan.machines === undefined ? openingMs : remoteOpeningMs)) * 1e6;
   window[windowIndex.closeNs] = window[windowIndex.openNs] + plan.durationMs * 1e6;
@@ -96,7 +99,7 @@ export async function measure(
   // A pause after the measurement counts only if it is long, because it can then end the leases of the last holders.
   const longestMs = standstill.look();
   const standstillMs = longestMs > standstillLimitMs ? longestMs : inWindowMs;
-  const cpuAfterMs = await readServerCpuMs();
+  const serverCpuMs = (await readServerCpuMs()).map((ms, i) => ms - cpuBeforeMs[i]);
   const reports = answers.filter((answer) => typeof answer !== 'string');
   // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
   const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
@@ -104,7 +107,8 @@ export async function measure(
     ...overTime,
     begin: begin ?? end,
     end,
-    serverCpuMs: cpuAfterMs.map((ms, i) => ms - cpuBeforeMs[i]),
+    serverCpuMs,
+    busiestServerMs: busiestServerMs(idle, sampleUsage(servers.families)) ?? (Math.max(0, ...serverCpuMs) || null),
     reports,
     lost: whyLost(answers),
     standstillMs: Math.max(standstillMs, ...stoppedMs),

@@ -3,7 +3,7 @@
  * The speed of the machine can change during a run. Therefore, only measurements from about the same time are compared.
  */
 import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
-import { meanInterval, median } from '../../base/statistics.js';
+import { meanInterval, median, pooledInterval } from '../../base/statistics.js';
 
 interface ContestantRates {
   readonly strategy: string;
@@ -14,12 +14,27 @@ interface ContestantRates {
   readonly ratesHz: readonly (readonly number[])[];
 }
 
+/**
+ * The assumed standard deviation of a ratio between sets of workers, if a run has too few sets to measure it. The same
+ * code can be optimised differently in each. This matters less for a contended lock, whose clients mostly wait.
+ */
+const workerDeviation = { free: 0.08, chosen: 0.04, hot: 0.02, late: 0 };
+
+const inGroups = (values: readonly number[], size: number): number[][] =>
+  Array.from({ length: Math.ceil(values.length / size) }, (_, at) => values.slice(at * size, (at + 1) * size));
+
 export function comparisonsOf(runs: readonly RunResult[], measurements: readonly Measurement[]): Comparison[] {
   const locks = runs.filter(({ claims }) => claims.exclusion);
-  return measurements.flatMap(({ name }) => {
+  return measurements.flatMap(({ name, windows }) => {
     if (name === 'late') return [];
     const contestants = locks.flatMap((run) => {
-      const ratesHz = name === 'free' ? freeRates(run) : run.repeats.map(({ throughputHz }) => [throughputHz]);
+      const ratesHz =
+        name === 'free'
+          ? freeRates(run)
+          : inGroups(
+              run.repeats.map(({ throughputHz }) => throughputHz),
+              windows,
+            );
       return ratesHz.length === 0 ? [] : [{ strategy: run.strategy, ratesHz }];
     });
     return compareToFastest(contestants, name);
@@ -47,24 +62,22 @@ function compareToFastest(contestants: readonly ContestantRates[], measurement: 
     measurement,
     fastest: fastest.strategy,
     other: other.strategy,
-    ratio: ratioOf(fastest, other),
+    ratio: ratioOf(fastest, other, workerDeviation[measurement]),
   }));
 }
 
-/**
- * Returns the speed ratio of two locks, with a 97.5 % confidence interval. A run makes two comparisons, so the overall
- * confidence is 95 % (Bonferroni correction).
- */
-function ratioOf(fastest: ContestantRates, other: ContestantRates): Comparison['ratio'] {
-  // Measurements that used the same workers are correlated. Average them, and treat the average as one sample.
+/** Returns the speed ratio of two locks, with a confidence interval of at least 95 %. */
+function ratioOf(fastest: ContestantRates, other: ContestantRates, deviation: number): Comparison['ratio'] {
   const differences = fastest.ratesHz.flatMap((rates, generation) => {
     const each = rates.flatMap((rate, at) => {
       const otherRate = other.ratesHz[generation]?.[at] ?? 0;
       return rate > 0 && otherRate > 0 ? [Math.log(rate / otherRate)] : [];
     });
-    return each.length === 0 ? [] : [each.reduce((sum, one) => sum + one, 0) / each.length];
+    return each.length === 0 ? [] : [each];
   });
-  const interval = meanInterval(differences);
+  // Measurements that used the same workers are correlated, so their average counts as one sample.
+  const means = differences.map((each) => each.reduce((sum, one) => sum + one, 0) / each.length);
+  const interval = meanInterval(means) ?? pooledInterval(differences, deviation, 3);
   if (interval === null) return null;
   const { estimate, low, high } = interval;
   return { estimate: Math.exp(estimate), low: Math.exp(low), high: Math.exp(high) };

@@ -18,10 +18,10 @@ const measurementTitles: Readonly<Record<Name, string>> = {
  * Estimated overhead of one measurement in ms: the warm-up, and the wait for all clients to finish. Real durations
  * replace the estimate once they are known.
  */
-const usualExtraMs: Readonly<Record<Name, number>> = { warmup: 0, free: 100, hot: 1000, late: 500, chosen: 1500 };
+const usualExtraMs: Readonly<Record<Name, number>> = { warmup: 0, free: 40, hot: 600, late: 500, chosen: 1000 };
 /** Estimated time in ms to start one set of workers. */
 const usualStartMs = 500;
-const usualWarmupMs = 1500;
+const usualWarmupMs = 2000;
 /**
  * Estimated fixed overhead of a run in ms: starting the servers, the control run without a lock, and writing the
  * results.

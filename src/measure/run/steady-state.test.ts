@@ -14,6 +14,7 @@ function steadyAtMs(rateHzAt: (ms: number) => number): number | null {
 it.each([
   ['is warm at once', () => 20_000, 500],
   ['becomes faster after a second', (ms: number) => (ms <= 1000 ? 1000 : 4000), 1750],
+  ['triples its speed within 8 s', (ms: number) => 2500 + Math.min(ms, 8000) / 1.6, null],
   ['is slow', () => 50, 2500],
   ['keeps becoming faster', (ms: number) => 10 * ms, null],
 ])('the warm-up of a lock that %s', (_, rateHzAt, ms) => expect(steadyAtMs(rateHzAt)).toBe(ms));

@@ -14,7 +14,7 @@ export const sampleEveryMs = 125;
 const leastLocks = 4000;
 /** A slow lock does not reach `leastLocks`. It needs this time in ms instead. */
 const leastSlowMs = 2500;
-const toleratedRise = 1.1;
+const toleratedRise = 1.03;
 /** The speed is compared over this share of the time so far, but over at least two samples. */
 const comparedShare = 0.2;
 

@@ -47,7 +47,8 @@ export function summarise(
   { persistence, durability }: Durability,
   harm: Harm | null,
 ): RunResult {
-  const freeKey = free === null ? null : summariseFreeKeys(free);
+  const freeKey =
+    free === null ? null : { ...summariseFreeKeys(free), isLocal: plan.external[strategy.backend] === undefined };
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
   const late = all.filter(({ round }) => round.measurement === 'late');
   const rounds = all.filter((one) => !late.includes(one));
@@ -258,7 +259,11 @@ function standstillNote(freeKey: FreeKey | null): string[] {
   ];
 }
 
-function summariseFreeKeys({ windows, histograms, standstillMs }: UncontendedResults): FreeKey {
+function summariseFreeKeys({ windows, histograms, standstillMs, costs }: UncontendedResults): FreeKey {
+  const costOf = (name: keyof (typeof costs)[number]): number | null => {
+    const known = costs.flatMap((one) => one[name] ?? []);
+    return known.length === 0 ? null : median(known);
+  };
   const total = (of: (window: WindowResult) => number): number =>
     windows.reduce((count, { result }) => count + of(result), 0);
   const grants = total((window) => window.grants);
@@ -277,6 +282,9 @@ function summariseFreeKeys({ windows, histograms, standstillMs }: UncontendedRes
     failed: total(({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
     commandsPerGrant: perGrant('commands'),
     roundTripsPerGrant: perGrant('roundTrips'),
+    acquireRoundTrips: costOf('acquireRoundTrips'),
+    clientCpuUs: costOf('clientCpuUs'),
+    busiestServerCpuUs: costOf('busiestServerCpuUs'),
     windows: windows.map(({ generation, result }, at) => ({
       generation,
       throughputHz: ratesHz[at],

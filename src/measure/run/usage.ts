@@ -42,6 +42,12 @@ function between(before: ServerTimes | null, after: ServerTimes | null): Schedul
   return { cpuNs: Math.max(0, after.cpuNs - before.cpuNs), queuedNs: Math.max(0, after.queuedNs - before.queuedNs) };
 }
 
+/** Returns the CPU time in ms of the busiest server process between two samples. Null if one cannot be seen. */
+export function busiestServerMs(begin: UsageSample, end: UsageSample): number | null {
+  const times = end.servers.map((one, at) => (between(begin.servers[at], one)?.cpuNs ?? NaN) / 1e6);
+  return sumKnown(times) && Math.max(...times);
+}
+
 export interface UsageInput {
   readonly begin: UsageSample;
   readonly end: UsageSample;

@@ -4,6 +4,7 @@ import { UncontendedResults, type MeasuredWindow } from './window.js';
 
 const windowWith = (locks: number, standstillMs = 0): MeasuredWindow => ({
   standstillMs,
+  costs: { acquireRoundTrips: 1, clientCpuUs: null, busiestServerCpuUs: null },
   histograms: mergeHistograms([]),
   cycles: new Float64Array(),
   result: {

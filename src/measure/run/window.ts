@@ -1,4 +1,4 @@
-import type { NodeFailure } from '../../contract/index.js';
+import type { FreeKey, NodeFailure } from '../../contract/index.js';
 import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms } from '../record/round.js';
@@ -41,7 +41,10 @@ export interface WindowResult {
 const leastStandstillMs = 250;
 const standstillShare = 0.1;
 
+export type WindowCosts = Required<Pick<FreeKey, 'acquireRoundTrips' | 'clientCpuUs' | 'busiestServerCpuUs'>>;
+
 export interface MeasuredWindow {
+  readonly costs: WindowCosts;
   /**
    * Time in ms for which lockbench was paused, for example because the machine was suspended. 0 if the pause was too
    * short to affect the result.
@@ -88,7 +91,20 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
     queuedMs: largest(reports.flatMap(({ queuedNs }) => (queuedNs === null ? [] : queuedNs / 1e6))),
   };
   const isDisturbed = measured.standstillMs > Math.max(leastStandstillMs, result.windowMs * standstillShare);
-  return { result, histograms, cycles, standstillMs: isDisturbed ? measured.standstillMs : 0 };
+  const each = (us: number, count: number): number | null => (us > 0 && count > 0 ? us / count : null);
+  const costs = {
+    acquireRoundTrips: reports[0]?.acquireRoundTrips ?? null,
+    // A lock whose commands cannot be seen works in another process or thread.
+    clientCpuUs:
+      result.commands === null
+        ? null
+        : each(
+            total(({ cpuNs }) => (cpuNs ?? NaN) / 1000),
+            result.locks,
+          ),
+    busiestServerCpuUs: each(1000 * (measured.busiestServerMs ?? NaN), grants),
+  };
+  return { result, costs, histograms, cycles, standstillMs: isDisturbed ? measured.standstillMs : 0 };
 }
 
 function largest(values: readonly number[]): number | null {
@@ -115,10 +131,16 @@ export class UncontendedResults {
   windows: { readonly generation: number; readonly result: WindowResult }[] = [];
   histograms: Histograms = mergeHistograms([]);
   readonly incidents: string[] = [];
+  readonly costs: WindowCosts[] = [];
   /** Longest pause of lockbench in ms, if every measurement interval had a pause. Otherwise 0. */
   standstillMs = 0;
 
-  add(generation: number, { result, histograms, standstillMs }: MeasuredWindow, incidents: readonly string[]): void {
+  add(
+    generation: number,
+    { result, costs, histograms, standstillMs }: MeasuredWindow,
+    incidents: readonly string[],
+  ): void {
+    this.costs.push(costs);
     const isFirst = this.windows.length === 0;
     if (standstillMs > 0 && !isFirst && this.standstillMs === 0) return;
     if (standstillMs === 0 && this.standstillMs > 0) {

@@ -111,6 +111,8 @@ export interface WorkerReport {
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
+  /** The round trips of one acquire of a free lock. Only the first worker counts them, in its first round. */
+  readonly acquireRoundTrips?: number | null;
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
   readonly expectedUpdates: readonly number[];
   readonly waits: readonly Wait[];

@@ -15,6 +15,7 @@ import { openResource, loadSpec, openWorkerContext, randomOf, type WorkerContext
 import type { Tally } from './tally.js';
 import { Triggers } from './triggers.js';
 import { watchThread, type ThreadUsage } from './watch.js';
+import { countRoundTrips } from './count-round-trips.js';
 
 /**
  * After the end of the run, calls to the lock strategy have this much time to return. After that, they are reported as
@@ -112,12 +113,16 @@ export class WorkerRound {
     const unsettled = await connection.settle(() => this.waiting.size);
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
+    const isFirstFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.round === 1 && task.index === 0;
+    // A lock that is kept after its job is not free now.
+    const counted = isFirstFree &&
+      !task.strategy.handOverMs && { acquireRoundTrips: await countRoundTrips(connection, context) };
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();
     port.send({
       kind: 'done',
-      report: { ...report, ...end, ...this.#saveTrace(end) },
+      report: { ...report, ...counted, ...end, ...this.#saveTrace(end) },
       figures: port.currentCounters(),
     });
   }

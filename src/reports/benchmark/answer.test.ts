@@ -37,7 +37,7 @@ describe('the first lines of a report', () => {
     expect(text).not.toContain('0 locks per second');
     const row = text.split('\n').find((line) => line.startsWith('single  '))!;
     expect(row.split(/\s+/)).not.toContain('0');
-    expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).toContain('900 locks per second');
+    expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).toContain('a free lock takes');
   });
 
   it('say that a run was too short, if a fault blocked the lock from its first holder to the end', () => {
@@ -62,7 +62,7 @@ describe('the first lines of a report', () => {
     };
     const text = answer('single', { freeKey });
     expect(text).toContain('lockbench itself was stopped for 20.0 s');
-    expect(text).not.toContain('900 locks per second');
+    expect(text).not.toContain('a free lock takes');
   });
 
   it('say why late releases were not tested', () => {

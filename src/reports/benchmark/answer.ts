@@ -1,9 +1,9 @@
-import { defaultRetry, type Comparison, type Result, type RunResult } from '../../contract/index.js';
+import { defaultRetry, type Result, type RunResult } from '../../contract/index.js';
 import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation, withoutEffect } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
-import { hasNoFreeRate, invalidity, rateReached } from '../../measure/metrics/run-validity.js';
+import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { codeHint, lockNotes } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
@@ -23,13 +23,9 @@ import {
 import { isUnanswered } from '../../measure/record/counters.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { comparesOnlySpeed } from './survival.js';
+import { speedAnswer, useShare } from './speed.js';
 
-/** The report calls one lock faster than another only if the difference is more than 5 %. */
-const leastRatio = 1.05;
-/** If the lock is held for less than this share of the time, the report says that it was mostly idle. */
-const busyShare = 0.5;
-
-/** Returns the summary of a benchmark in a few sentences. Failures come first. */
+/** Returns the summary of a benchmark in a few sentences: a violation, then a run that cannot be trusted, then the answer. */
 export function answerOf(result: Result): readonly string[] {
   const { runs } = result;
   if (runs.some(({ calls }) => calls !== undefined))
@@ -37,22 +33,29 @@ export function answerOf(result: Result): readonly string[] {
       const missed = run.faults.filter(({ effective }) => !effective).map((one) => `${sentence(withoutEffect(one))}.`);
       return run.calls === undefined ? [] : callsAnswer(run, [...missed, ...thresholdAnswer([run])]);
     });
+  const told = (textsOf: (run: RunResult) => readonly string[]): string[] =>
+    runs.flatMap((run) => textsOf(run).map((text) => `${run.strategy}: ${text}.`));
+  const notes = runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : lockNotes(strategy, lockTest)));
+  const hasUntested = runs.some(({ verdicts }) =>
+    verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict !== 'pass'),
+  );
   return [
     ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
-    ...runs.flatMap((run) => diagnosisOf(run)),
     ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
+    ...runs.toSorted((a, b) => Number(rateReached(a)) - Number(rateReached(b))).flatMap((run) => diagnosisOf(run)),
     ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
-    ...runs.flatMap((run) => [...lostRequestsText(run), ...faultTexts(run)].map((text) => `${run.strategy}: ${text}.`)),
+    ...told(faultTexts),
     ...runs.flatMap(lateAnswer),
     ...runs.flatMap(retryAnswer),
-    ...runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : lockNotes(strategy, lockTest))),
+    ...(hasUntested ? notes : []),
     ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
-    ...freeKeyAnswer(result),
+    ...speedAnswer(result),
     ...processAnswer(runs),
-    ...hotKeyAnswer(result),
+    ...told(lostRequestsText),
+    ...(hasUntested ? [] : notes),
     ...cleanAnswer(runs),
     ...(comparesOnlySpeed(runs) ? ['No fault was tried, so the fastest lock need not be the right one.'] : []),
   ];
@@ -194,20 +197,6 @@ function retryAnswer(run: RunResult): readonly string[] {
   return isIgnored ? [`${strategy}: --retry had no effect, because this lock decides by itself how clients wait.`] : [];
 }
 
-function freeKeyAnswer({ runs, comparisons }: Result): string[] {
-  const compared = comparisons.filter(({ measurement }) => measurement === 'free');
-  if (compared.length > 0) return [rankingText(compared, 'Without contention')];
-  return runs.flatMap((run) => {
-    const { strategy, freeKey } = run;
-    if (freeKey === null || freeKey.acquireUs.p50 === null || runs.length > 1 || runsWithoutLock(run)) return [];
-    if (hasNoFreeRate(run) || freeKey.standstillMs !== undefined) return [];
-    const { acquireUs, throughputHz } = freeKey;
-    return [
-      `${strategy}: if each client uses its own lock, it takes ${formatUs(acquireUs.p50)} (median) to get the lock. All clients together get ${formatNumber(throughputHz)} locks per second.`,
-    ];
-  });
-}
-
 /** For a lock that runs in a separate process, says how much latency the communication with that process adds. */
 function processAnswer(runs: readonly RunResult[]): string[] {
   return runs.flatMap(({ strategy, clientOptions: { processRoundTripUs: us } }) =>
@@ -217,50 +206,6 @@ function processAnswer(runs: readonly RunResult[]): string[] {
         ]
       : [],
   );
-}
-
-function hotKeyAnswer({ runs, comparisons }: Result): string[] {
-  const compared = comparisons.filter(({ measurement }) => measurement !== 'free');
-  if (compared.every(({ ratio }) => ratio === null)) return [];
-  const [{ contenders, keys }] = runs;
-  const where = `When ${contenders} clients compete for ${keys === 1 ? 'the same lock' : `${keys} locks`}`;
-  const ranking = rankingText(compared, where);
-  const isIdle = runs.filter((run) => !runsWithoutLock(run)).every((run) => useShare(run) < busyShare);
-  return [
-    isIdle && !compared.some(isApart)
-      ? `${ranking} Most of the time, no client held the lock, because clients pause between two attempts to get it.`
-      : ranking,
-  ];
-}
-
-function useShare({ throughputHz, holdMs, latencyUs, keys }: RunResult): number {
-  const cycleMs = holdMs + ((latencyUs.acquire.p50 ?? 0) + (latencyUs.release.p50 ?? 0)) / 1000;
-  return ((throughputHz ?? 0) * cycleMs) / 1000 / keys;
-}
-
-function isApart({ ratio }: Comparison): boolean {
-  return ratio !== null && ratio.low > leastRatio;
-}
-
-/** Returns text such as "Without contention, single is 3.1 ± 0.3 times as fast as redlock." */
-function rankingText(compared: readonly Comparison[], where: string): string {
-  const [{ fastest, measurement }] = compared;
-  const measure = measurement === 'free' ? 'in the time to get a lock' : 'in locks per second';
-  if (compared.every(({ ratio }) => ratio === null))
-    return `${where}, this run is too short to compare the speed of ${inWords([fastest, ...compared.map(({ other }) => other)])}.`;
-  const slower = compared.filter(isApart).map((one) => `${ratioText(one)} times as fast as ${one.other}`);
-  if (slower.length === 0)
-    return `${where}, this run shows no clear difference ${measure} between ${inWords([fastest, ...compared.map(({ other }) => other)])}.`;
-  const equal = compared.filter((one) => !isApart(one)).map(({ other }) => other);
-  const ties = equal.length === 0 ? '' : ` In this run, ${fastest} is not clearly faster than ${inWords(equal)}.`;
-  return `${where}, ${fastest} is ${inWords(slower)}.${ties}`;
-}
-
-function ratioText({ ratio }: Comparison): string {
-  const { estimate, low, high } = ratio!;
-  const half = (high - low) / 2;
-  const digits = half >= 1 ? 0 : half >= 0.095 ? 1 : 2;
-  return `${estimate.toFixed(digits)} ± ${Math.max(half, 10 ** -digits).toFixed(digits)}`;
 }
 
 /**
@@ -282,8 +227,6 @@ function cleanAnswer(runs: readonly RunResult[]): string[] {
     ? 'No lock was held by two clients at the same time'
     : `${inWords(clean.map(({ strategy }) => strategy))}: no lock was held by two clients at the same time`;
   const control =
-    power === null
-      ? ''
-      : ` For comparison: without a lock, two clients worked at the same time in ${formatNumber(power.violationsPer1000)} of 1,000 cases.`;
+    power === null ? '' : ` Without a lock, ${formatNumber(power.violationsPer1000)} of 1,000 jobs overlapped.`;
   return [`${subject} (${formatCount(grants)} grants checked).${control}`];
 }

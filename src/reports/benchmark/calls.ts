@@ -150,13 +150,13 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
     verdicts.filter(is).map(({ evidence }) => sentence(evidence[0]!).replace(/\.$/, ''));
   const problems = [
     ...texts(isViolation).map((text) => `check fails after the load: ${text}`),
+    ...texts(isInvalid),
     ...overrunTexts(load),
     ...unreleasedTexts(load),
     ...faultTexts(run),
     ...waitTexts(load),
     ...lostRequestsText(run),
     ...errorTexts(load),
-    ...texts(isInvalid),
   ];
   const prefixed = (text: string, at: number): string =>
     `${at === 0 ? `${strategy}: ${text}` : text.replace(/^(the|calls|of) /, (word) => word[0]!.toUpperCase() + word.slice(1))}.`;

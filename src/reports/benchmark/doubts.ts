@@ -118,7 +118,7 @@ function crowdedMachines(runs: readonly RunResult[]): Finding[] {
         )} busy`;
   return doubt(
     crowded,
-    `the CPU of this machine was overloaded (${sign}). On an idle machine, the results would be better. Close other programs, or run the servers on other machines`,
+    `the CPU of this machine was overloaded (${sign}). That includes the load of this run. With more cores, or with the servers on other machines, the times would be shorter`,
   );
 }
 

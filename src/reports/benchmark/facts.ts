@@ -15,7 +15,7 @@ import {
   formatSettingMs,
   formatUs,
 } from '../../base/units.js';
-import { isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { heldTwice, isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './contestant.js';
@@ -192,17 +192,24 @@ export function rateFacts({ runs }: Result): readonly Fact[] {
     }));
 }
 
+/** Returns whether a threshold is met only because the run could not have shown a violation. */
+export const isUndecided = ({ ok, metric }: ThresholdResult, run: RunResult): boolean =>
+  ok && (metric === 'violations' || metric === 'trialsViolated') && heldTwice(run) === 'not decided';
+
 export function thresholdFacts({ runs }: Result): readonly Fact[] {
-  return runs.flatMap(({ strategy, thresholds }) =>
-    thresholds.map((threshold) => ({
-      labels: [strategy],
-      text: `${threshold.ok ? '✓' : '✗'} ${threshold.text}: ${thresholdText(threshold)}`,
+  return runs.flatMap((run) =>
+    run.thresholds.map((threshold) => ({
+      labels: [run.strategy],
+      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}: ${thresholdText(threshold, run)}`,
     })),
   );
 }
 
 /** Returns the measured value, such as `631us`, or `631us, not met` if it does not meet the threshold. */
-export function thresholdText({ observed, unit, ok, why }: ThresholdResult): string {
+export function thresholdText(threshold: ThresholdResult, run?: RunResult): string {
+  const { observed, unit, ok, why } = threshold;
+  if (run !== undefined && isUndecided(threshold, run))
+    return 'not decided, because this run could not have shown a violation';
   if (observed === null) return `not met, because ${why}`;
   return `${formatFigure(observed, unit)}${ok ? '' : ', not met'}`;
 }

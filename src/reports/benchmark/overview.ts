@@ -13,6 +13,7 @@ export function overviewOf(runs: readonly RunResult[]): Table {
   const damage = runs.flatMap((run) => damageOf(run) ?? [])[0];
   return {
     kind: 'table',
+    isLeading: true,
     label: 'strategy',
     rows: runs.map(({ strategy }) => ({ label: strategy })),
     columns: [
@@ -75,7 +76,10 @@ function freeRateHz(run: RunResult): number | null {
   return freeKey === null || hasNoFreeRate(run) || freeKey.standstillMs !== undefined ? null : freeKey.throughputHz;
 }
 
-/** Returns columns with the median and a high percentile of the latencies, and with the locks per second. */
+/**
+ * Returns columns with the typical latency, its tail, and the locks per second. The typical wait is the mean, because its
+ * median jumps if about half of the requests get the lock at once.
+ */
 export function speedColumns(
   group: string,
   name: string,
@@ -83,16 +87,18 @@ export function speedColumns(
   ratesHz: readonly (number | null)[],
   rateTitle = 'locks/s',
 ): readonly Column[] {
-  // A p99 needs many samples. If one lock has too few of them, show the p90 of all locks instead.
-  const high = latencies.some((latency) => latency !== null && latency.p99 === null) ? 'p90' : 'p99';
-  const percentile = (which: 'p50' | 'p90' | 'p99', title: string): Column => ({
+  // A p99 needs many samples. Shows the highest percentile that all locks with a p90 have.
+  const known = latencies.filter((latency) => latency?.p90 != null);
+  const high = (['p99', 'p95'] as const).find((which) => known.every((latency) => latency![which] != null)) ?? 'p90';
+  const typical = name === 'lock' ? 'p50' : 'mean';
+  const percentile = (which: keyof LatencySummary, title: string): Column => ({
     title: `${name} ${which}`,
     group,
     head: ['', title],
     cells: latencies.map((latency) => numberCell(latency?.[which] ?? null, formatUs)),
   });
   return [
-    percentile('p50', `${name} p50`),
+    percentile(typical, `${name} ${typical}`),
     percentile(high, high),
     {
       title: rateTitle,

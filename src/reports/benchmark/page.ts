@@ -36,7 +36,7 @@ import {
 import { differenceFindings } from './differences.js';
 import { storyBlock } from '../simulation/page.js';
 import { doubtFindings, partialText } from './doubts.js';
-import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
+import { checkFacts, isUndecided, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
 import { faultFacts, faultFindings } from './faults.js';
 import { figuresOf } from './figures.js';
 import { firstVersionOf } from './first-version.js';
@@ -46,6 +46,7 @@ import { csvTableOf } from './columns.js';
 import { refusalFindings } from './refusals.js';
 import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verdictFindings } from './verdicts.js';
 import { survivalOf } from './survival.js';
+import { costsOf } from './costs.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -189,7 +190,13 @@ function blocksOf(result: Result): readonly Block[] {
   return [
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
-      : [overviewOf(runs), ...survivalOf(runs), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
+      : [
+          ...costsOf(runs),
+          overviewOf(runs),
+          ...survivalOf(runs),
+          ...machinesOf(runs),
+          { ...figuresOf(runs), isDetail: true },
+        ]),
     ...(withFaults.length === 0
       ? []
       : [
@@ -250,8 +257,8 @@ function suiteOf(run: RunResult, result: Result): TestSuite {
       ...run.thresholds.map((threshold): TestCase => ({
         name: threshold.text,
         group: 'threshold',
-        outcome: threshold.ok ? 'passed' : 'failure',
-        message: thresholdText(threshold),
+        outcome: isUndecided(threshold, run) ? 'skipped' : threshold.ok ? 'passed' : 'failure',
+        message: thresholdText(threshold, run),
       })),
       {
         name: 'validity',

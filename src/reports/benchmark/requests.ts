@@ -21,12 +21,15 @@ function lossesOf({ gaveUp, failed, open }: Omit<Requests, 'asked' | 'succeeded'
   return counts.flatMap(([count, what]) => (count === 0 ? [] : `${formatCount(count)} ${what}`));
 }
 
-/** Returns a sentence without its full stop, unless all requests have succeeded. */
+/** Returns a sentence without its full stop, if requests were lost. */
 export function lostRequestsText(run: RunResult): readonly string[] {
   const requests = requestsOf(run);
   const { asked, succeeded } = requests;
   const losses = lossesOf(requests);
-  if (losses.length === 0) return [];
+  // In a closed loop, each client can be waiting for its lock when a window closes.
+  const isWaitingOnly =
+    requests.gaveUp + requests.failed === 0 && run.load.targetHz === null && run.calls === undefined;
+  if (losses.length === 0 || (isWaitingOnly && succeeded > 0)) return [];
   return [
     `of ${formatCount(asked)} ${plural(asked, nounOf(run))}, ${inWords([`${formatCount(succeeded)} succeeded`, ...losses])}`,
   ];

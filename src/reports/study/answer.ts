@@ -10,6 +10,7 @@ import { runsWithoutLock } from '../benchmark/contestant.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { isValid, measuredLocks, resultsOf, without, type Measured } from './measured.js';
 import { loadAnswer, searchAnswer } from './rate-answer.js';
+import { countText, hasCosts } from '../benchmark/costs.js';
 
 /**
  * Minimum factor between two waiting times that counts as a clear difference. Smaller ones can be noise, because the
@@ -32,7 +33,7 @@ export function studyAnswer(study: Study): readonly string[] {
     ...rates,
     ...options
       .filter(({ name }) => name !== 'rate' || rates.length === 0)
-      .flatMap(({ name }) => compared.map((of) => waitAnswer(name, of))),
+      .flatMap(({ name }) => compared.flatMap((of) => [...costAnswer(name, of), waitAnswer(name, of)])),
     ...limitAnswer(measured.map(({ run }) => run).filter(isValid)),
     ...cleanAnswer(study, measured),
   ];
@@ -73,6 +74,31 @@ function isRateTooHigh({ thresholds }: Study, { runs }: Result): boolean {
   return !runs.every(rateReached) && runs.every((run) => invalidity(run).length === (rateReached(run) ? 0 : 1));
 }
 
+/** The costs of a free lock, each with the factor that counts as a difference. Counts are exact, and times are not. */
+const costs = [
+  ['acquireRoundTrips', 1.1, (count: number) => `${countText(count)} ${plural(count, 'round trip')}`],
+  ['commandsPerGrant', 1.1, (count: number) => `${countText(count)} commands`],
+  ['clientCpuUs', clearFactor, (us: number) => `${formatUs(us)} of client CPU`],
+  ['busiestServerCpuUs', clearFactor, (us: number) => `${formatUs(us)} of server CPU`],
+] as const;
+
+/** Returns a sentence about the first cost of a free lock that an option changes. */
+function costAnswer(option: string, measured: readonly Measured[]): readonly string[] {
+  const valid = measured.filter(({ run }) => isValid(run) && hasCosts(run));
+  const groups = groupBy(valid, ({ settings, run }) =>
+    [run.strategy, settingsText(without(settings, option))].filter(Boolean).join(' with '),
+  );
+  for (const [name, factor, words] of costs)
+    for (const [subject, all] of groups) {
+      const costOf = ({ run }: Measured): number => run.freeKey![name] ?? 0;
+      const known = all.filter(costOf).sort((a, b) => costOf(a) - costOf(b));
+      const told = (one: Measured): string => `${words(costOf(one))} with --${option} ${one.settings[option]}`;
+      if (known.length > 1 && costOf(known.at(-1)!) >= factor * costOf(known[0]))
+        return [`${subject}: a free lock costs ${told(known[0])}, but ${told(known.at(-1)!)}.`];
+    }
+  return [];
+}
+
 /** Runs of the same lock that differ only in one option. The run with the shortest waiting time comes first. */
 type Comparable = readonly Measured[];
 
@@ -95,9 +121,15 @@ function waitAnswer(option: string, measured: readonly Measured[]): string {
     return `${locks}: not decided: how --${option} changes the waiting time, because ${invalid} of ${measured.length} results ${plural(invalid, 'is', 'are')} not valid.`;
   if (groups.length === 0)
     return `${locks}: the runs are too short to show how --${option} changes the waiting time. Use a longer --duration.`;
+  const rare = valid.find((one) => !known.includes(one));
+  const missing =
+    rare &&
+    `the run with ${settingsText(rare.settings)} had too few requests for a p90. Its mean wait is ${formatUs(rare.run.waitUs.mean)}.`;
   const factors = groups.map((of) => highWaitUs(of.at(-1)!) / Math.max(1, highWaitUs(of[0])));
+  if (missing !== undefined && median(factors) < clearFactor)
+    return `${locks}: not decided: how --${option} changes the waiting time, because ${missing}`;
   if (median(factors) < clearFactor)
-    return `${locks}: --${option} makes no clear difference to how long clients wait for the lock${invalid === 0 ? '' : `, in the ${valid.length} of ${measured.length} results that are valid`}.`;
+    return `${locks}: --${option} makes no clear difference to how long clients wait for ${valid[0].run.freeKey === null ? 'the lock' : 'one busy lock'}${invalid === 0 ? '' : `, in the ${valid.length} of ${measured.length} results that are valid`}.`;
   const differenceUs = (of: Comparable): number => highWaitUs(of.at(-1)!) - highWaitUs(of[0]);
   const example = groups.reduce((a, b) => (differenceUs(b) > differenceUs(a) ? b : a));
   const [shortest, longest] = [example[0], example.at(-1)!];
@@ -109,7 +141,7 @@ function waitAnswer(option: string, measured: readonly Measured[]): string {
   return (
     `${strategy}${others === '' ? '' : ` with ${others}`}: 9 of 10 requests wait less than ` +
     `${formatUs(highWaitUs(shortest))} with --${option} ${shortest.settings[option]}, but up to ` +
-    `${formatUs(highWaitUs(longest))} with --${option} ${longest.settings[option]}.${unlucky}`
+    `${formatUs(highWaitUs(longest))} with --${option} ${longest.settings[option]}.${unlucky}${missing === undefined ? '' : ` But ${missing}`}`
   );
 }
 

@@ -18,9 +18,12 @@ import { inWords, plural } from '../shared/text.js';
 import { studyAnswer } from './answer.js';
 import { trendsOf } from './curves.js';
 import { isValid, measuredLocks, resultsOf } from './measured.js';
+import { costColumns, hasCosts } from '../benchmark/costs.js';
 
 /** Number of locks in one table. More would not fit into a terminal. */
 const locksPerTable = 2;
+/** A longer table of costs stands below the charts. */
+const mostLeadingRows = 12;
 
 export function studyPage(study: Study): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = study;
@@ -44,6 +47,7 @@ export function studyPage(study: Study): Page {
     ],
     blocks: [
       ...tablesOf(study),
+      ...freeLockTables(study),
       ...(missing.length === 0
         ? []
         : [
@@ -100,6 +104,29 @@ function repeatRemark({ runs, thresholds }: Study): readonly string[] {
 function withSettings(result: Result, settings: Settings): Result {
   const rename = (run: RunResult): RunResult => ({ ...run, strategy: `${run.strategy} ${settingsText(settings)}` });
   return { ...result, runs: result.runs.map(rename), comparisons: [] };
+}
+
+/** Returns a table for each lock whose costs were measured, which happens unless the user has chosen a load. */
+function freeLockTables(study: Study): readonly Table[] {
+  return [...measuredLocks(study)].flatMap(([strategy, all]): Table | [] => {
+    const measured = all.filter(({ run }) => hasCosts(run));
+    const runs = measured.map(({ run }) => run);
+    if (runs.length === 0) return [];
+    const [median] = speedColumns(
+      'free key',
+      'lock',
+      runs.map(({ freeKey }) => freeKey!.acquireUs),
+      [],
+    );
+    return {
+      kind: 'table',
+      isLeading: runs.length <= mostLeadingRows,
+      label: study.options.map(({ name }) => name).join(', '),
+      rows: measured.map(({ settings }) => ({ label: Object.values(settings).join(', ') })),
+      columns: [median!, ...costColumns(runs).slice(0, 4)],
+      remarks: [`The cost of a free lock of ${strategy}.`],
+    };
+  });
 }
 
 function tablesOf(study: Study): readonly Table[] {

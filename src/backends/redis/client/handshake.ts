@@ -42,7 +42,15 @@ export function performHandshake(
   { at, scripts }: HandshakeSettings,
   events: HandshakeEvents,
 ): void {
-  const steps = [...loginSteps(endpoint), ping, ...(at.mustBeMaster ? [role] : []), ...scripts.map(loadStep)];
+  const select: Step[] =
+    endpoint.database === undefined ? [] : [{ command: { name: 'SELECT', args: [endpoint.database] } }];
+  const steps = [
+    ...loginSteps(endpoint),
+    ...select,
+    ping,
+    ...(at.mustBeMaster ? [role] : []),
+    ...scripts.map(loadStep),
+  ];
   let unanswered = steps.length;
   let over = false;
 

@@ -1,0 +1,109 @@
+/** Known answers for the figures of a default run. */
+import { nowMs } from '../../src/base/clock.js';
+import type { RunResult } from '../../src/contract/index.js';
+import { estimateUs } from '../../src/measure/metrics/estimate.js';
+import { runPage } from '../../src/reports/benchmark/page.js';
+import { privateServers } from '../../src/servers/private.testing.js';
+import {
+  atMost,
+  factorOf,
+  freeKeys,
+  lockbench,
+  medians,
+  run,
+  turns,
+  type Part,
+  type Row,
+  type Tolerance,
+} from './part.js';
+
+const three = '--strategy setnx,failover,redlock';
+const warm: Tolerance = { text: 'at least 85 %', holds: (expected, measured) => measured >= 0.85 * expected };
+
+function threeLockRows(): readonly Row[] {
+  const long = run(`--strategy redlock ${freeKeys} --warmup 5s --duration 5s`);
+  const startMs = nowMs();
+  const { runs } = lockbench(three);
+  const seconds = (nowMs() - startMs) / 1000;
+  const away = lockbench(`${three} --latency 1ms`).runs;
+  const p50 = ({ freeKey }: RunResult): number => freeKey!.acquireUs.p50!;
+  return [
+    ['free locks/s of Redlock, against a long warm run', long.throughputHz!, runs[2].freeKey!.throughputHz!, warm],
+    ['seconds for the command, against our aim', 45, seconds, atMost],
+    ...[1, 2].map((at): Row => [
+      `estimated time of ${runs[at].strategy} / setnx, against \`--latency 1ms\``,
+      p50(away[at]) / p50(away[0]),
+      estimateUs(runs[at])! / estimateUs(runs[0])!,
+    ]),
+  ];
+}
+
+async function cpuRows(): Promise<readonly Row[]> {
+  const own = await privateServers('redis', { kind: 'single', nodes: 1, replicas: 0 });
+  const [server] = own.servers.controls;
+  const read = async (): Promise<number[]> => {
+    const info = (await server.call('INFO', 'all')) as string;
+    return [/^used_cpu_sys:(\S+)/m, /^used_cpu_user:(\S+)/m, /^cmdstat_set:calls=(\d+)/m].map((field) =>
+      Number(field.exec(info)?.[1] ?? 0),
+    );
+  };
+  const all: Row[][] = [];
+  try {
+    for (const _ of turns) {
+      const before = await read();
+      run(`--strategy single ${freeKeys} --redis 127.0.0.1:${server.endpoint.port} --duration 10s`);
+      const [system, user, locks] = (await read()).map((value, at) => value - before[at]);
+      all.push([
+        ['µs for one lock', (1e6 * (system + user)) / locks, run('--strategy single').freeKey!.busiestServerCpuUs!],
+      ]);
+    }
+  } finally {
+    await own.close();
+  }
+  return medians(all);
+}
+
+function repeatRows(): readonly Row[] {
+  const all = Array.from({ length: 10 }, () =>
+    runPage(lockbench('--strategy single')).blocks.flatMap((block) =>
+      block.kind === 'table' && !block.isDetail ? block.columns : [],
+    ),
+  );
+  return all[0].flatMap(({ title, group, cells }, at): Row[] => {
+    const values = all
+      .map((columns) => (columns[at].title === title ? columns[at].cells[0].value! : 0))
+      .sort((a, b) => a - b);
+    return cells[0].value === undefined
+      ? []
+      : [[[group, title].filter(Boolean).join(': '), values[1], values[8], factorOf(title.endsWith('p99') ? 2 : 1.3)]];
+  });
+}
+
+function twinRows(): readonly Row[] {
+  const answers = Array.from({ length: 20 }, () =>
+    runPage(lockbench('--strategy single,single@client=ioredis')).answer.join(),
+  );
+  return [
+    ['runs of 20 that call one faster', 3, answers.filter((text) => text.includes('times as fast')).length, atMost],
+  ];
+}
+
+export const firstScreenParts: Readonly<Record<string, Part>> = {
+  three: {
+    title: 'Three locks',
+    method: `\`${three}\`. The long run is \`--strategy redlock ${freeKeys} --warmup 5s --duration 5s\`. Medians of ${turns.length} turns.`,
+    rows: () => medians(turns.map(threeLockRows)),
+  },
+  cpu: {
+    title: 'The CPU time of a server',
+    method: `Measured is the figure of a default run of \`single\`, which comes from the kernel. Expected is what a plain Redis says under the same load: \`INFO cpu\`, divided by its own count of SET. Medians of ${turns.length} turns.`,
+    rows: cpuRows,
+  },
+  repeat: {
+    title: 'The first screen, ten times',
+    method:
+      'Ten default runs of `single`. Expected is the second lowest value, and measured the second highest. Times are in µs.',
+    rows: repeatRows,
+  },
+  twin: { title: 'A lock against itself', method: 'Default runs of `single` under two names.', rows: twinRows },
+};

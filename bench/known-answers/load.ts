@@ -1,0 +1,131 @@
+/** Known answers for latencies, queues and capacity. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { formatNumber } from '../../src/base/units.js';
+import { overloadOfRun } from '../../src/measure/metrics/run-validity.js';
+import { rateRangeOf } from '../../src/measure/studies/rate-search.js';
+import type { Study } from '../../src/measure/studies/study.js';
+import { overloadTexts } from '../../src/reports/benchmark/diagnosis.js';
+import type { ScorecardRow } from '../../src/scorecard/row.js';
+import { privateServers } from '../../src/servers/private.testing.js';
+import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row } from './part.js';
+
+const realJobs = '--hold p50=30ms,p99=800ms --load random --keys 100000 --key-choice zipf --latency 1ms';
+async function plainClientRows(): Promise<readonly Row[]> {
+  const own = await privateServers('redis', { kind: 'single', nodes: 1, replicas: 0 });
+  const { port } = own.servers.endpoints[0]!;
+  const all: Row[][] = [];
+  try {
+    for (const _ of turns) {
+      const words = `-h 127.0.0.1 -p ${port} -c 1 -n 50000 -r 100000000 --csv SET lock:__rand_int__ token NX PX 100`;
+      const { stdout } = await promisify(execFile)('redis-benchmark', words.split(' '));
+      const [, hz] = JSON.parse(`[${stdout.trim().split('\n').at(-1)}]`) as string[];
+      const ours = run(`--strategy single@client=pipelined ${freeKeys} --workers 1 --contenders 1 --duration 3s`);
+      all.push([['mean time of SET NX PX in µs', 1e6 / Number(hz), ours.waitUs.mean!, factorOf(1.5)]]);
+    }
+  } finally {
+    await own.close();
+  }
+  return medians(all);
+}
+
+function queueRows(): readonly Row[] {
+  const lock = '--strategy single-fair --keys 1 --hold 10ms --contenders 50';
+  const serviceMs = 1000 / run(`${lock} --think 0 --duration 10s`).throughputHz!;
+  const freeMs = run(`${lock} --rate 20 --duration 10s`).waitUs.mean! / 1000;
+  return [30, 60, 80].map((percent): Row => {
+    const rate = ((10 * percent) / serviceMs).toFixed(1);
+    const { waitUs, attempts, durationMs } = run(`${lock} --load random --rate ${rate} --duration ${2 * percent}s`);
+    const load = (attempts * serviceMs) / durationMs;
+    return [
+      `mean wait at ${percent} % load, in ms`,
+      freeMs + (load * serviceMs) / (2 * (1 - load)),
+      waitUs.mean! / 1000,
+    ];
+  });
+}
+
+function freezeRows(): readonly Row[] {
+  const { requests, waitUs, series, faults } = run(
+    '--strategy single --keys 1000 --hold 0 --rate 200 --duration 10s --fault freeze@4s+2s',
+  );
+  const halfway = series.find(({ tMs }) => tMs > 5100)!;
+  return [
+    ['requests', 2000, requests!.succeeded + requests!.gaveUp + requests!.failed + requests!.open],
+    ['time without a grant, in ms', 2000, faults[0]!.longestGap!.ms],
+    ['mean wait in ms', 200, waitUs.mean! / 1000],
+    ['p90 in ms', 1000, waitUs.p90! / 1000],
+    ['p99 in ms', 1900, waitUs.p99! / 1000],
+    ['p50 in the chart, from 5 s to 5.25 s, in ms', 875, halfway.p50Us! / 1000],
+  ];
+}
+
+function capacityRows(): readonly Row[] {
+  const even = '--strategy single --keys 1 --hold 10ms';
+  const uneven = `--strategy single ${realJobs} --workers 2 --contenders 25 --ttl 5s`;
+  const ofScorecard = (load: string): readonly [number, string] => {
+    const { mostHz, command } = lockbench<{ rows: ScorecardRow[] }>(`scorecard --strategy single ${load}`).rows[0]!
+      .underLoad!;
+    return [mostHz!, command.replace(/.*?(?=--strategy)| --rate \S+/g, '')];
+  };
+  const ofSearch = (options: string): number =>
+    rateRangeOf(lockbench<Study>(`${options} --rate max`).runs, 'single').met!.rateHz;
+  const promises: Record<string, () => readonly [hz: number, options: string]> = {
+    'scorecard, even': () => ofScorecard('--keys 1 --hold 10ms --clients 8 --rate 40'),
+    'ramp, even': () => [run(`${even} --rate 20..200`).capacityHz!, even],
+    '`--rate max`, even': () => [ofSearch(even), even],
+    'scorecard, uneven': () => ofScorecard(`${realJobs} --clients 50 --rate 100`),
+    'ramp, uneven': () => [run(`${uneven} --rate 40..400`).capacityHz!, uneven],
+    '`--rate max`, uneven': () => [ofSearch(uneven), uneven],
+  };
+  return Object.entries(promises).flatMap(([name, promise]) => {
+    const [hz, options] = promise();
+    return [0.9, 1.2].map((factor): Row => {
+      const tried = run(`${options} --rate ${(factor * hz).toFixed(1)} --duration 20s`);
+      const overload = overloadOfRun(tried);
+      return [
+        `${name}: ${factor} × ${formatNumber(hz)}${overload === null ? '' : ` (${overloadTexts[overload]})`}`,
+        factor * hz,
+        tried.throughputHz!,
+        { text: factor < 1 ? 'sustained' : 'not sustained', holds: () => (overload === null) === factor < 1 },
+      ];
+    });
+  });
+}
+
+export const loadParts: Readonly<Record<string, Part>> = {
+  client: {
+    title: 'One client against redis-benchmark',
+    method: `Both send one command at a time. lockbench also makes a token, and runs in Node instead of C. Medians of ${turns.length} turns.`,
+    rows: plainClientRows,
+  },
+  queue: {
+    title: 'A fair lock against the Pollaczek-Khinchine formula',
+    method:
+      'Requests for `single-fair` arrive at random, and hold it for 10 ms. Expected is ρS / (2 (1 − ρ)), plus the time to get the free lock. S is the time for one job in a saturated run, and ρ is the arrival rate times S.',
+    rows: queueRows,
+  },
+  key: {
+    title: 'The limit of a hot key',
+    method:
+      'One of 50 keys gets 90.2 % of the jobs, which take 20 ms. The formula leaves out the hand-over, so the ratio should be a little below 1.',
+    rows: () => [
+      [
+        'locks/s',
+        1000 / 20 / 0.902,
+        run('--strategy single-fair --keys 50 --key-choice hot --hold 20ms --think 0 --duration 30s').throughputHz!,
+      ],
+    ],
+  },
+  freeze: {
+    title: 'A freeze of known length',
+    method:
+      'The server stands still from 4 s to 6 s of a run of 10 s, at 200 requests per second. Expected is that each request waits exactly until the thaw.',
+    rows: freezeRows,
+  },
+  capacity: {
+    title: 'Promised capacity',
+    method: `Each promise is followed by runs of 20 s at 0.9 and at 1.2 times its rate. Expected is the asked rate, and measured the reached one. The first must be [sustained](../../docs/load-test.md#capacity). "Even" is one key with jobs of 10 ms, which allows 100 per second. "Uneven" is \`${realJobs}\` with 50 clients, which allows 161.`,
+    rows: capacityRows,
+  },
+};

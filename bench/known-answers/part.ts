@@ -1,0 +1,63 @@
+import { spawnSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { median } from '../../src/base/statistics.js';
+import { newTempFolder } from '../../src/base/temp-folder.js';
+import type { Result, RunResult } from '../../src/contract/index.js';
+
+export interface Tolerance {
+  readonly text: string;
+  holds(expected: number, measured: number): boolean;
+}
+
+/** The default tolerance is 15 %. */
+export type Row = readonly [what: string, expected: number, measured: number, tolerance?: Tolerance | undefined];
+
+export interface Part {
+  readonly title: string;
+  readonly method: string;
+  rows(): readonly Row[] | Promise<readonly Row[]>;
+}
+
+export const within = (percent: number): Tolerance => ({
+  text: `${percent} %`,
+  holds: (expected, measured) => Math.abs(measured / expected - 1) <= percent / 100,
+});
+export const factorOf = (factor: number): Tolerance => ({
+  text: `a factor of ${factor}`,
+  holds: (a, b) => Math.max(a / b, b / a) <= factor,
+});
+export const atMost: Tolerance = { text: 'at most', holds: (expected, measured) => measured <= expected };
+
+export const turns = [1, 2, 3, 4, 5];
+export const freeKeys = '--key-choice own --hold 0 --think 0';
+export const versions = new Set<string>();
+const out = newTempFolder('lockbench-known-');
+process.once('exit', () => rmSync(out, { recursive: true }));
+
+export function lockbench<Document = Result>(command: string): Document {
+  const words = [
+    join(import.meta.dirname, '../../../src/bin.mjs'),
+    ...command.split(' '),
+    '--json',
+    '--quiet',
+    '--out',
+    out,
+  ];
+  const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8', maxBuffer: 1e9 });
+  if (stdout === '') throw new Error(`${command}: ${stderr}`);
+  const document = JSON.parse(stdout) as Partial<Result>;
+  for (const { version } of document.environment?.servers ?? []) versions.add(version);
+  return document as Document;
+}
+
+export const run = (command: string): RunResult => lockbench(command).runs.at(-1)!;
+
+/** Returns the median of each figure over several turns. */
+export const medians = (all: readonly (readonly Row[])[]): readonly Row[] =>
+  all[0]!.map(([what, , , tolerance], at) => [
+    what,
+    median(all.map((rows) => rows[at]![1])),
+    median(all.map((rows) => rows[at]![2])),
+    tolerance,
+  ]);

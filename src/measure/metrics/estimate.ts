@@ -1,0 +1,25 @@
+/** Estimates the time to get a free lock across a network. `bench:known-answers` holds it against runs with `--latency`. */
+import type { RunResult } from '../../contract/index.js';
+
+export const networkUs = 1000;
+
+/** Returns whether a grant can wait for a message between two servers. The file of a user does not say so. */
+export function serversWaitForEachOther({ topology, options }: Pick<RunResult, 'topology' | 'options'>): boolean {
+  return topology.kind === 'cluster'
+    ? topology.nodes > 1
+    : topology.replicas > 0 && String(options['waitReplicas']) !== '0';
+}
+
+/** Returns null if the run has a network already, or if the distance between the servers matters too. */
+export function estimateUs(run: RunResult): number | null {
+  const { acquireRoundTrips, isLocal, acquireUs } = run.freeKey ?? {};
+  if (
+    !acquireRoundTrips ||
+    !isLocal ||
+    acquireUs?.p50 == null ||
+    run.latencyMs.length > 0 ||
+    serversWaitForEachOther(run)
+  )
+    return null;
+  return acquireRoundTrips * networkUs + acquireUs.p50;
+}

@@ -1,0 +1,115 @@
+/** The sentences about the speed of one lock, and about the differences between several. */
+import { formatNumber, formatUs } from '../../base/units.js';
+import type { Comparison, Result, RunResult } from '../../contract/index.js';
+import { estimateUs } from '../../measure/metrics/estimate.js';
+import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
+import { inWords, plural } from '../shared/text.js';
+import { runsWithoutLock, throughputOf } from './contestant.js';
+import { costsAnswer, estimateText, tripsText } from './costs.js';
+
+/** The report calls one lock faster than another only if the difference is more than 5 %. */
+const leastRatio = 1.05;
+/** If the lock is held for less than this share of the time, the report says that it was mostly idle. */
+const busyShare = 0.5;
+
+export function speedAnswer(result: Result): readonly string[] {
+  const { runs } = result;
+  const ranked = [...costsAnswer(runs), ...freeKeyRanking(result), ...hotKeyRanking(result)];
+  return ranked.length > 0
+    ? ranked
+    : runs
+        .filter((run) => !runsWithoutLock(run))
+        .flatMap((run) => (run.freeKey === null ? loadText(run) : freeKeyText(run)));
+}
+
+function freeKeyText(run: RunResult): readonly string[] {
+  const { acquireUs, acquireRoundTrips, standstillMs } = run.freeKey!;
+  if (acquireUs.p50 === null || hasNoFreeRate(run) || standstillMs !== undefined) return [];
+  const trips = acquireRoundTrips ? `${tripsText(acquireRoundTrips)}: ` : '';
+  const away =
+    estimateUs(run) === null ? '' : `, and an estimated ${estimateText(estimateUs(run))} with the servers 1 ms away`;
+  return [`${run.strategy}: a free lock takes ${trips}${formatUs(acquireUs.p50)} here (median)${away}.`];
+}
+
+/** An average says little about a ramp, or about a run with faults. */
+function loadText(run: RunResult): readonly string[] {
+  const { strategy, contenders, waitUs, faults, load } = run;
+  if (!throughputOf(run) || waitUs.mean === null || faults.length > 0 || load.rampToHz !== undefined) return [];
+  return [
+    `${strategy}: ${contenders} ${plural(contenders, 'client gets', 'clients get')} ${formatNumber(throughputOf(run))} locks per second, after a mean wait of ${formatUs(waitUs.mean)}.`,
+  ];
+}
+
+/** Says so if the workers and the servers of a lock are more than the cores. */
+function sharedCoresText({ runs, environment: { cores, servers } }: Result): string {
+  const isShared =
+    servers.some(({ mode }) => mode !== 'external') && runs.some(({ workers, nodes }) => workers + nodes > cores);
+  return isShared ? `, with clients and servers on ${cores} shared ${plural(cores, 'core')}` : '';
+}
+
+function freeKeyRanking(result: Result): readonly string[] {
+  const compared = result.comparisons.filter(({ measurement }) => measurement === 'free');
+  return compared.length === 0
+    ? []
+    : [rankingText(compared, `Without contention${sharedCoresText(result)}`, result.runs)];
+}
+
+function hotKeyRanking(result: Result): readonly string[] {
+  const { runs, comparisons } = result;
+  const compared = comparisons.filter(({ measurement }) => measurement !== 'free');
+  if (compared.every((one) => one.ratio === null && !hasNoLocks(one, runs))) return [];
+  const [{ contenders, keys, keyChoice }] = runs;
+  const load =
+    keyChoice === 'own'
+      ? 'Without contention'
+      : `When ${contenders} clients compete for ${keys === 1 ? 'the same lock' : `${keys} locks`}`;
+  const isBusy = runs.some(({ resources }) => resources.limitedBy === 'machine');
+  const ranking = rankingText(compared, load + (isBusy || keyChoice === 'own' ? sharedCoresText(result) : ''), runs);
+  const isIdle = runs.filter((run) => !runsWithoutLock(run)).every((run) => useShare(run) < busyShare);
+  return [
+    isIdle && !compared.some((one) => isApart(one) || one.ratio === null)
+      ? `${ranking} Most of the time, no client held the lock, because clients pause between two attempts to get it.`
+      : ranking,
+  ];
+}
+
+export function useShare({ throughputHz, holdMs, latencyUs, keys }: RunResult): number {
+  const cycleMs = holdMs + ((latencyUs.acquire.p50 ?? 0) + (latencyUs.release.p50 ?? 0)) / 1000;
+  return ((throughputHz ?? 0) * cycleMs) / 1000 / keys;
+}
+
+const isApart = ({ ratio }: Comparison): boolean => ratio !== null && ratio.low > leastRatio;
+
+function hasNoLocks({ other, measurement }: Comparison, runs: readonly RunResult[]): boolean {
+  const run = runs.find(({ strategy }) => strategy === other);
+  return (measurement === 'free' ? run?.freeKey : run)?.throughputHz === 0;
+}
+
+/** Returns text such as "Without contention, single is 3.1 ± 0.3 times as fast as redlock." */
+function rankingText(compared: readonly Comparison[], where: string, runs: readonly RunResult[]): string {
+  const [{ fastest, measurement }] = compared;
+  const measured = compared.filter((one) => !hasNoLocks(one, runs));
+  const othersOf = (all: readonly Comparison[]): string[] => all.map(({ other }) => other);
+  const slower = measured.filter(isApart).map((one) => `${ratioText(one)} times as fast as ${one.other}`);
+  const equal = othersOf(measured.filter((one) => one.ratio !== null && !isApart(one)));
+  const unknown = othersOf(measured.filter(({ ratio }) => ratio === null));
+  const stalled = othersOf(compared.filter((one) => !measured.includes(one)));
+  const measure = measurement === 'free' ? 'in the time to get a lock' : 'in locks per second';
+  const parts = [
+    slower.length > 0 && `${fastest} is ${inWords(slower)}`,
+    stalled.length > 0 && `the clients of ${inWords(stalled)} got no locks in most rounds or in all`,
+    equal.length > 0 &&
+      (slower.length > 0
+        ? `in this run, ${fastest} is not clearly faster than ${inWords(equal)}`
+        : `this run shows no clear difference ${measure} between ${inWords([fastest, ...equal])}`),
+    unknown.length > 0 && `this run is too short to compare the speed of ${inWords([fastest, ...unknown])}`,
+  ].filter((part) => part !== false);
+  return `${where}, ${parts.map((part, at) => (at === 0 ? part : part[0]!.toUpperCase() + part.slice(1))).join('. ')}.`;
+}
+
+function ratioText({ ratio }: Comparison): string {
+  const { estimate, low, high } = ratio!;
+  const half = (high - low) / 2;
+  const digits = half >= 1 ? 0 : half >= 0.095 ? 1 : 2;
+  return `${estimate.toFixed(digits)} ± ${Math.max(half, 10 ** -digits).toFixed(digits)}`;
+}
