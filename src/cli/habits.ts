@@ -18,7 +18,7 @@ export function withoutAliases(words: readonly string[]): string[] {
 
 /** Repeats an address only if it can have no password. */
 function addressHint(address: string): string {
-  const option = /^postgres/.test(address) ? '--postgres' : '--redis';
+  const option = address.startsWith('postgres') ? '--postgres' : '--redis';
   const lock = option === '--redis' ? 'single' : 'postgres';
   return `To use your own server: ${commandLine(`--strategy ${lock} ${option} ${/^[\w:/.,-]+$/.test(address) ? address : 'ADDRESS'}`)}`;
 }
