@@ -142,6 +142,7 @@ export default {
       default: 300,
       minMs: 1,
       maxMs: 60_000,
+      roundTrips: 8,
       help: 'timeout of each request to etcd. While etcd elects a new leader, it does not answer',
     },
     maxExtensions: {

@@ -97,6 +97,7 @@ export const failoverOptions = {
     default: 100,
     minMs: 1,
     maxMs: 60_000,
+    roundTrips: 4,
     help: 'how long to wait for the replicas to confirm the lock',
   },
 } as const;

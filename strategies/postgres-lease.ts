@@ -173,7 +173,14 @@ export default {
   topology: 'single',
   topologies: ['replicated'],
   options: {
-    timeout: { kind: 'duration', default: 500, minMs: 1, maxMs: 60_000, help: 'timeout of each SQL statement' },
+    timeout: {
+      kind: 'duration',
+      default: 500,
+      minMs: 1,
+      maxMs: 60_000,
+      roundTrips: 4,
+      help: 'timeout of each SQL statement',
+    },
     maxExtensions: {
       kind: 'integer',
       default: 10,

@@ -181,6 +181,7 @@ export default {
       default: 500,
       minMs: 1,
       maxMs: 60_000,
+      roundTrips: 4,
       help: 'timeout of each SQL query. The time spent waiting for the lock does not count',
     },
     waiting: {

@@ -212,6 +212,7 @@ export default {
       default: 50,
       minMs: 1,
       maxMs: 60_000,
+      roundTrips: 3,
       help: 'timeout of each command to one server',
     },
     driftFactor: {

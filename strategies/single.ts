@@ -37,7 +37,14 @@ export interface SingleOptions {
 }
 
 export const singleOptions = {
-  timeout: { kind: 'duration', default: 500, minMs: 1, maxMs: 60_000, help: 'timeout of each Redis command' },
+  timeout: {
+    kind: 'duration',
+    default: 500,
+    minMs: 1,
+    maxMs: 60_000,
+    roundTrips: 4,
+    help: 'timeout of each Redis command',
+  },
   maxExtensions: {
     kind: 'integer',
     default: 10,

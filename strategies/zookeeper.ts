@@ -323,7 +323,14 @@ export default {
   backend: 'zookeeper',
   topology: 'cluster',
   options: {
-    timeout: { kind: 'duration', default: 500, minMs: 1, maxMs: 60_000, help: 'timeout of each request to ZooKeeper' },
+    timeout: {
+      kind: 'duration',
+      default: 500,
+      minMs: 1,
+      maxMs: 60_000,
+      roundTrips: 8,
+      help: 'timeout of each request to ZooKeeper',
+    },
   },
   judge,
   open: (ensemble, env, options) => Promise.resolve(new ZookeeperLocks(ensemble, env, options)),

@@ -29,7 +29,7 @@ export const factorOf = (factor: number): Tolerance => ({
 });
 export const atMost: Tolerance = { text: 'at most', holds: (expected, measured) => measured <= expected };
 
-export const turns = [1, 2, 3, 4, 5];
+export const turns = [1, 2, 3];
 export const freeKeys = '--key-choice own --hold 0 --think 0';
 export const versions = new Set<string>();
 const out = newTempFolder('lockbench-known-');

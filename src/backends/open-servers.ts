@@ -10,7 +10,7 @@ import { backends } from './registry.js';
 export type { ServerControl } from '../servers/host.js';
 export type { Disturbances } from '../servers/admin-commands.js';
 export type { RunningServers, ServerHost, ServerNeeds } from '../servers/host.js';
-export type { RelayPeers, ServerSettings } from '../servers/backend-servers.js';
+export type { Callers, Peers, ServerSettings } from '../servers/backend-servers.js';
 export type { ShimNeeds } from '../servers/preload/preload.js';
 
 /**

@@ -1,7 +1,7 @@
 /** Looks up a backend (a kind of server, such as Redis or etcd) by its name, or by environment variable names. */
-import type { BackendName } from '../contract/index.js';
+import type { BackendName, StrategyPlan } from '../contract/index.js';
 import * as all from './all.js';
-import type { Backend, ServerAddress } from './shared/backend.js';
+import type { Backend, FailureTimer, ServerAddress } from './shared/backend.js';
 
 export const backends: { readonly [Name in BackendName]: Backend<Name> } = all;
 
@@ -19,4 +19,10 @@ export function backendOfVariables(names: readonly string[]): BackendName | null
   const matching = (field: 'variableNames' | 'generalVariableNames'): BackendName | undefined =>
     backendNames.find((backend) => names.some((name) => backends[backend][field]?.test(name)));
   return matching('variableNames') ?? matching('generalVariableNames') ?? null;
+}
+
+/** Returns the timer of servers that replace their primary or leader by themselves. Null for other servers. */
+export function failureTimerOf({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): FailureTimer | null {
+  const timer = backends[backend].failureTimer;
+  return timer?.topology === topology.kind && topology.nodes + topology.replicas > 1 ? timer : null;
 }

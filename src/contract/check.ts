@@ -202,6 +202,8 @@ export interface CheckContext {
   /** The damage that a broken lock causes, such as "unit oversold". Null if nothing can be damaged. */
   readonly harm: Harm | null;
   readonly nodeNames: readonly string[];
+  /** Names of the servers that are too far away for a timeout of the lock. They count as down. Default: none */
+  readonly tooFar?: readonly string[];
   readonly contenderNames: (contender: number) => string;
   /** Returns the index of the worker (thread or process) that runs this contender. Returns null in simulations. */
   readonly workerOf: (contender: number) => number | null;

@@ -32,6 +32,8 @@ export interface Topology {
   readonly nodes: number;
   /** Number of all replicas. In a Redis Cluster, this is the sum for all primaries. */
   readonly replicas: number;
+  /** Time in ms after which the servers replace a silent primary or leader. Default: see `Backend.failureTimer` */
+  readonly timerMs?: number;
 }
 
 /**

@@ -214,6 +214,8 @@ export interface FaultLab {
   readonly servers: readonly FaultServer[];
   /** Servers that this fault affects. If they are chosen at random, the targets of other faults are excluded. */
   readonly targets: readonly FaultServer[];
+  /** The number of the zone, if the target is one. `targets` then also has its sentinels, and can be empty. */
+  readonly zone?: number;
   /** Servers that another fault affects. This fault must not affect them. */
   readonly serversOfOtherFaults: readonly FaultServer[];
   /**
@@ -230,15 +232,12 @@ export interface FaultLab {
   links(servers: readonly FaultServer[], whose?: 'others'): readonly FaultLink[];
   /** Connects all workers to the server `to` instead of the old primary. */
   movePrimary(to: FaultServer): Promise<void>;
-  /**
-   * Makes `replica` copy the data of `leader`. The two servers are connected directly, so `replicationLink` cannot
-   * disturb their connection.
-   */
+  /** Makes `replica` copy the data of `leader`. `replicationLink` cannot disturb this connection. */
   follow(replica: FaultServer, leader: FaultServer): Promise<void>;
   replicationLink(replica: FaultServer): FaultLink;
   /**
    * Returns the connections between a server and the other servers of its cluster. Only possible if the fault sets
-   * `FaultNeeds.peerRelay`.
+   * `FaultNeeds.peerRelay`, or if the run has zones.
    */
   peerLinks(server: FaultServer): readonly FaultLink[];
   readonly contenders: FaultContenders;
@@ -331,6 +330,8 @@ export interface Fault<O = Options> {
   /** True if the fault changes clocks. Some lock designs are only safe if clocks are correct. */
   readonly breaksClocks?: boolean;
   readonly instant?: boolean;
+  /** True if a whole zone can be the target. Default: false */
+  readonly takesZones?: boolean;
   /**
    * Default benchmark settings that the fault needs to have a visible effect. The user's options override them. `ttl`
    * is in ms.
@@ -359,6 +360,8 @@ export interface Fault<O = Options> {
 export interface FaultRecord {
   readonly name: string;
   readonly servers: readonly string[];
+  /** The number of the zone, if the target was one. */
+  readonly zone?: number;
   /** Names of the workers or contenders that the fault affected, such as "worker 0" or "w0.3". */
   readonly clients: readonly string[];
   readonly intendedMs: number;
@@ -398,6 +401,10 @@ export interface FaultRecord {
    * never dropped or never recovered.
    */
   readonly recoveredMs: number | null;
+  /** The longest time in ms without a grant before the fault. Missing in older results. */
+  readonly gapBeforeMs?: number;
+  /** The median wait of the requests, by their planned start. Null with too few requests. Missing in older results. */
+  readonly medianUs?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
   readonly round: number;
 }
 

@@ -20,6 +20,8 @@ export interface DurationField extends Field<number> {
   readonly kind: 'duration';
   readonly minMs: number;
   readonly maxMs: number;
+  /** For a timeout: with `--zones`, its default is at least this many round trips to the farthest zone. */
+  readonly roundTrips?: number;
 }
 export interface BooleanField extends Field<boolean> {
   readonly kind: 'boolean';

@@ -95,6 +95,8 @@ export interface StrategyPlan {
   /** What the workers need to make these calls. Only set during a run, and never stored. */
   readonly callsRun?: CallsRun;
   readonly options: Options;
+  /** The timeouts in ms that lockbench has raised to fit `--zones`, by option. Missing without zones. */
+  readonly raisedMs?: Readonly<Record<string, number>>;
   readonly backend: BackendName;
   /** Name of the npm package if the lock comes from a published library. Otherwise null. */
   readonly library: string | null;
@@ -218,6 +220,8 @@ export interface Plan extends Hold {
    * value applies to the remaining servers. Empty if no latency is simulated.
    */
   readonly latencyMs: readonly number[];
+  /** Round trip in ms from the clients to each zone. Missing without zones. */
+  readonly zonesMs?: readonly number[];
   readonly faults: readonly FaultPlan[];
   readonly thresholds: readonly ThresholdPlan[];
   readonly abortOnFail: boolean;

@@ -127,6 +127,25 @@ export interface FreeKey {
   readonly standstillMs?: number;
 }
 
+/** The place of each server in a run with `--zones`. */
+export interface Zones {
+  /** Round trip in ms from the clients to each zone. */
+  readonly roundTripsMs: readonly number[];
+  /** The names of the servers and sentinels in each zone. */
+  readonly servers: readonly (readonly string[])[];
+  /** The timeouts in ms that lockbench has raised to fit the distances, by option. */
+  readonly raisedMs: Readonly<Record<string, number>>;
+  /** Measured after the round in `series`, while a fault without an end still lasts. Missing without faults. */
+  readonly afterFault?: {
+    /** Median time to get a free lock. Null if there were too few grants. */
+    readonly freeLockUs: number | null;
+    /** The name of the primary or leader. Null if there is none. */
+    readonly leader: string | null;
+    /** Number of elections that the sentinels needed. Missing without sentinels. */
+    readonly elections?: number;
+  };
+}
+
 /** Benchmark results of the clients on one machine. */
 export interface MachineResult {
   readonly name: string;
@@ -182,6 +201,9 @@ export interface RunResult extends Hold {
   readonly resource: ResourcePath;
   readonly fencing: Fencing;
   readonly latencyMs: readonly number[];
+  readonly zones?: Zones;
+  /** Time in ms after which the servers replace a silent primary or leader. Missing if they never do, or if it is unknown. */
+  readonly timerMs?: number;
   readonly ttlMs: number;
   readonly thinkMs: number;
   readonly waitMs: number;

@@ -11,6 +11,7 @@ export default {
   hits: 'network',
   defaultTarget: '1',
   clients: 'one',
+  takesZones: true,
   options: {},
   scorecard: {
     lasts: '3s',
@@ -31,9 +32,9 @@ export default {
   },
   needs: { relay: true },
   strike: (lab) =>
-    changeLinks(
-      lab,
-      { requests: 'hold', replies: 'hold' },
-      (clients, servers) => `the network between ${clients} and ${servers} was interrupted`,
+    changeLinks(lab, { requests: 'hold', replies: 'hold' }, (clients, servers) =>
+      lab.zone === undefined
+        ? `the network between ${clients} and ${servers} was interrupted`
+        : `zone ${lab.zone} (${servers}) was cut off from the clients and from the other zones`,
     ),
 } satisfies Fault;

@@ -9,6 +9,7 @@ export default {
   help: 'pauses servers (SIGSTOP), and lets them continue when the fault ends (SIGCONT)',
   hits: 'servers',
   defaultTarget: '1',
+  takesZones: true,
   options: {},
   scorecard: { lasts: '3s', predictions: stopsServer },
   needs: { ownServers: true },

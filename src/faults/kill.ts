@@ -9,6 +9,7 @@ export default {
   help: 'kills servers, and restarts them when the fault ends, with the data that they have saved to files',
   hits: 'servers',
   defaultTarget: '1',
+  takesZones: true,
   options: {},
   scorecard: { lasts: '3s', predictions: stopsServer },
   needs: { ownServers: true },
@@ -26,7 +27,7 @@ export default {
     return {
       what: `lockbench killed ${names(targets)} (SIGKILL)${unwritten === null ? '' : `; ${unwritten}`}`,
       atMs,
-      lost: unwritten === null ? [] : targets,
+      lost: unwritten === null ? [] : targets.filter((server) => lab.servers.includes(server)),
       probe: () => Promise.resolve(null),
     };
   },

@@ -38,6 +38,7 @@ export function describePlan(plan: Plan): string[] {
           `thresholds: ${plan.thresholds.map(({ text }) => text).join(', ')}${hotText(plan)}${plan.abortOnFail ? '. The run ends early if it is certain that a threshold will not be met' : ''}`,
         ]
       : []),
+    ...(plan.zonesMs ? [`round trip to each zone: ${plan.zonesMs.map((ms) => formatSettingMs(ms)).join(', ')}`] : []),
     ...(plan.latencyMs.length > 0
       ? [`additional latency of each server: ${plan.latencyMs.map((ms) => formatSettingMs(ms)).join(', ')}`]
       : []),
@@ -72,7 +73,7 @@ function clientsText({ workers, machines = 1, contenders, isolate, measurements,
   const clients = workers * contenders;
   const [one, many] = isolate === 'process' ? ['process', 'processes'] : ['thread', 'threads'];
   const text = `${clients} ${clients === 1 ? 'client' : 'clients'} in ${workers} ${workers === 1 ? one : many}${machines === 1 ? '' : ` on ${machines} machines`}${workers === 1 ? '' : ` (--contenders ${contenders} in each)`}`;
-  if (measurements.length > 1) return text;
+  if (measurements.some(({ name }) => name === 'hot')) return text;
   const sameLock = clients === 1 ? 'one lock' : 'the same lock';
   const locks = keys === 1 ? sameLock : `${keys} locks (--key-choice ${keyChoice})`;
   return `${text} ${clients === 1 ? 'uses' : 'use'} ${locks}`;

@@ -64,7 +64,23 @@ export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
     ? defaultMeasurements(plan, plan.thresholds.length > 0 ? durationMs : null, isDurationFixed)
     : chosenMeasurement({ ...plan, durationMs }, isSteady);
   const whole = { ...plan, ...measured, durationMs };
+  if (plan.zonesMs !== undefined) return inZones(whole, Math.max(...plan.zonesMs));
   return given.warmup === undefined ? withUsualWarmup(whole, isDefault) : whole;
+}
+
+/** The shortest measurement of a free lock with zones, in ms and in round trips. A median needs 20 locks. */
+const [freeInZonesMs, freeInZonesTrips] = [1500, 30];
+
+/** With zones, every closed loop begins with a free lock. The short TTL of late releases does not fit the distances. */
+function inZones(plan: Plan, farthestMs: number): Plan {
+  const windowMs = Math.max(freeInZonesMs, freeInZonesTrips * farthestMs);
+  const { generations, rateHz, operations } = plan;
+  const free: Measurement = { name: 'free', windows: 1, generations, windowMs, settings: freeKeySettings(plan) };
+  const usual = plan.measurements.find(({ name }) => name === 'free');
+  const others = plan.measurements.filter(({ name }) => name === 'hot' || name === 'chosen');
+  // Compared locks need three windows for an interval.
+  const first = usual ? { ...free, windows: Math.min(usual.windows, contendedTurns) } : free;
+  return { ...plan, measurements: rateHz === null && operations === null ? [first, ...others] : others };
 }
 
 function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {

@@ -512,10 +512,16 @@ const table = {
     },
     latency: {
       ...text,
-      help: 'additional network latency (round trip) for each server, such as 1ms,1ms,20ms,80ms',
+      help: 'additional network latency (round trip) from the clients to each server, such as 1ms,1ms,20ms,80ms',
       severalValues: 'repeated',
       commands: ['run', 'scorecard'],
       byCommand: { scorecard: { help: 'with --rate: round trip from your clients to the servers' } },
+    },
+    zones: {
+      ...text,
+      help: 'round trip from the clients to each zone, such as 2ms,35ms,80ms. Spreads the servers over the zones, and also delays the connections between them',
+      severalValues: 'repeated',
+      commands: ['run'],
     },
   }),
   ...group('The run', {

@@ -5,27 +5,35 @@ import {
   type FaultEvent,
   type FaultPlan,
   type OptionValue,
-  type Persistence,
   type Plan,
   type StrategyPlan,
 } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
+import { zoneNumberIn } from '../base/zones.js';
 import { persistenceOf } from '../faults/shared/fault-needs.js';
 import { targetOf } from '../faults/shared/targets.js';
 import { faultKinds } from '../judge/stories/faults.js';
 import { parseField } from './read-options.js';
 import type { Problems } from './problems.js';
+import { clusterConnects } from './resolve-zones.js';
 
 /** Default start of a fault, in ms after the start of the measurement. The load is stable by then. */
 const defaultStartMs = 1000;
+/** With zones, the time before the fault also gives the jobs per second. */
+const startInZonesMs = 3000;
 
 export interface ChosenFault {
   readonly plan: FaultPlan;
   readonly fault: Fault;
 }
 
-export function resolveFaults(texts: readonly string[], known: readonly Fault[], problems: Problems): ChosenFault[] {
+export function resolveFaults(
+  texts: readonly string[],
+  known: readonly Fault[],
+  problems: Problems,
+  hasZones = false,
+): ChosenFault[] {
   return texts.flatMap((text) => {
     const parsed = parseFault(text);
     if ('expected' in parsed) {
@@ -38,11 +46,17 @@ export function resolveFaults(texts: readonly string[], known: readonly Fault[],
       return [];
     }
     const fault = problems.find('--fault', parsed.name, 'fault', known);
-    return fault === undefined ? [] : [{ fault, plan: planOf(text, parsed, fault, problems) }];
+    const startMs = parsed.startMs ?? (parsed.event !== null ? 0 : hasZones ? startInZonesMs : defaultStartMs);
+    return fault === undefined ? [] : [{ fault, plan: planOf(text, { ...parsed, startMs }, fault, problems) }];
   });
 }
 
-function planOf(text: string, parsed: FaultText, fault: Fault, problems: Problems): FaultPlan {
+function planOf(
+  text: string,
+  parsed: FaultText & Pick<FaultPlan, 'startMs'>,
+  fault: Fault,
+  problems: Problems,
+): FaultPlan {
   if (fault.hits === 'contender' && parsed.target !== null)
     problems.refuse('--fault', text, `${fault.name} always affects a random client. Remove :${parsed.target}`);
   if (parsed.event !== null && fault.events === undefined)
@@ -68,7 +82,7 @@ function planOf(text: string, parsed: FaultText, fault: Fault, problems: Problem
     text,
     name: fault.name,
     target: parsed.target ?? fault.defaultTarget,
-    startMs: parsed.startMs ?? (parsed.event === null ? defaultStartMs : 0),
+    startMs: parsed.startMs,
     event: parsed.event ?? fault.events?.[0] ?? null,
     nth: parsed.nth,
     durationMs: parsed.durationMs,
@@ -76,11 +90,10 @@ function planOf(text: string, parsed: FaultText, fault: Fault, problems: Problem
   };
 }
 
-/** Part of an error message: why lockbench cannot inject network faults or latency into a Redis Cluster. */
-export const clusterConnects =
-  'clients of a Redis Cluster connect to its servers directly, so lockbench cannot disturb these connections';
-
-interface FaultedPlan extends Pick<Plan, 'strategies' | 'persistence' | 'workers' | 'resource' | 'durationMs'> {
+interface FaultedPlan extends Pick<
+  Plan,
+  'strategies' | 'persistence' | 'workers' | 'resource' | 'durationMs' | 'zonesMs'
+> {
   /** Options such as `--redis`, which select external servers or containers. Some faults do not work on these. */
   readonly namedServers: readonly string[];
 }
@@ -97,13 +110,19 @@ export function checkFaults(chosen: readonly ChosenFault[], plan: FaultedPlan, p
     );
   // Skip the strategy `none`, because it uses no servers that could fail.
   for (const strategy of plan.strategies)
-    if (strategy.topology.kind !== 'none') checkTargets(chosen, strategy, plan.persistence, problems);
+    if (strategy.topology.kind !== 'none') checkTargets(chosen, strategy, plan, problems);
 }
 
-function checkFault({ fault, plan: { text, startMs } }: ChosenFault, plan: FaultedPlan, problems: Problems): void {
+function checkFault(
+  { fault, plan: { text, startMs, target } }: ChosenFault,
+  plan: FaultedPlan,
+  problems: Problems,
+): void {
   const { namedServers, workers, resource, durationMs } = plan;
   if (fault.needs.resource === true && resource !== 'server')
     problems.refuse('--fault', text, `${fault.name} needs a workload that writes data. Add --workload counter`);
+  if (zoneNumberIn(target) !== null && fault.takesZones !== true)
+    problems.refuse('--fault', text, `${fault.name} cannot hit a whole zone. Use kill, freeze or cut`);
   if (startMs >= durationMs)
     problems.refuse(
       '--fault',
@@ -127,7 +146,7 @@ function checkFault({ fault, plan: { text, startMs } }: ChosenFault, plan: Fault
 function checkTargets(
   chosen: readonly ChosenFault[],
   { backend, topology, label, claims }: StrategyPlan,
-  persistence: Persistence,
+  { persistence, zonesMs }: FaultedPlan,
   problems: Problems,
 ): void {
   const usedServers = new Set<number>();
@@ -144,7 +163,7 @@ function checkTargets(
       continue;
     }
     if (fault.hits === 'contender' || fault.hits === 'replication') continue;
-    const target = targetOf(plan.target, topology, usedServers, (indices) => indices);
+    const target = targetOf(plan.target, topology, usedServers, (indices) => indices, zonesMs?.length);
     if ('wrong' in target) problems.add('--fault', plan.text, `${target.wrong} (strategy: ${label})`);
     else if (target.servers !== 'leader') for (const index of target.servers) usedServers.add(index);
     if ('clients' in target && target.clients !== null && fault.hits !== 'network')

@@ -21,6 +21,8 @@ import { parseField, defaultValues, readOptions, type GivenOptions } from './rea
 import type { Problems } from './problems.js';
 import { callsStrategy } from './resolve-calls.js';
 import { clientFor, clientsOf } from './resolve-client.js';
+import { withFittingTimer } from './resolve-zones.js';
+import { backends, failureTimerOf } from '../backends/registry.js';
 import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
 import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
@@ -52,10 +54,11 @@ export function resolveStrategies(
   catalogue: Catalogue,
   problems: Problems,
   external: Addresses,
+  farthestMs = 0,
 ): readonly StrategyPlan[] {
   const texts = parseStrategies(given.strategy ?? defaultValues.strategy);
   if (texts.length === 0) problems.add('--strategy', '', 'at least one strategy');
-  const plans = texts.flatMap((text) => resolveStrategy(text, given, catalogue, problems) ?? []);
+  const plans = texts.flatMap((text) => resolveStrategy(text, given, catalogue, problems, farthestMs) ?? []);
   // Checks for unused options only if all locks are valid. Otherwise, an option of an invalid lock would look unused.
   if (plans.length === texts.length) checkUse(given, plans, problems);
   checkAddresses(plans, external, problems);
@@ -74,7 +77,7 @@ export function resolveStrategies(
       duplicate,
       'the same strategy is listed twice. To measure every strategy several times, use --repeat',
     );
-  return plans;
+  return plans.map((plan) => withFittingTimer(plan, farthestMs));
 }
 
 function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems: Problems): void {
@@ -155,6 +158,7 @@ function resolveStrategy(
   given: GivenOptions,
   catalogue: Catalogue,
   problems: Problems,
+  farthestMs: number,
 ): StrategyPlan | null {
   if (catalogue.callsFiles.has(text.name)) return callsStrategy(resolve(text.name), given);
   const found = isPath(text.name) ? catalogue.files.get(fileKey(text)) : undefined;
@@ -166,8 +170,10 @@ function resolveStrategy(
     design.isModule === true ? moduleOn(backendOfModule({ ...given, ...own }, found?.speaks), design) : design;
   const missing = found === undefined ? missingLibrary(strategy) : null;
   if (missing !== null) throw missing;
-  const { options, topology, client, retry, fencing } = settingsOf(text, given, strategy, problems);
-  if (options === null) return null;
+  const { options: usual, topology, client, retry, fencing } = settingsOf(text, given, strategy, problems);
+  if (usual === null) return null;
+  const raisedMs = raisedTimeouts(text, strategy, farthestMs);
+  const options = { ...usual, ...raisedMs };
   const judgement = callJudge(strategy, options, topology);
   const label = strategyText({ ...text, name: strategy.name });
   if ('refused' in judgement) {
@@ -191,6 +197,7 @@ function resolveStrategy(
     ...(strategy.isModule === true && strategy.backend === 'postgres' && given.sql ? { sql: resolve(given.sql) } : {}),
     ...(given.accept === undefined ? {} : { accepted: given.accept }),
     options,
+    ...(Object.keys(raisedMs).length > 0 && { raisedMs }),
     backend: strategy.backend,
     library: strategy.library ?? null,
     client,
@@ -201,6 +208,42 @@ function resolveStrategy(
     leastTtlMs: minMs,
     redisKeys: strategy.redisKeys ?? {},
   };
+}
+
+/** Returns the timeouts whose defaults are too short for the farthest zone, without those that the user has set. */
+function raisedTimeouts(
+  text: StrategyText,
+  { options }: StrategyDescription,
+  farthestMs: number,
+): Record<string, number> {
+  return Object.fromEntries(
+    Object.entries(options).flatMap(([name, field]) => {
+      if (field.kind !== 'duration' || text.settings.some(([key]) => key === name)) return [];
+      const leastMs = Math.min(field.maxMs, Math.ceil((field.roundTrips ?? 0) * farthestMs));
+      return leastMs > field.default ? [[name, leastMs]] : [];
+    }),
+  );
+}
+
+/** etcd accepts no longer election timeout. */
+const timerField = { kind: 'duration', default: 0, minMs: 100, maxMs: 50_000, help: '' } as const;
+
+/** Adds the timer of a failover, if the user has set it with an option of the lock. */
+function withTimer(
+  text: StrategyText,
+  strategy: StrategyDescription,
+  topology: Topology,
+  problems: Problems,
+): Topology {
+  const { backend } = strategy;
+  const [name, value] = text.settings.find(([key]) => key === backends[backend].failureTimer?.option) ?? [];
+  if (value === undefined || Object.hasOwn(strategy.options, name!)) return topology;
+  const [option, parsed] = [`--strategy ${text.name}@${name}`, parseField(timerField, value)];
+  if (failureTimerOf({ backend, topology }) === null)
+    problems.refuse(option, value, 'these servers never replace a primary or leader by themselves');
+  else if ('value' in parsed) return { ...topology, timerMs: Number(parsed.value) };
+  else problems.add(option, value, parsed.expected);
+  return topology;
 }
 
 export interface Settings extends Pick<StrategyPlan, 'client' | 'topology' | 'retry' | 'fencing'> {
@@ -217,16 +260,18 @@ export function settingsOf(
   const nameOf = (key: string): string => `--strategy ${text.name}@${key}`;
   const own: Record<string, string> = {};
   const chosen: Record<string, string> = {};
+  const timerOption = backends[strategy.backend].failureTimer?.option;
   for (const [key, value] of text.settings) {
     if ((key === 'git' && isPath(text.name)) || (key === 'backend' && strategy.isModule === true)) continue;
     if (Object.hasOwn(chosen, key) || Object.hasOwn(own, key))
       problems.refuse(nameOf(key), value, 'this option is set twice');
     if (Object.hasOwn(strategy.options, key)) chosen[key] = value;
     else if ((contestantOptions as readonly string[]).includes(key)) own[key] = value;
-    else
+    else if (key !== timerOption)
       problems.unknown(nameOf(key), key, `${strategy.name} has no option`, [
         ...Object.keys(strategy.options),
         ...contestantOptions,
+        ...(failureTimerOf({ backend: strategy.backend, topology: topologyOf(strategy, given) }) ? [timerOption!] : []),
       ]);
   }
   const options = { ...given, ...readOptions(own, problems, nameOf) };
@@ -238,7 +283,7 @@ export function settingsOf(
       own['topology'],
       `${strategy.name} works only with the topology ${kinds.join(' or ')}`,
     );
-  const topology = topologyOf(strategy, options);
+  const topology = withTimer(text, strategy, topologyOf(strategy, options), problems);
   if (topology.kind === 'cluster' && !clusterSizes.includes(topology.nodes))
     problems.add(where('nodes'), String(topology.nodes), `1, 3 or 5 nodes for ${strategy.name}`);
   if (topology.kind === 'redis-cluster' && topology.nodes < minRedisClusterSize && given.redis === undefined)

@@ -11,20 +11,21 @@ import {
   type ServersKind,
   type StrategyPlan,
 } from '../contract/index.js';
-import { formatSettingMs, parseDurationMs } from '../base/units.js';
+import { formatSettingMs } from '../base/units.js';
 import { extendIntervalFor, minExtendIntervalMs } from '../base/keep-alive.js';
 import type { Catalogue } from './catalogue.js';
 import { withMeasurements, type Settings } from './measurements.js';
-import { hasMixedUnits, minMsWithoutUnit, missingUnits, mixedUnits } from './missing-units.js';
+import { minMsWithoutUnit, missingUnits } from './missing-units.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
-import { checkFaults, clusterConnects, resolveFaults, type ChosenFault } from './resolve-faults.js';
+import { checkFaults, resolveFaults, type ChosenFault } from './resolve-faults.js';
 import { callsDefaults, checkCalls } from './resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { resolveThresholds } from './resolve-thresholds.js';
 import type { RawOptions, RunValues } from './options.js';
 import { readLoadOptions, resolveLoad } from './resolve-load.js';
+import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
@@ -32,7 +33,8 @@ const operationsLimitMs = 600_000;
 const settlingMs = 1000;
 const usualRampMs = 60_000;
 const usualBurstMs = 1000;
-const maxLatencyMs = 10_000;
+/** Time after a fault in a run with zones. It is enough for a second election of the sentinels. */
+const afterZoneFaultMs = 10_000;
 /**
  * Maximum length of the option `--key-prefix` for PostgreSQL. Names of PostgreSQL sessions contain the prefix, and
  * PostgreSQL truncates long names.
@@ -48,8 +50,10 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     ...(typed.load === 'bursts' && { think: usualBurstMs }),
     ...typed,
   };
-  const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems);
-  const given: GivenOptions = Object.assign({}, ...faults.map(({ fault }) => fault.defaults), chosen);
+  const zones = readZones(typed, problems);
+  const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems, 'zonesMs' in zones);
+  const ofFaults: GivenOptions = Object.assign({}, ...faults.map(({ fault }) => fault.defaults));
+  const given: GivenOptions = { ...ofFaults, ...zoneDefaults(zones, ofFaults), ...chosen };
   const options: RunValues = { ...defaultValues, ...given };
   const plain = plainSettings(given, options);
   const { workers, trials, persistence } = plain;
@@ -58,16 +62,22 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const workload = problems.find('--workload', options.workload, 'workload', catalogue.workloads);
   const isolate = resolveIsolate(given, faults, catalogue, problems);
   const servers = resolveServers(given, external, problems);
-  const strategies = resolveStrategies(given, catalogue, problems, external);
+  const strategies = resolveStrategies(given, catalogue, problems, external, farthestZoneMs(zones));
+  checkZones(given, strategies, external, problems);
   checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, raw, faults, external, problems);
   if (given.machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
   if (servers === 'external' && !options['allow-global-keys']) refuseGlobalKeys(strategies, problems);
   const latencyMs = resolveLatency(options.latency, strategies, problems);
   const resource = resolveResource(workload, strategies, given.resource ?? null, isolate, faults.length > 0, problems);
   checkLength(raw, given, problems);
-  const durationMs = given.duration ?? Math.max(defaultDurationMs(given, faults), 'rampToHz' in ramp ? usualRampMs : 0);
+  const durationMs =
+    given.duration ?? Math.max(defaultDurationMs(given, faults, strategies), 'rampToHz' in ramp ? usualRampMs : 0);
   const named = namedServers(given, external);
-  checkFaults(faults, { strategies, namedServers: named, persistence, workers, resource, durationMs }, problems);
+  checkFaults(
+    faults,
+    { strategies, namedServers: named, persistence, workers, resource, durationMs, ...zones },
+    problems,
+  );
   const extendEveryMs = resolveExtensions(given, problems);
   const thresholds = resolveThresholds(options.threshold, { strategies, trials, rateHz, extendEveryMs }, problems);
   checkLimits({ ...options, workers }, strategies, problems);
@@ -89,6 +99,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     durationMs,
     extendEveryMs,
     latencyMs,
+    ...zones,
     faults: faults.map(({ plan }) => plan),
     thresholds,
   };
@@ -201,34 +212,6 @@ function refuseGlobalKeys(strategies: readonly StrategyPlan[], problems: Problem
       );
 }
 
-function resolveLatency(text: string, strategies: readonly StrategyPlan[], problems: Problems): readonly number[] {
-  if (text === '') return [];
-  if (strategies.some(({ topology }) => topology.kind === 'redis-cluster'))
-    problems.refuse('--latency', text, `--latency delays connections, but ${clusterConnects}`);
-  const servers = Math.max(0, ...strategies.map(({ topology }) => topology.nodes + topology.replicas));
-  const texts = text.split(',');
-  if (hasMixedUnits(texts)) {
-    problems.add('--latency', text, mixedUnits);
-    return [];
-  }
-  const values = texts.map((one) => parseDurationMs(one));
-  if (values.length > servers && servers > 0)
-    problems.add(
-      '--latency',
-      text,
-      `at most ${servers} ${servers === 1 ? 'duration' : 'durations'}, one for each server`,
-    );
-  else if (values.every((ms) => ms !== null && ms <= maxLatencyMs)) return values as number[];
-  else {
-    problems.add(
-      '--latency',
-      text,
-      `durations up to ${formatSettingMs(maxLatencyMs)}, one for each server, such as 1ms,1ms,20ms,80ms`,
-    );
-  }
-  return [];
-}
-
 /** Without `--duration`, a fault must start before this time. Otherwise, a typo such as `kill@2h` would cost hours. */
 const latestDefaultStartMs = 600_000;
 
@@ -236,13 +219,18 @@ const latestDefaultStartMs = 600_000;
  * Returns the default for `--duration`. A run with faults continues for at least two TTLs after the last fault, so that
  * the fault's effects are visible.
  */
-function defaultDurationMs({ operations, trials, ttl }: GivenOptions, faults: readonly ChosenFault[]): number {
+function defaultDurationMs(
+  { operations, trials, ttl = defaultValues.ttl, zones }: GivenOptions,
+  faults: readonly ChosenFault[],
+  strategies: readonly StrategyPlan[],
+): number {
   if (operations !== undefined) return operationsLimitMs;
   const defaultMs = defaultValues.duration;
   if (faults.length === 0) return defaultMs;
   if (faults.some(({ plan }) => plan.startMs >= latestDefaultStartMs)) return latestDefaultStartMs;
   const lastMs = Math.max(...faults.map(({ plan }) => plan.startMs + (plan.durationMs ?? 0)));
-  const neededMs = lastMs + 2 * (ttl ?? defaultValues.ttl) + settlingMs;
+  const timerMs = Math.max(0, ...strategies.map(({ topology }) => topology.timerMs ?? 0));
+  const neededMs = lastMs + 2 * timerMs + Math.max(2 * ttl + settlingMs, zones === undefined ? 0 : afterZoneFaultMs);
   return trials === undefined ? Math.max(defaultMs, neededMs) : neededMs;
 }
 

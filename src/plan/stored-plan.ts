@@ -12,6 +12,7 @@ import {
 } from '../contract/index.js';
 import { addressesOf, backendOf, planWithEarlierNames, type Engine } from '../base/earlier-names.js';
 import { holdOption } from '../base/hold.js';
+import { failureTimerOf } from '../backends/registry.js';
 import { omit } from '../base/omit.js';
 import { parseJson } from './parse-json.js';
 import { Problems } from './problems.js';
@@ -75,7 +76,9 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
       hint,
     );
   }
-  const strategies = resolved.strategies.map((one, i) => ({ ...one, label: stored.strategies[i].label }));
+  // The stored options no longer show which of them the user has typed.
+  const pick = ({ label, raisedMs }: StrategyPlan) => ({ label, ...(raisedMs && { raisedMs }) });
+  const strategies = resolved.strategies.map((one, i) => ({ ...one, ...pick(stored.strategies[i]) }));
   const plan: Plan = {
     ...resolved,
     ...measurementsOf(stored, resolved),
@@ -149,6 +152,7 @@ export function storedOptions(plan: Plan): RawOptions {
     'extend-every': plan.extendEveryMs ?? undefined,
     'max-extensions': plan.extendEveryMs == null ? undefined : plan.maxExtensions,
     latency: plan.latencyMs?.join(','),
+    zones: plan.zonesMs?.map((ms) => `${ms}ms`).join(','),
     fault: plan.faults?.map(({ text }) => text),
   };
 }
@@ -183,6 +187,7 @@ function strategyText(strategy: StrategyPlan): string {
     ...(topologiesByOption.nodes.includes(topology?.kind) ? [`nodes=${topology.nodes}`] : []),
     ...(portable.includes(topology?.kind) ? [`topology=${topology?.kind}`] : []),
     ...(topology?.replicas > 0 ? [`replicas=${topology.replicas / topology.nodes}`] : []),
+    ...(topology?.timerMs === undefined ? [] : [`${failureTimerOf(strategy)?.option}=${topology.timerMs}ms`]),
     ...(retry === undefined ? [] : [`retry=${retry.kind}:${times}`]),
     ...(retry?.limit == null ? [] : [`retries=${retry.limit}`]),
     ...(fencing === undefined ? [] : [`fencing=${fencing}`]),

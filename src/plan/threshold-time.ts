@@ -11,7 +11,16 @@ const longestMs = 300_000;
 
 type Load = Pick<
   Plan,
-  'thresholds' | 'repeat' | 'rateHz' | 'holdMs' | 'latencyMs' | 'keys' | 'workers' | 'contenders' | 'extendEveryMs'
+  | 'thresholds'
+  | 'repeat'
+  | 'rateHz'
+  | 'holdMs'
+  | 'latencyMs'
+  | 'zonesMs'
+  | 'keys'
+  | 'workers'
+  | 'contenders'
+  | 'extendEveryMs'
 >;
 
 export function thresholdTimeMs(plan: Load): number {
@@ -22,7 +31,9 @@ export function thresholdTimeMs(plan: Load): number {
 /** Returns the estimated time in ms between two samples of a threshold's metric. */
 function sampleMs({ metric }: ThresholdPlan, plan: Load): number {
   const { rateHz, holdMs, latencyMs, keys, workers, contenders, extendEveryMs } = plan;
-  const lockMs = (holdMs + handoffMs + 2 * Math.max(0, ...latencyMs)) / Math.min(keys, workers * contenders);
+  const lockMs =
+    (holdMs + handoffMs + 2 * Math.max(0, ...latencyMs, ...(plan.zonesMs ?? []))) /
+    Math.min(keys, workers * contenders);
   const cycleMs = rateHz === null ? lockMs : 1000 / rateHz;
   if (!metric.startsWith('extend.') || extendEveryMs === null) return cycleMs;
   // A short hold time means that leases are never extended. Return 0, because a longer run would add no samples.

@@ -2,11 +2,12 @@
 import { timeOfDay } from '../base/clock.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { commandLine, splitAtCommand } from '../base/command-line.js';
-import type { Block, Finding, Page, Question, Reporter, Table, Timeline, Trend } from './shared/page.js';
+import type { Block, Finding, Page, Question, Reporter, Table, Timeline, Trend, ZoneMap } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
 import { percentileChart, trendChart } from './html/curves.js';
 import { timelineChart } from './html/over-time.js';
+import { aroundFaultChart, zonesChart } from './html/zones.js';
 import { drawOperations } from './html/lanes.js';
 import { html, Markup, nothing, prose, type Markup as Part } from './html/markup.js';
 import { browserScript, policyFor } from './html/browser-script.js';
@@ -45,6 +46,7 @@ export default {
       ? page.trends !== undefined
       : page.hasCalls !== true && (page.overTime?.length ?? 0) > 1;
     const charts = chartsOf(page, labels);
+    const timelines = first.filter(isTimeline).map((block) => blockOf(block, labels));
     const others = [...open.filter((block) => !first.includes(block)), ...blocks.filter(isFolded)];
     const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
@@ -68,7 +70,8 @@ export default {
           </header>
           ${questions.length === 0 ? nothing : html`<div class="questions">${questions.map(questionOf)}</div>`}
           ${first.filter((block) => !isTimeline(block)).map((block) => blockOf(block, labels))}
-          ${areChartsFirst ? charts : nothing} ${first.filter(isTimeline).map((block) => blockOf(block, labels))}
+          ${page.zones === undefined ? nothing : zoneSections(page.zones, labels)} ${areChartsFirst ? charts : nothing}
+          ${page.zones === undefined ? timelines : folded('Each design over time', timelines)}
           ${calmCharts(page, labels)} ${areChartsFirst ? nothing : charts}
           ${others.map((block) => blockOf(block, labels))} ${everyFigure(page, labels)}
           ${
@@ -124,6 +127,25 @@ function section(title: string, content: Part, hint = ''): Part {
     <div class="card" tabindex="0" role="group" aria-label="${title}">${content}</div>`;
 }
 
+function folded(title: string, parts: readonly Part[]): Part {
+  return parts.length === 0
+    ? nothing
+    : html`<details>
+        <summary><h2>${title}</h2></summary>
+        ${parts}
+      </details>`;
+}
+
+function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Part[] {
+  const hint = 'Locks per second, each design on its own scale. In a red area, no client got a lock.';
+  return [
+    map.designs.some(({ course }) => course?.series.length)
+      ? section(`Around ${map.faultTitle}`, aroundFaultChart(map, labels), hint)
+      : nothing,
+    section('The zones', zonesChart(map, labels), 'All times are round trips. They are simulated on one machine.'),
+  ];
+}
+
 function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
   const hints = [
     one.startedAt === undefined ? '' : `The time counts from ${timeOfDay(one.startedAt, 0)} UTC.`,
@@ -146,14 +168,8 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
 /** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
 function calmCharts({ overTime = [], hasCalls }: Page, labels: readonly string[]): readonly Part[] {
   const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
-  if (more.length === 0) return [first ?? nothing];
-  return [
-    first!,
-    html`<details>
-      <summary><h2>The other ${plural(more.length, hasCalls === true ? 'call' : 'lock')} over time</h2></summary>
-      ${more}
-    </details>`,
-  ];
+  const title = `The other ${plural(more.length, hasCalls === true ? 'call' : 'lock')} over time`;
+  return [first ?? nothing, folded(title, more)];
 }
 
 function chartsOf(

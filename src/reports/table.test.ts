@@ -32,7 +32,9 @@ describe('the table', () => {
     const [top, head, single] = details(result([run('single')]));
     expect(top).toMatch(/hand- +-+ wait -+ +-+ acquire -+ +-+ release -+ +fair-/);
     expect(head.replace(/ +/g, ' ')).toBe('strategy grants/s offs/s p50 p95 p99 max p50 p99 p50 p99 ness violations');
-    expect(single.replace(/ +/g, ' ')).toBe('single 3,120 2,950 8.12ms 41.2ms 212ms 412us 1.93ms 390us 1.72ms 0.998 0');
+    expect(single.replace(/ +/g, ' ')).toBe(
+      'single 3,120 2,950 8.12ms - 41.2ms 212ms 412us 1.93ms 390us 1.72ms 0.998 0',
+    );
   });
 
   it('shows servers and tolerated failures if the designs differ in them', () => {

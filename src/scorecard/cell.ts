@@ -3,6 +3,7 @@ import { shellQuoted } from '../base/shell-text.js';
 import { commandLine } from '../base/command-line.js';
 import {
   LockbenchError,
+  type BackendName,
   type FaultOutcome,
   type FaultRecord,
   type Prediction,
@@ -24,6 +25,8 @@ export interface ScorecardCell {
    * The longest time during which no client could get the lock, in ms. The median of several trials. Null if unknown.
    */
   readonly outageMs: number | null;
+  /** The time after which the servers replace a silent primary or leader. Missing if they never do. */
+  readonly timer?: { readonly backend: BackendName; readonly ms: number };
   /**
    * Number of reads and writes that the storage refused, because their fencing token was too old. Null if the test did
    * not run.
@@ -173,6 +176,7 @@ async function tryOnce(test: Test, { signal, out, lockTests }: CellOptions): Pro
       ...emptyCell(test, why),
       outcome,
       outageMs: outageOf(run),
+      ...(run.timerMs !== undefined && { timer: { backend: run.backend, ms: run.timerMs } }),
       refusedOperations,
       trials: 1,
       folder,

@@ -26,6 +26,8 @@ export interface BackendServers {
    * @param areNew True if lockbench has just started the servers, false if they are the user's.
    */
   settle?(fleet: Fleet, areNew: boolean): Promise<void>;
+  /** Makes the first server the leader of a new cluster. */
+  leadFromFirst?(fleet: Fleet, peers: Peers): Promise<void>;
   /**
    * Checks that user-provided servers have the expected roles, such as primary and replica. An implementation may write
    * only test keys, and only under lockbench's key prefix.
@@ -45,22 +47,37 @@ export interface BackendServers {
   unavailable(details: string): LockbenchError;
 }
 
-/**
- * Starts a TCP proxy between two servers of a cluster, so that faults can be injected into their connection. Returns
- * the address of the proxy.
- * @param from Index of the server that will connect to the proxy.
- * @param to Index of the server to which the proxy forwards.
- * @param upstream Real address of the server `to`.
- */
-export type RelayPeers = (from: number, to: number, upstream: Endpoint) => Promise<Endpoint>;
+/** Routes the connections between servers through TCP proxies. Servers are given by their index. */
+export interface Peers {
+  /** True if every connection must pass a proxy. False if a fault only needs to isolate a follower of ZooKeeper. */
+  readonly hasZones: boolean;
+  /** Returns the address of a new proxy, through which the server `from` reaches the server `to` at `upstream`. */
+  relay(from: number, to: number, upstream: Endpoint): Promise<Endpoint>;
+  /**
+   * Like `relay` for each pair, if a server tells its peers its own address. Returns `[from][to]`.
+   * @param encode Returns an address as it appears in the first message, in which the proxy replaces it by its own.
+   */
+  relayPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<readonly Endpoint[][]>;
+  /** Returns one address for each server, for products in which all peers must use the same one. */
+  share(upstreams: readonly Endpoint[], callers: Callers): Promise<readonly Endpoint[]>;
+  /** Resets all connections between the servers. */
+  reset(): Promise<void>;
+}
+
+/** Tells a shared proxy which server is calling. */
+export interface Callers {
+  readonly by: 'source address' | 'HTTP header';
+  /** Returns the address or the header line that identifies a server. `shared` is the address of its own proxy. */
+  markOf(server: number, shared: Endpoint): string;
+}
 
 export interface Processes {
   readonly adminCommands: AdminCommands;
   /**
    * Returns how to start each server: one program for each entry of `roles`, in the same order.
-   * @param relayPeers Routes the connections between the servers through proxies. Used only by ZooKeeper.
+   * @param peers Default: the servers connect to each other directly
    */
-  programs(roles: readonly Role[], runFolder: string, relayPeers?: RelayPeers): Promise<readonly ServerProgram[]>;
+  programs(roles: readonly Role[], runFolder: string, peers?: Peers): Promise<readonly ServerProgram[]>;
 }
 
 export interface Containers {

@@ -24,6 +24,8 @@ export interface NodeEndpoint extends Endpoint {
    * another server the primary.
    */
   readonly sentinel?: SentinelRole;
+  /** With `--zones`: the round trip in ms to the farthest zone. Clients fit their own timeouts to it. */
+  readonly farthestZoneMs?: number;
 }
 
 export interface SentinelRole {

@@ -8,7 +8,7 @@ import {
   type Reply,
   type ServerLease,
 } from '../contract/index.js';
-import type { RelayPeers } from './backend-servers.js';
+import type { Peers } from './backend-servers.js';
 import type { Disturbances } from './admin-commands.js';
 import { noDisturbances } from './disturbances.js';
 import type { Fleet, Member } from './fleet.js';
@@ -17,8 +17,8 @@ import type { ShimNeeds } from './preload/preload.js';
 import { nowMs, wallClock } from '../base/clock.js';
 
 export interface ServerNeeds extends ShimNeeds {
-  /** Puts proxies between the servers of a cluster, to inject network faults. Default: direct connections */
-  readonly relayPeers?: RelayPeers;
+  /** Puts proxies between the servers, for zones and network faults. Default: direct connections */
+  readonly peers?: Peers;
 }
 
 export interface ServerHost {

@@ -32,7 +32,7 @@ export class ProcessHost implements ServerHost {
     this.#provisions += 1;
     const data = rolesOf(topology);
     const roles = [...data, ...sentinelRolesOf(topology)];
-    const programs = await this.processes.programs(roles, this.#pool.folder, needs.relayPeers);
+    const programs = await this.processes.programs(roles, this.#pool.folder, needs.peers);
     const started = new Map<Role, Started>();
     const controls: ProcessControl[] = [];
     try {
@@ -49,6 +49,7 @@ export class ProcessHost implements ServerHost {
       }
       const fleet = this.#fleetOf(data, started, controls);
       await this.backend.settle?.(fleet, true);
+      if (needs.peers?.hasZones) await this.backend.leadFromFirst?.(fleet, needs.peers);
       const stop = (): Promise<void> => stopAll(controls);
       if (topology.kind !== 'sentinel') return await runningServersOf(fleet, stop, controls);
       const sentinels = this.#fleetOf(roles.slice(data.length), started, controls);

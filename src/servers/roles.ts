@@ -7,9 +7,12 @@ export interface Role {
   readonly kind: 'master' | 'replica' | 'sentinel';
   /** Whether the server belongs to a Redis Cluster. Default: false */
   readonly inRedisCluster?: true;
+  /** See `Topology.timerMs`. */
+  readonly timerMs?: number | undefined;
 }
 
 export function rolesOf(topology: Topology): readonly Role[] {
+  const { timerMs } = topology;
   switch (topology.kind) {
     case 'none':
       return [];
@@ -18,7 +21,7 @@ export function rolesOf(topology: Topology): readonly Role[] {
     case 'quorum':
       return Array.from({ length: topology.nodes }, (_, i) => ({ name: `master ${i + 1}`, kind: 'master' }));
     case 'cluster':
-      return Array.from({ length: topology.nodes }, (_, i) => ({ name: `node ${i + 1}`, kind: 'master' }));
+      return Array.from({ length: topology.nodes }, (_, i) => ({ name: `node ${i + 1}`, kind: 'master', timerMs }));
     case 'redis-cluster':
       return [
         ...Array.from({ length: topology.nodes }, (_, i): Role => ({ name: `primary ${i + 1}`, kind: 'master' })),
@@ -30,9 +33,9 @@ export function rolesOf(topology: Topology): readonly Role[] {
   }
 }
 
-export function sentinelRolesOf({ kind }: Topology): readonly Role[] {
+export function sentinelRolesOf({ kind, timerMs }: Topology): readonly Role[] {
   if (kind !== 'sentinel') return [];
-  return Array.from({ length: sentinelCount }, (_, i) => ({ name: `sentinel ${i + 1}`, kind: 'sentinel' }));
+  return Array.from({ length: sentinelCount }, (_, i) => ({ name: `sentinel ${i + 1}`, kind: 'sentinel', timerMs }));
 }
 
 /**

@@ -32,6 +32,7 @@ export function peerOptions(nodeTimeoutMs: number) {
       default: nodeTimeoutMs,
       minMs: 1,
       maxMs: 60_000,
+      roundTrips: 4,
       help: 'timeout of each Redis command. Used only with profile=tuned',
     },
   } as const;

@@ -26,6 +26,8 @@ export interface EtcdAdmin extends Admin {
   members(): Promise<readonly EtcdMember[]>;
   addMember(peerUrl: string): Promise<readonly EtcdMember[]>;
   removeMember(id: bigint): Promise<void>;
+  /** Makes another member the leader. Only the leader accepts this request. */
+  moveLeader(id: bigint): Promise<void>;
   keysWith(prefix: string): Promise<readonly string[]>;
   /** Returns the keys with this prefix from the node's local data. Unlike `keysWith`, this asks no other node. */
   localKeysWith(prefix: string): Promise<readonly string[]>;
@@ -129,6 +131,9 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
     },
     removeMember: async (id) => {
       await ask(paths.memberRemove, leaseMessage.named(id));
+    },
+    moveLeader: async (id) => {
+      await ask(paths.moveLeader, leaseMessage.named(id));
     },
     keysWith: (prefix) => keys(prefix, false),
     localKeysWith: (prefix) => keys(prefix, true),

@@ -79,6 +79,10 @@ export class EtcdClient implements EtcdCluster {
     return this.#nodes[this.#current]!.watches.deleted(key, sinceRevision, cancel);
   }
 
+  useFirstNode(): void {
+    this.#current = 0;
+  }
+
   failures(): readonly NodeFailure[] {
     return this.#nodes.flatMap(({ failures }, node) => failures.list(node));
   }
@@ -171,6 +175,7 @@ export async function openEtcdClient(request: ClientRequest): Promise<BackendCli
     meter: cluster.meter,
     options,
     isUp: () => cluster.up,
+    useFirstServer: () => cluster.useFirstNode(),
     answered: () => cluster.answered(),
     failures: () => cluster.failures(),
     close: () => Promise.resolve(cluster.close()),

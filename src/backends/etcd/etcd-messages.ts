@@ -14,6 +14,7 @@ export const paths = {
   keepAlive: '/etcdserverpb.Lease/LeaseKeepAlive',
   watch: '/etcdserverpb.Watch/Watch',
   status: '/etcdserverpb.Maintenance/Status',
+  moveLeader: '/etcdserverpb.Maintenance/MoveLeader',
   members: '/etcdserverpb.Cluster/MemberList',
   memberAdd: '/etcdserverpb.Cluster/MemberAdd',
   memberRemove: '/etcdserverpb.Cluster/MemberRemove',

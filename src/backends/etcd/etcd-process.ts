@@ -12,16 +12,16 @@ import { LockbenchError } from '../../contract/index.js';
 import type { EtcdBinary } from './etcd-binary.js';
 import type { PidRequest } from '../../servers/server-process.js';
 import type { Role } from '../../servers/roles.js';
-import { type ServerPlace, type ServerProgram, nextPort } from '../../servers/server-process.js';
-import { createServer } from 'node:net';
+import type { ServerPlace, ServerProgram } from '../../servers/server-process.js';
+import type { Peers } from '../../servers/backend-servers.js';
+import { freeAddress } from '../../servers/free-port.js';
+import etcd from './etcd.js';
 
 const host = '127.0.0.1';
-/**
- * The heartbeat interval and the election timeout are shorter than etcd's defaults, so that the cluster replaces a
- * failed leader sooner.
- */
-const heartbeatMs = 50;
-const electionMs = 250;
+/** The default of etcd. */
+const longestHeartbeatMs = 100;
+/** etcd refuses an election timeout of fewer heartbeats. */
+const leastHeartbeats = 5;
 const adminLimitMs = 1_000;
 /** Timeout in ms for a restarted node to rejoin the cluster. Includes time for a leader election. */
 const rejoinLimitMs = 5_000;
@@ -37,17 +37,36 @@ interface Node {
   readonly name: string;
   readonly port: number;
   readonly peerPort: number;
+  /** The address at which the other nodes reach `peerPort`. */
+  readonly peerUrl: string;
+  readonly role: Role;
+}
+
+export function timerSettings({ timerMs = etcd.failureTimer.defaultMs }: Role): Readonly<Record<string, number>> {
+  return {
+    'heartbeat-interval': Math.min(longestHeartbeatMs, Math.floor(timerMs / leastHeartbeats)),
+    'election-timeout': Math.ceil(timerMs),
+  };
 }
 
 export async function etcdPrograms(
   binary: EtcdBinary,
   roles: readonly Role[],
   withoutFsync: boolean,
+  peers?: Peers,
 ): Promise<readonly ServerProgram[]> {
   const token = `lockbench-${process.pid}-${freshSeed().toString(36)}`;
-  const nodes: Node[] = [];
-  for (const [i] of roles.entries())
-    nodes.push({ name: `${token}-${i + 1}`, port: await freePort(), peerPort: await freePort() });
+  const [forClients, forPeers] = await Promise.all([roles, roles].map((all) => Promise.all(all.map(freeAddress))));
+  const announced = peers?.hasZones
+    ? await peers.share(forPeers, { by: 'HTTP header', markOf: (_, { port }) => `X-PeerURLs: ${urlOf(port)}` })
+    : forPeers;
+  const nodes = roles.map((role, i): Node => ({
+    name: `${token}-${i + 1}`,
+    port: forClients[i].port,
+    peerPort: forPeers[i].port,
+    peerUrl: urlOf(announced[i].port),
+    role,
+  }));
   return nodes.map((node) => new EtcdProgram(binary, token, nodes, node, withoutFsync).program());
 }
 
@@ -65,7 +84,7 @@ class EtcdProgram {
     private readonly node: Node,
     private readonly withoutFsync: boolean,
   ) {
-    this.#members = nodes.map(({ name, peerPort }) => `${name}=${urlOf(peerPort)}`).join(',');
+    this.#members = nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   }
 
   program(): ServerProgram {
@@ -78,25 +97,24 @@ class EtcdProgram {
       args: (place) => this.#args(place),
       env: () => (binary.libraryPath === null ? {} : { LD_LIBRARY_PATH: binary.libraryPath }),
       requestPid: (_, limitMs, pid) => this.#ask(limitMs, pid),
-      startLimitMs: 20_000,
+      startLimitMs: 20_000 + 4 * (node.role.timerMs ?? 0),
       portTaken: /address already in use/i,
     };
   }
 
   #args({ folder }: ServerPlace): readonly string[] {
-    const { name, port, peerPort } = this.node;
+    const { name, port, peerPort, peerUrl, role } = this.node;
     const settings: Readonly<Record<string, string | number | boolean>> = {
       name,
       'data-dir': dataFolder(folder),
       'listen-client-urls': urlOf(port),
       'advertise-client-urls': urlOf(port),
       'listen-peer-urls': urlOf(peerPort),
-      'initial-advertise-peer-urls': urlOf(peerPort),
+      'initial-advertise-peer-urls': peerUrl,
       'initial-cluster': this.#members,
       'initial-cluster-state': this.#state,
       'initial-cluster-token': this.token,
-      'heartbeat-interval': heartbeatMs,
-      'election-timeout': electionMs,
+      ...timerSettings(role),
       // With this check on, etcd would refuse new members until all nodes have been connected for 5 s.
       'strict-reconfig-check': false,
       'auto-compaction-mode': 'revision',
@@ -118,13 +136,13 @@ class EtcdProgram {
     this.#started = true;
     if (!this.#restarted || this.nodes.length === 1 || existsSync(dataFolder(folder))) return;
     const members = await this.#rejoin();
-    const names = new Map(this.nodes.map(({ name, peerPort }) => [urlOf(peerPort), name]));
+    const names = new Map(this.nodes.map(({ name, peerUrl }) => [peerUrl, name]));
     this.#members = members.map((url) => `${names.get(url) ?? ''}=${url}`).join(',');
     this.#state = 'existing';
   }
 
   async #rejoin(): Promise<readonly string[]> {
-    const own = urlOf(this.node.peerPort);
+    const own = this.node.peerUrl;
     const untilMs = nowMs() + rejoinLimitMs;
     let reason = 'no other node answers';
     while (nowMs() < untilMs) {
@@ -220,25 +238,4 @@ function memberNames(text: string): readonly string[] {
   } catch {
     return [];
   }
-}
-
-const portAttempts = 20;
-
-async function freePort(): Promise<number> {
-  for (let attempt = 0; attempt < portAttempts; attempt += 1) {
-    const port = nextPort();
-    if (await isFree(port)) return port;
-  }
-  throw new LockbenchError(
-    'SERVER_FAILED',
-    `lockbench found no free port for etcd. It tried ${portAttempts} ports on ${host}`,
-  );
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(true)));
-  });
 }

@@ -5,7 +5,7 @@ import type { Role } from '../../servers/roles.js';
 import { giveToServerUser, reachableBinary } from '../../servers/server-user.js';
 import { canSkipFsync, etcdVersion, findEtcd, noEtcd } from './etcd-binary.js';
 import { createTestKey, etcdAdminCommands, synced, unsynced, asEtcd } from './etcd-admin-commands.js';
-import { etcdPrograms } from './etcd-process.js';
+import { etcdPrograms, timerSettings } from './etcd-process.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { Fleet, Member } from '../../servers/fleet.js';
 import { delay, nowMs } from '../../base/clock.js';
@@ -25,8 +25,9 @@ export const etcdServers: BackendServers = {
     const withoutFsync = persistence === 'none' && canSkipFsync(etcdVersion(binary));
     return {
       adminCommands: etcdAdminCommands(withoutFsync ? unsynced : synced),
-      async programs(roles, runFolder) {
-        return etcdPrograms(await reachableBinary(binary, giveToServerUser(runFolder), runFolder), roles, withoutFsync);
+      async programs(roles, runFolder, peers) {
+        const reachable = await reachableBinary(binary, giveToServerUser(runFolder), runFolder);
+        return etcdPrograms(reachable, roles, withoutFsync, peers);
       },
     };
   },
@@ -48,14 +49,19 @@ export const etcdServers: BackendServers = {
           `--initial-advertise-peer-urls=${peerUrlOf(role)}`,
           `--initial-cluster=${roles.map((one) => `${hostNameOf(one)}=${peerUrlOf(one)}`).join(',')}`,
           `--initial-cluster-token=${token}`,
-          '--heartbeat-interval=50',
-          '--election-timeout=250',
+          ...Object.entries(timerSettings(role)).map(([name, ms]) => `--${name}=${ms}`),
         ],
         readyLine: [/ready to serve client requests/, 1],
       }),
     };
   },
   settle: awaitLeader,
+  async leadFromFirst(fleet) {
+    const admins = await Promise.all(fleet.members.map(async (member) => asEtcd(await fleet.admin(member))));
+    const leader = await fleet.leader();
+    if (leader) await admins[leader].moveLeader((await admins[0].status()).memberId);
+    await awaitLeader(fleet);
+  },
   async verify(fleet, _, settings) {
     await verifyEtcd(fleet);
     if (hasBuiltInLock(settings, 'etcd')) await verifyWrites(fleet, settings.keyPrefix);

@@ -7,6 +7,15 @@ export default {
   variableNames: /ETCD/i,
   ownLockTopologies: ['cluster'],
   alwaysWritesToDisk: true,
+  failureTimer: {
+    topology: 'cluster',
+    option: 'electionTimeout',
+    defaultMs: 250,
+    // The documentation of etcd recommends ten round trips.
+    inZonesMs: (farthestMs) => 10 * farthestMs,
+    productMs: 1000,
+    words: 'etcd gives up on a silent leader after at least',
+  },
   url: ({ tls }, hostAndPort) => `${tls ? 'https' : 'http'}://${hostAndPort}`,
   parseAddresses: readEtcdNodes,
   servers: async () => (await import('./etcd-servers.js')).etcdServers,

@@ -54,8 +54,13 @@ export function clusterProgram(binary: RedisBinary, persistence: Persistence): S
   return { ...redisProgram(binary, { persistence, extraArgs: clusterSettings }), identityFile: clusterFile };
 }
 
-export function sentinelProgram(binary: RedisBinary): ServerProgram {
-  return { ...program(binary, null), args: (place) => [sentinelFile(place), ...listenArgs(place), '--sentinel'] };
+/** @param extraLines Further lines for the configuration file. */
+export function sentinelProgram(binary: RedisBinary, downAfterMs?: number, extraLines = ''): ServerProgram {
+  const configOf = ({ primary }: ServerPlace): string => sentinelConfig(primary!, downAfterMs) + extraLines;
+  return {
+    ...program(binary, null),
+    args: (place) => [sentinelFile(place, configOf(place)), ...listenArgs(place), '--sentinel'],
+  };
 }
 
 function program({ path, libraryPath }: RedisBinary, password: string | null): Omit<ServerProgram, 'args'> {
@@ -77,9 +82,9 @@ function listenArgs({ port, folder }: ServerPlace): readonly string[] {
 /**
  * Writes the configuration file of a sentinel. Called before each start, because a running sentinel changes this file.
  */
-function sentinelFile({ folder, primary }: ServerPlace): string {
+function sentinelFile({ folder }: ServerPlace, config: string): string {
   const path = join(folder, sentinelFileName);
-  writeFileSync(path, sentinelConfig(primary!));
+  writeFileSync(path, config);
   giveToServerUser(path);
   return path;
 }

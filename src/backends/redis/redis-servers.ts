@@ -47,10 +47,12 @@ export const redisServers: BackendServers = {
       return { missing: 'there is no redis-server or valkey-server on PATH or in the cache folder of lockbench' };
     return {
       adminCommands,
-      async programs(roles, runFolder) {
+      async programs(roles, runFolder, peers) {
         const reachable = await reachableBinary(binary, giveToServerUser(runFolder), runFolder);
-        return roles.map(({ kind, inRedisCluster }) => {
-          if (kind === 'sentinel') return sentinelProgram(reachable);
+        if (peers?.hasZones && roles.some(({ kind }) => kind !== 'master'))
+          return (await import('./redis-zones.js')).programsInZones(reachable, persistence, roles, peers);
+        return roles.map(({ kind, inRedisCluster, timerMs }) => {
+          if (kind === 'sentinel') return sentinelProgram(reachable, timerMs);
           if (inRedisCluster === true) return clusterProgram(reachable, persistence);
           return redisProgram(reachable, { persistence, isReplica: kind === 'replica' });
         });

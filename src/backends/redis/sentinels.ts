@@ -4,18 +4,13 @@
  */
 import { delay, nowMs } from '../../base/clock.js';
 import type { NodeEndpoint, ServerAddress, SentinelRole } from '../../servers/endpoint.js';
-import { LockbenchError, type Endpoint, type FaultServer, type Reply } from '../../contract/index.js';
+import { LockbenchError, type Endpoint, type FaultServer, type Reply, type Topology } from '../../contract/index.js';
 import type { Fleet } from '../../servers/fleet.js';
 import { fieldsOf, infoOf } from './redis-facts.js';
+import redis from './redis.js';
 
 const masterName = 'lockbench';
 const quorum = 2;
-/**
- * Time in ms without an answer until a sentinel marks a server as down. A shorter timeout could mistake a busy server
- * for a failed one.
- */
-const downAfterMs = 500;
-const failoverTimeoutMs = 2_000;
 /**
  * Maximum time in ms to wait until the sentinels have found each other. Long, because a sentinel publishes its address
  * only every 2 s.
@@ -26,17 +21,20 @@ const pollMs = 20;
 type Caller = Pick<FaultServer, 'name' | 'call'>;
 type Fields = ReadonlyMap<string, string>;
 
-const settings = {
-  'down-after-milliseconds': downAfterMs,
-  'failover-timeout': failoverTimeoutMs,
-  /**
-   * Lets all replicas sync with a new primary at the same time. A replica cannot confirm writes until it has synced.
-   */
-  'parallel-syncs': 16,
-} as const;
+function settingsFor(downAfterMs: number = redis.failureTimer.defaultMs): Readonly<Record<string, number>> {
+  return {
+    'down-after-milliseconds': Math.ceil(downAfterMs),
+    // After a split vote, the sentinels wait for twice this time. The default of Redis is 3 minutes.
+    'failover-timeout': Math.ceil(Math.min(10_000, Math.max(2000, downAfterMs))),
+    // Lets all replicas sync with a new primary at the same time. A replica cannot confirm writes until it has synced.
+    'parallel-syncs': 16,
+  };
+}
 
-export function sentinelConfig({ host, port }: Endpoint): string {
-  const lines = Object.entries(settings).map(([name, value]) => `sentinel ${name} ${masterName} ${value}`);
+export function sentinelConfig({ host, port }: Endpoint, downAfterMs?: number): string {
+  const lines = Object.entries(settingsFor(downAfterMs)).map(
+    ([name, value]) => `sentinel ${name} ${masterName} ${value}`,
+  );
   return [`sentinel monitor ${masterName} ${host} ${port} ${quorum}`, ...lines, ''].join('\n');
 }
 
@@ -44,13 +42,13 @@ export async function monitorPrimaryAt(
   sentinels: readonly Caller[],
   name: string,
   { host, port }: Endpoint,
-  replicas: number,
+  { replicas, timerMs }: Topology,
 ): Promise<void> {
   await Promise.all(
     sentinels.map(async (sentinel) => {
       await sentinel.call('SENTINEL', 'REMOVE', name);
       await sentinel.call('SENTINEL', 'MONITOR', name, host, port, quorum);
-      const changes = Object.entries(settings).flat();
+      const changes = Object.entries(settingsFor(timerMs)).flat();
       await sentinel.call('SENTINEL', 'SET', name, ...changes);
     }),
   );

@@ -8,6 +8,21 @@ export type ServerAddress = LibraryEndpoint & { readonly database?: string; read
 
 export type ParsedAddresses = { readonly endpoints: readonly NodeEndpoint[] } | { readonly problem: string };
 
+/** The time after which servers replace a silent primary or leader. Every outage of a failover rests on it. */
+export interface FailureTimer {
+  readonly topology: TopologyKind;
+  /** The option of a lock that sets the timer. */
+  readonly option: string;
+  /** The default of lockbench. It is short, to keep runs short. */
+  readonly defaultMs: number;
+  /** Returns the shortest timer that works if the farthest zone has this round trip. */
+  inZonesMs(farthestMs: number): number;
+  /** The default of the product itself. */
+  readonly productMs: number;
+  /** Begins a sentence that ends with the time. */
+  readonly words: string;
+}
+
 /**
  * Describes one kind of server, such as etcd. The methods `servers`, `client` and `installation` import their code
  * lazily, to keep lockbench's startup fast.
@@ -29,6 +44,7 @@ export interface Backend<Name extends PortName = PortName> {
   readonly ownLockTopologies?: readonly [TopologyKind, ...TopologyKind[]];
   /** True if the servers write every change to disk, even with `--persistence none`. */
   readonly alwaysWritesToDisk?: true;
+  readonly failureTimer?: FailureTimer;
   /**
    * Formats a server address as this product's client libraries expect it, such as `redis://127.0.0.1:6379`.
    * @param hostAndPort Host and port, with an IPv6 host already in brackets: `[::1]:6379`.

@@ -30,6 +30,8 @@ interface Opened<E extends PortName> {
   /** Name, version and options of the client library, for the report. Must not contain addresses or credentials. */
   readonly options: Readonly<Record<string, unknown>>;
   isUp(): boolean;
+  /** Makes a client of a cluster use the first server that answers. Call it only while no lock is held. */
+  useFirstServer?(): void;
   /** Resolves when all commands sent so far have finished. Commands on borrowed pool connections are not awaited. */
   answered(): Promise<void>;
   /** Returns the number of failed commands for each server and each reason. */

@@ -30,14 +30,14 @@ export async function openZookeeperClient(request: ClientRequest): Promise<Backe
   const counts = endpoints.map(() => new FailureCounts());
   const sessions = new Set<ZkSession>();
   // The first session connects to a random server, and each later session to the next server, so that the clients use
-  // all servers equally.
+  // all servers equally. With zones, all begin at the first server, because a random one would make the times random.
   let first = freshSeed();
   let serving = false;
 
   const openSession = async (timeoutMs: number): Promise<ZookeeperSession> => {
     const session = new ZkSession({
       endpoints,
-      first: (first += 1),
+      first: endpoints[0].farthestZoneMs === undefined ? (first += 1) : 0,
       timeoutMs,
       connectTimeoutMs,
       meter,
@@ -65,6 +65,7 @@ export async function openZookeeperClient(request: ClientRequest): Promise<Backe
     meter,
     options,
     isUp: () => (sessions.size === 0 ? serving : [...sessions].every(({ state }) => state === 'connected')),
+    useFirstServer: () => sessions.forEach((session) => session.abandon()),
     answered: async () => {
       await Promise.all([...sessions].map((session) => session.answered()));
     },

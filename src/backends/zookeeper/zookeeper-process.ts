@@ -6,8 +6,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nowMs } from '../../base/clock.js';
 import { sendAdminCommand, modeIn } from './zookeeper-four-letter-words.js';
-import type { Persistence } from '../../contract/index.js';
-import type { RelayPeers } from '../../servers/backend-servers.js';
+import type { Endpoint, Persistence } from '../../contract/index.js';
+import type { Peers } from '../../servers/backend-servers.js';
+import zookeeper from './zookeeper.js';
 import type { PidRequest } from '../../servers/server-process.js';
 import { nextPort, type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser } from '../../servers/server-user.js';
@@ -33,29 +34,31 @@ export interface Membership {
   readonly clientPort: number;
 }
 
-const connectDirectly: RelayPeers = (_, __, upstream) => Promise.resolve(upstream);
+/** A server begins a connection for elections with its own address, to which the other server may call back. */
+function inFirstMessage({ host: ip, port }: Endpoint): string {
+  const address = `${ip}:${port}`;
+  return `\0\0\0${String.fromCharCode(address.length)}${address}`;
+}
 
 /**
- * Assigns ports to the servers of a ZooKeeper cluster, and returns the cluster configuration of each server.
- * @param relayPeers Puts a proxy between two servers, for fault injection. Leader elections bypass the proxy. Cutting
- *   the connection to the leader is enough to stop a follower.
+ * Assigns ports to the servers of a ZooKeeper cluster, and returns the cluster configuration of each server. Without
+ * zones, elections bypass the proxies, because cutting the connection to the leader is enough to stop a follower.
  */
-export async function membershipsOf(
-  nodes: number,
-  relayPeers: RelayPeers = connectDirectly,
-): Promise<readonly (Membership | null)[]> {
+export async function membershipsOf(nodes: number, peers?: Peers): Promise<readonly (Membership | null)[]> {
   if (nodes === 1) return [null];
-  const servers = Array.from({ length: nodes }, () => ({ port: nextPort(), electionPort: nextPort() }));
+  const newAddresses = (): Endpoint[] => Array.from({ length: nodes }, () => ({ host, port: nextPort(), tls: false }));
+  const [forFollowers, forElections] = [newAddresses(), newAddresses()];
+  const elections = peers?.hasZones ? await peers.relayPairs(forElections, inFirstMessage) : null;
+  // The highest number wins an election between equal servers.
+  const numberOf = (server: number): number => (peers?.hasZones ? nodes - server : server + 1);
   const lineFor = async (from: number, to: number): Promise<string> => {
-    const { port, electionPort } = servers[to]!;
-    const own = { host, port, tls: false };
-    const peer = from === to ? own : await relayPeers(from, to, own);
-    return `server.${to + 1}=${peer.host}:${peer.port}:${electionPort}`;
+    const { port } = from === to || !peers ? forFollowers[to] : await peers.relay(from, to, forFollowers[to]);
+    return `server.${numberOf(to)}=${host}:${port}:${(elections?.[from] ?? forElections)[to].port}`;
   };
   return Promise.all(
-    servers.map(async (_, from) => ({
-      number: from + 1,
-      lines: await Promise.all(servers.map((__, to) => lineFor(from, to))),
+    forFollowers.map(async (_, from) => ({
+      number: numberOf(from),
+      lines: await Promise.all(forFollowers.map((__, to) => lineFor(from, to))),
       clientPort: nextPort(),
     })),
   );
@@ -63,7 +66,7 @@ export async function membershipsOf(
 
 export function zookeeperProgram(
   { java, classPath }: ZookeeperJars,
-  persistence: Persistence,
+  settings: Settings,
   member: Membership | null,
 ): ServerProgram {
   let answeringSinceMs: number | null = null;
@@ -72,7 +75,7 @@ export function zookeeperProgram(
     hint: 'Start ZooKeeper by hand to see the error. To use another release, set BENCH_ZOOKEEPER=/path/to/zookeeper.',
     prepare(place) {
       answeringSinceMs = null;
-      writeConfiguration(place, persistence, member);
+      writeConfiguration(place, settings, member);
       return Promise.resolve();
     },
     ...(member === null ? {} : { port: member.clientPort }),
@@ -110,11 +113,11 @@ export function zookeeperProgram(
 const configurationFile = './zoo.cfg';
 const dataFolder = './data';
 
-function writeConfiguration({ folder, port }: ServerPlace, persistence: Persistence, member: Membership | null): void {
+function writeConfiguration({ folder, port }: ServerPlace, settings: Settings, member: Membership | null): void {
   const data = join(folder, dataFolder);
   mkdirSync(data, { recursive: true });
   const lines = {
-    ...zookeeperSettings(persistence),
+    ...settings,
     dataDir: dataFolder,
     clientPort: port,
     clientPortAddress: host,
@@ -133,10 +136,6 @@ function question(answer: () => Promise<number | null>): PidRequest {
 const tickMs = 200;
 /** Maximum time for a server to copy the data of the leader. 50 ticks of 200 ms are 10 s. */
 const initTicks = 50;
-/**
- * Time after which a server looks for a new leader if the current leader does not answer. 5 ticks of 200 ms are 1 s.
- */
-const syncTicks = 5;
 /** Shortest and longest session timeout in ms that a client can request. */
 const minSessionMs = 400;
 const maxSessionMs = 60_000;
@@ -145,11 +144,11 @@ const maxSessionMs = 60_000;
  * Returns the settings for ZooKeeper's configuration file. ZooKeeper syncs to disk either after every write or never,
  * so the persistence level `everysec` behaves like `always`.
  */
-export function zookeeperSettings(persistence: Persistence) {
+export function zookeeperSettings(persistence: Persistence, timerMs: number = zookeeper.failureTimer.defaultMs) {
   return {
     tickTime: tickMs,
     initLimit: initTicks,
-    syncLimit: syncTicks,
+    syncLimit: Math.ceil(timerMs / tickMs),
     minSessionTimeout: minSessionMs,
     maxSessionTimeout: maxSessionMs,
     maxClientCnxns: 0,
@@ -158,6 +157,8 @@ export function zookeeperSettings(persistence: Persistence) {
     '4lw.commands.whitelist': '*',
   } as const;
 }
+
+type Settings = ReturnType<typeof zookeeperSettings>;
 
 export function durabilityIn(persistence: Persistence): string {
   return persistence === 'none' ? 'quorum, not synced' : 'quorum fsync';

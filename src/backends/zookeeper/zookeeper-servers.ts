@@ -20,10 +20,11 @@ export const zookeeperServers: BackendServers = {
     if ('missing' in jars) return jars;
     return {
       adminCommands: zookeeperAdminCommands(durabilityIn(persistence)),
-      async programs(roles, runFolder, relayPeers) {
+      async programs(roles, runFolder, peers) {
         const reachable = await reachableJars(jars, giveToServerUser(runFolder), runFolder);
-        const members = await membershipsOf(roles.length, relayPeers);
-        return members.map((member) => zookeeperProgram(reachable, persistence, member));
+        const members = await membershipsOf(roles.length, peers);
+        const settings = zookeeperSettings(persistence, roles[0].timerMs);
+        return members.map((member) => zookeeperProgram(reachable, settings, member));
       },
     };
   },
@@ -51,11 +52,23 @@ export const zookeeperServers: BackendServers = {
       container(role, roles) {
         if (roles.length === 1) return { environment: common };
         const servers = roles.map((one, i) => `server.${i + 1}=${hostNameOf(one)}:2888:3888;${clientPort}`).join(' ');
-        return { environment: { ...common, ZOO_MY_ID: String(roles.indexOf(role) + 1), ZOO_SERVERS: servers } };
+        const ZOO_SYNC_LIMIT = String(zookeeperSettings(persistence, role.timerMs).syncLimit);
+        const ZOO_MY_ID = String(roles.indexOf(role) + 1);
+        return { environment: { ...common, ZOO_SYNC_LIMIT, ZOO_MY_ID, ZOO_SERVERS: servers } };
       },
     };
   },
   settle: awaitAllServing,
+  async leadFromFirst(fleet, peers) {
+    // The first server has the highest number, so it wins an election that begins while all servers are running.
+    for (let elections = 0; fleet.members.length > 1 && (await fleet.leader()) !== 0; elections += 1) {
+      if (elections === mostElections)
+        throw new LockbenchError('SERVER_FAILED', `the ZooKeeper in zone 1 won none of ${mostElections} elections`);
+      await peers.reset();
+      await delay(resignMs);
+      await awaitAllServing(fleet);
+    }
+  },
   async verify(fleet, _, settings) {
     await verifyZookeeper(fleet);
     if (hasBuiltInLock(settings, 'zookeeper')) await verifyWrites(fleet, settings.keyPrefix);
@@ -104,6 +117,9 @@ async function verifyWrites(fleet: Fleet, keyPrefix: string): Promise<void> {
   await attempt('list', 'CHILDREN', '/');
 }
 
+const mostElections = 10;
+/** Time for a leader to notice that its followers are gone. */
+const resignMs = 500;
 const settleLimitMs = 30_000;
 const pollMs = 10;
 

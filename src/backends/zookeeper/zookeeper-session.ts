@@ -48,6 +48,8 @@ export interface SessionSettings {
  * client waits for a server that does not answer.
  */
 const firstAttemptMs = 150;
+/** A new session needs a round trip to a follower, and two between that follower and the leader. */
+const tripsToOpen = 3;
 /** Pause in ms after the client has tried all servers without success. */
 const retryMs = 25;
 const closeLimitMs = 500;
@@ -193,7 +195,9 @@ export class ZkSession implements ZookeeperSession {
         identity: this.#identity,
         lastZxid: this.#lastZxid,
         sessionTimeoutMs: this.settings.timeoutMs,
-        openLimitMs: Math.min(connectTimeoutMs, share, firstAttemptMs * 2 ** rounds),
+        openLimitMs:
+          Math.min(connectTimeoutMs, share, firstAttemptMs * 2 ** rounds) +
+          tripsToOpen * (endpoints[node].farthestZoneMs ?? 0),
       },
       {
         opened: (session, sentMs) => this.#opened(session, sentMs),

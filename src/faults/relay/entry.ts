@@ -9,9 +9,11 @@ import { seededRandom } from '../../base/random.js';
 import type { Answer, FromRelays, RelayRequest, RelayRoute, ToRelays } from './thread.js';
 import { startRelay, type Relay } from './relay.js';
 import { fromLinkState } from './state.js';
+import { Switch } from './switch.js';
 
 const port = parentPort!;
 const relays: Relay[] = [];
+const switches = new Map<number, Switch>();
 
 port.on('message', ({ id, ...question }: ToRelays) => {
   handle(question).then(
@@ -23,6 +25,21 @@ send({ kind: 'ready' });
 
 async function handle(question: RelayRequest): Promise<Answer> {
   if (question.kind === 'open') return open(question.routes, question.seed);
+  if (question.kind === 'open switch') {
+    const opened = new Switch();
+    const number = await opened.listen();
+    switches.set(number, opened);
+    return { kind: 'listening', port: number };
+  }
+  if (question.kind === 'route') {
+    const { routes, fallback } = question.rule;
+    switches.get(question.port)!.rule = {
+      ...question.rule,
+      routes: routes.map(([mark, link]) => [mark, relayAt(link)]),
+      fallback: relayAt(fallback),
+    };
+    return { kind: 'done' };
+  }
   const relay = relays[question.link];
   switch (question.kind) {
     case 'set':
@@ -34,9 +51,16 @@ async function handle(question: RelayRequest): Promise<Answer> {
     case 'move':
       relay.moveTo(question.upstream);
       return { kind: 'done' };
+    case 'distance':
+      relay.setPermanentDelay(question.roundTripMs / 2, exactlyAfter);
+      return { kind: 'done' };
     case 'touched':
       return { kind: 'touched', count: relay.touched() };
   }
+}
+
+function relayAt(number: number): Relay {
+  return relays.find(({ endpoint }) => endpoint.port === number)!;
 }
 
 async function open(routes: readonly RelayRoute[], seed: number): Promise<Answer> {

@@ -45,7 +45,7 @@ export class Relay {
     const latency = { delayMs: 0, jitterMs: 0, ...permanent };
     this.#requests = new RelayDirection(latency, random, timer);
     this.#replies = new RelayDirection(latency, random, timer);
-    server.on('connection', (client: Socket) => this.#accept(client));
+    server.on('connection', (client: Socket) => this.accept(client));
   }
 
   /**
@@ -57,6 +57,12 @@ export class Relay {
     this.#requests.state = requestsOf(this.#state);
     this.#replies.state = repliesOf(this.#state);
     for (const connection of this.#connections) connection.changed();
+  }
+
+  /** Replaces the latency that always applies. */
+  setPermanentDelay(delayMs: number, timer: RelayDirection['timer']): void {
+    for (const direction of [this.#requests, this.#replies])
+      Object.assign(direction, { permanent: { delayMs, jitterMs: 0 }, timer });
   }
 
   cut(): void {
@@ -95,7 +101,7 @@ export class Relay {
     await closed;
   }
 
-  #accept(client: Socket): void {
+  accept(client: Socket): void {
     if (this.#state.refuse || this.#connections.size >= maxConnections) {
       client.destroy();
       return;

@@ -56,9 +56,9 @@ export class RelayDirection {
 
   /** @param permanent Latency that always applies, even without a fault. */
   constructor(
-    private readonly permanent: Latency,
+    public permanent: Latency,
     private readonly random: Random,
-    readonly timer: typeof after = after,
+    public timer: typeof after = after,
   ) {}
 
   get isTouching(): boolean {

@@ -7,6 +7,7 @@ import { fromErrorData } from '../../contract/errors.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint, type FaultLink, type LinkState, type ErrorData } from '../../contract/index.js';
 import { refuseTls } from './relay.js';
+import type { SwitchRule } from './switch.js';
 
 export interface Route {
   /** Unique name, such as "worker 0 to master 3". The name is also part of the seed for the random delays. */
@@ -21,6 +22,8 @@ export interface RelayLink extends FaultLink {
   readonly endpoint: NodeEndpoint;
   /** Forwards new connections to the server `upstream`, and closes the existing connections. */
   moveTo(upstream: NodeEndpoint): Promise<void>;
+  /** Replaces the permanent delay. */
+  setRoundTrip(ms: number): Promise<void>;
 }
 
 interface PendingRequest {
@@ -73,6 +76,17 @@ export class RelayThread {
     return links.map(({ link, port }, i) => this.#link(routes[i], link, port));
   }
 
+  /** Returns the address of a new switch. It refuses connections until `route` has given it a rule. */
+  async openSwitch(): Promise<Endpoint> {
+    const answer = await this.#request({ kind: 'open switch' });
+    return { host: '127.0.0.1', port: answer.kind === 'listening' ? answer.port : 0, tls: false };
+  }
+
+  async route({ port }: Endpoint, rule: SwitchRule<RelayLink>): Promise<void> {
+    const routes = rule.routes.map(([mark, { endpoint }]) => [mark, endpoint.port] as const);
+    await this.#request({ kind: 'route', port, rule: { ...rule, routes, fallback: rule.fallback.endpoint.port } });
+  }
+
   async close(): Promise<void> {
     this.#end ??= new LockbenchError('WORKER_LOST', 'the relay thread has already ended');
     await this.#worker.terminate();
@@ -90,6 +104,9 @@ export class RelayThread {
       },
       moveTo: async (to) => {
         await this.#request({ kind: 'move', link, upstream: addressOf(to) });
+      },
+      setRoundTrip: async (roundTripMs) => {
+        await this.#request({ kind: 'distance', link, roundTripMs });
       },
       touched: async () => {
         const answer = await this.#request({ kind: 'touched', link });
@@ -138,6 +155,10 @@ export type RelayRequest =
   | { readonly kind: 'set'; readonly link: number; readonly state: Partial<LinkState> }
   | { readonly kind: 'reset'; readonly link: number; readonly midReply: boolean }
   | { readonly kind: 'move'; readonly link: number; readonly upstream: Endpoint }
+  | { readonly kind: 'distance'; readonly link: number; readonly roundTripMs: number }
+  | { readonly kind: 'open switch' }
+  /** The rule names the proxies by their ports. */
+  | { readonly kind: 'route'; readonly port: number; readonly rule: SwitchRule<number> }
   | { readonly kind: 'touched'; readonly link: number };
 
 export type ToRelays = RelayRequest & { readonly id: number };
@@ -145,6 +166,7 @@ export type ToRelays = RelayRequest & { readonly id: number };
 export type Answer =
   | { readonly kind: 'opened'; readonly links: readonly { readonly link: number; readonly port: number }[] }
   | { readonly kind: 'done' }
+  | { readonly kind: 'listening'; readonly port: number }
   | { readonly kind: 'touched'; readonly count: number };
 
 export type FromRelays =

@@ -2,7 +2,7 @@
 import type { FaultRecord } from '../../contract/index.js';
 
 /** The fields of a `FaultRecord` that describe the effect on the throughput. */
-export type Flow = 'longestGap' | 'firstGrantMs' | 'dipped' | 'recoveredMs';
+export type Flow = 'longestGap' | 'firstGrantMs' | 'dipped' | 'recoveredMs' | 'gapBeforeMs' | 'medianUs';
 export type FaultRecordBase = Omit<FaultRecord, Flow>;
 
 /**

@@ -80,18 +80,20 @@ export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[
     const isFirstNodeOnly = kind.hits === 'network' && strategy.backend === 'etcd';
     const order = (indices: readonly number[]): readonly number[] =>
       isFirstNodeOnly ? indices : shuffled(indices, random('targets'));
-    const target = serverless
+    const target: ReturnType<typeof targetOf> = serverless
       ? { servers: [], clients: null }
-      : targetOf(fault.target, strategy.topology, takenServers(), order);
+      : targetOf(fault.target, strategy.topology, takenServers(), order, plan.zonesMs?.length);
     if ('wrong' in target) throw new LockbenchError('BAD_PLAN', `--fault ${fault.text}: expected ${target.wrong}`);
     targets.set(fault, target.servers);
-    const hitsOneClient = (target.clients ?? kind.clients) === 'one';
+    const hitsOneClient = target.zone === undefined && (target.clients ?? kind.clients) === 'one';
     const workers = hitsOneClient
       ? [Math.floor(random('client')() * plan.workers)]
       : Array.from({ length: plan.workers }, (_, worker) => worker);
     const disturbs = kind.clients !== undefined;
     const serversOfOtherFaults = (): FaultServer[] =>
-      chosenTargets().flatMap(([other, indices]) => (other === fault ? [] : indices.map((at) => servers.controls[at])));
+      chosenTargets().flatMap(([other, indices]) =>
+        other === fault ? [] : indices.flatMap((at) => servers.controls[at] ?? []),
+      );
     return {
       fault: kind,
       plan: fault,
@@ -100,7 +102,7 @@ export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[
         return newFaultRun(
           world,
           fault,
-          { targets: indices, workers, serversOfOtherFaults, disturbs },
+          { targets: indices, zone: target.zone, workers, serversOfOtherFaults, disturbs },
           random,
           eventTimeoutMs,
           leftMs,
@@ -126,6 +128,7 @@ async function leaderOf(servers: RunningServers, eventTimeoutMs: number): Promis
 
 interface FaultScope {
   readonly targets: readonly number[];
+  readonly zone: number | undefined;
   readonly workers: readonly number[];
   serversOfOtherFaults(): readonly FaultServer[];
   readonly disturbs: boolean;
@@ -134,7 +137,7 @@ interface FaultScope {
 function newFaultRun(
   { plan, strategy, servers, serverLinks, contendersFor, attempts, ending }: World,
   fault: FaultPlan,
-  { targets, workers, serversOfOtherFaults, disturbs }: FaultScope,
+  { targets, zone, workers, serversOfOtherFaults, disturbs }: FaultScope,
   random: (what: string) => () => number,
   eventTimeoutMs: number,
   leftMs: number,
@@ -177,7 +180,8 @@ function newFaultRun(
     eventTimeoutMs,
     holderTimeoutMs: Math.max(eventTimeoutMs, leftMs - plan.ttlMs * ttlsToShow),
     servers: controls,
-    targets: targets.map((index) => controls[index]),
+    targets: targets.map((index) => [...controls, ...servers.sentinels][index]),
+    ...(zone !== undefined && { zone }),
     serversOfOtherFaults: serversOfOtherFaults(),
     onHeal: (step) => undo.add(step),
     sentinels: servers.sentinels,
@@ -187,7 +191,7 @@ function newFaultRun(
         .flatMap((worker) => to.map((server) => requireLink(serverLinks.link(worker, server.index)))),
     movePrimary: (to) => serverLinks.movePrimary(to.index),
     follow: async (replica, leader) => {
-      const { host, port } = servers.endpoints[leader.index];
+      const { host, port } = serverLinks.addressForPeers(leader.index);
       await replica.call('REPLICAOF', host, port);
     },
     peerLinks: (server) => serverLinks.peerLinks(server.index),

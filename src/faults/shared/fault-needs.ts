@@ -18,16 +18,16 @@ export function shimsFor(faults: readonly Fault[]): ShimNeeds {
 }
 
 /**
- * Throws if a fault needs local server processes, but the run uses containers or external servers. With `--servers
+ * Throws if zones or a fault need local server processes, but the run uses containers or external servers. With `--servers
  * auto`, the kind of server is chosen late, so call this function after that choice.
  */
-export function refuseForeignServers(hosts: readonly ServerHost[], faults: readonly Fault[]): void {
+export function refuseForeignServers(hosts: readonly ServerHost[], faults: readonly Fault[], hasZones = false): void {
   const fault = faults.find(({ needs }) => needs.ownServers === true);
   const host = hosts.find(({ kind }) => kind !== 'process');
-  if (fault === undefined || host === undefined) return;
+  if ((fault === undefined && !hasZones) || host === undefined) return;
   throw new LockbenchError(
     'BAD_PLAN',
-    `the fault ${fault.name} works only with servers that lockbench starts as local processes, but this run uses ${host.kind === 'container' ? 'containers' : 'external servers'}`,
+    `${fault === undefined ? '--zones' : `the fault ${fault.name}`} works only with servers that lockbench starts as local processes, but this run uses ${host.kind === 'container' ? 'containers' : 'external servers'}`,
     `Install the server on this machine, for example redis-server. To see which servers lockbench finds: ${commandLine('doctor')}`,
   );
 }

@@ -104,9 +104,10 @@ export class FaultSchedule {
       return { record: { ...empty, whyNoEffect: failedBecause(opened) }, preparationStartMs };
     const { lab, undo } = opened;
     onOpen(opened);
-    const base = { ...empty, servers: namesOf(lab.targets) };
+    const base = { ...empty, servers: namesOf(lab.targets), ...(lab.zone !== undefined && { zone: lab.zone }) };
     try {
-      const strike = await this.#withinRun(() => fault.strike(lab, plan.options));
+      const isEmptyZone = lab.zone !== undefined && lab.targets.length === 0;
+      const strike = isEmptyZone ? inEmptyZone(lab.zone) : await this.#withinRun(() => fault.strike(lab, plan.options));
       this.observer.event?.(`${strategy.label}: fault ${plan.name}: ${strike.what}`);
       if (fault.instant !== true) await this.#waitForEnd(strike, plan);
       const whyNoEffect = await this.#withinRun(() => strike.probe()).catch(
@@ -195,6 +196,11 @@ export class FaultSchedule {
       await delay(pollMs);
     }
   }
+}
+
+/** The loss of a zone without servers is a valid result: the design does not depend on that zone. */
+function inEmptyZone(zone: number): InjectedFault {
+  return { what: `zone ${zone} has no server of this lock`, atMs: nowMs(), probe: () => Promise.resolve(null) };
 }
 
 /**

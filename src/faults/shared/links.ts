@@ -13,13 +13,16 @@ export async function changeLinks(
   state: Partial<LinkState>,
   describe: (clients: string, servers: string) => string,
 ): Promise<InjectedFault> {
-  const links = lab.links(lab.targets);
+  const ofClients = lab.links(lab.targets);
+  // A link that two targets share is inside the zone.
+  const ofZone = lab.zone === undefined ? [] : lab.targets.flatMap((server) => lab.peerLinks(server));
+  const links = [...ofClients, ...ofZone.filter((link) => ofZone.indexOf(link) === ofZone.lastIndexOf(link))];
   await countTouchedChunks(links);
   lab.onHeal(() => Promise.all(links.map((link) => link.set(passing))));
   const atMs = lab.nowMs();
   await Promise.all(links.map((link) => link.set(state)));
   return {
-    what: describe(clientsOf(links), names(lab.targets)),
+    what: describe(clientsOf(ofClients), names(lab.targets)),
     atMs,
     probe: async () =>
       (await countTouchedChunks(links)) > 0 ? null : 'no data was sent over the affected connections during the fault',

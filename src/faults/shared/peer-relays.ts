@@ -1,39 +1,120 @@
 /**
- * Connects the servers of a ZooKeeper cluster through TCP proxies (relays), so that a fault can isolate one server. The
- * proxies must start before the servers, because each server reads the addresses of its peers only once.
+ * Connects the servers of one design through TCP proxies (relays), so that zones can delay their connections and faults
+ * can cut them. The proxies must start before the servers, because a server reads the addresses of its peers only once.
  */
-import type { FaultLink } from '../../contract/index.js';
-import type { RelayPeers } from '../../backends/open-servers.js';
-import { openRelayThread, type RelayThread } from '../relay/thread.js';
+import type { Endpoint, FaultLink, Topology } from '../../contract/index.js';
+import type { Callers, Peers } from '../../backends/open-servers.js';
+import { betweenZonesMs, zonesOf } from '../../base/zones.js';
+import { openRelayThread, type RelayLink, type RelayThread } from '../relay/thread.js';
+
+/** A caller that is not one of the servers, or that does not say which one it is. */
+type Caller = number | 'client' | 'unknown';
 
 interface PeerLink {
-  readonly servers: readonly [from: number, to: number];
-  readonly link: FaultLink;
+  readonly from: Caller;
+  readonly to: number;
+  readonly link: RelayLink;
 }
 
 /** A fixed seed is enough, because the proxies between servers add no random delays. */
 const seed = 0;
 
-export class PeerRelays {
+export class PeerRelays implements Peers {
+  readonly hasZones: boolean;
+  /** The address that each server announces. Empty unless the servers use `share`. */
+  shared: readonly Endpoint[] = [];
   readonly #links: PeerLink[] = [];
+  #thread: Promise<RelayThread> | null = null;
 
-  private constructor(private readonly thread: RelayThread) {}
-
-  static async open(): Promise<PeerRelays> {
-    return new PeerRelays(await openRelayThread());
+  constructor(private readonly zonesMs: readonly number[] = []) {
+    this.hasZones = zonesMs.length > 0;
   }
 
-  readonly relay: RelayPeers = async (from, to, upstream) => {
-    const [link] = await this.thread.open([{ name: `server ${from} to server ${to}`, upstream }], seed);
-    this.#links.push({ servers: [from, to], link });
-    return link.endpoint;
-  };
+  async relay(from: number, to: number, upstream: Endpoint): Promise<Endpoint> {
+    return (await this.#open(from, to, upstream)).endpoint;
+  }
+
+  async relayPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<Endpoint[][]> {
+    const thread = await this.#started();
+    const addresses = await Promise.all(
+      upstreams.map((own, from) =>
+        Promise.all(upstreams.map(async (_, to) => (from === to ? own : await thread.openSwitch()))),
+      ),
+    );
+    for (const [from, own] of upstreams.entries())
+      for (const [to, upstream] of upstreams.entries())
+        if (from !== to)
+          await thread.route(addresses[from][to], {
+            reads: 'first message',
+            routes: [],
+            fallback: await this.#open(from, to, upstream),
+            replace: [encode(own), encode(addresses[to][from])],
+          });
+    return addresses;
+  }
+
+  async share(upstreams: readonly Endpoint[], { by, markOf }: Callers): Promise<readonly Endpoint[]> {
+    const thread = await this.#started();
+    const isHttp = by === 'HTTP header';
+    this.shared = await Promise.all(upstreams.map(() => thread.openSwitch()));
+    const marks = this.shared.map((address, server) => markOf(server, address) + (isHttp ? '\r\n' : ''));
+    for (const [to, upstream] of upstreams.entries())
+      await thread.route(this.shared[to], {
+        reads: isHttp ? 'first message' : by,
+        routes: await Promise.all(
+          marks.map(async (mark, from) => [mark, await this.#open(from, to, upstream)] as const),
+        ),
+        fallback: await this.#open(isHttp ? 'unknown' : 'client', to, upstream),
+        // Otherwise, a later request with a mark could use this connection, and get the wrong delay.
+        replace: ['\r\n\r\n', '\r\nConnection: close\r\n\r\n'],
+      });
+    return this.shared;
+  }
+
+  /** Delays the connections. Call it when the servers are ready, because they start faster without a delay. */
+  async spreadOverZones(topology: Topology): Promise<void> {
+    const { zonesMs } = this;
+    if (!this.hasZones) return;
+    const zones = zonesOf(topology, zonesMs.length);
+    const roundTripMs = (from: Caller, to: number): number => {
+      if (from === 'client') return zonesMs[zones[to]];
+      const callers = from === 'unknown' ? zones : [zones[from]];
+      return Math.max(...callers.map((zone) => betweenZonesMs(zonesMs, zone, zones[to])));
+    };
+    await Promise.all(this.#links.map(({ from, to, link }) => link.setRoundTrip(roundTripMs(from, to))));
+  }
 
   linksOf(server: number): readonly FaultLink[] {
-    return this.#links.flatMap(({ servers, link }) => (servers.includes(server) ? link : []));
+    return this.#links.flatMap(({ from, to, link }) => (from === server || to === server ? link : []));
   }
 
-  close(): Promise<void> {
-    return this.thread.close();
+  /** Returns the proxies to the first server as one. Default of `caller`: all callers */
+  linkToFirst(caller?: number): FaultLink {
+    const links = this.#links.flatMap(({ from, to, link }) => (to === 0 && (caller ?? from) === from ? link : []));
+    const each = async <T>(step: (link: FaultLink) => Promise<T>): Promise<T[]> => Promise.all(links.map(step));
+    return {
+      name: links[0].name,
+      set: async (state) => void (await each((link) => link.set(state))),
+      reset: async (midReply) => void (await each((link) => link.reset(midReply))),
+      touched: async () => (await each((link) => link.touched())).reduce((sum, count) => sum + count, 0),
+    };
+  }
+
+  async reset(): Promise<void> {
+    await Promise.all(this.#links.map(({ link }) => link.reset()));
+  }
+
+  async close(): Promise<void> {
+    await (await this.#thread)?.close();
+  }
+
+  #started(): Promise<RelayThread> {
+    return (this.#thread ??= openRelayThread());
+  }
+
+  async #open(from: Caller, to: number, upstream: Endpoint): Promise<RelayLink> {
+    const [link] = await (await this.#started()).open([{ name: `server ${from} to server ${to}`, upstream }], seed);
+    this.#links.push({ from, to, link });
+    return link;
   }
 }

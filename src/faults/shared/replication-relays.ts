@@ -6,7 +6,7 @@
 import { nowMs } from '../../base/clock.js';
 import type { NodeEndpoint, SentinelRole } from '../../servers/endpoint.js';
 import { followPostgres, waitForReplicas } from '../../backends/postgres/postgres-replicas.js';
-import type { BackendName, Endpoint } from '../../contract/index.js';
+import type { BackendName, Endpoint, StrategyPlan } from '../../contract/index.js';
 import type { RelayLink, RelayThread } from '../relay/thread.js';
 import { followingReplicas } from '../../backends/redis/replicas.js';
 import { monitorPrimaryAt } from '../../backends/redis/sentinels.js';
@@ -32,7 +32,7 @@ export async function relayReplication(
   thread: RelayThread,
   servers: RunningServers,
   seed: number,
-  backend: BackendName,
+  { backend, topology }: StrategyPlan,
 ): Promise<ReplicationRelays> {
   const { endpoints } = servers;
   const role = endpoints[0].sentinel;
@@ -46,7 +46,7 @@ export async function relayReplication(
     servers,
     replicas.map(() => link.endpoint),
   );
-  await monitorPrimaryAt(servers.sentinels, role.masterName, { host, port, tls: false }, replicas.length);
+  await monitorPrimaryAt(servers.sentinels, role.masterName, { host, port, tls: false }, topology);
   const sentinel: SentinelRole = { ...role, addresses: [...role.addresses, { host, port, node: 0 }] };
   return { links: replicas.map(() => link), endpoints: [{ ...endpoints[0], sentinel }, ...endpoints.slice(1)] };
 }

@@ -2,12 +2,13 @@
  * Connects workers to servers, either directly or through TCP proxies (relays) that can inject network faults. Each
  * worker has its own proxy to each server, so that a fault can affect a single worker.
  */
-import type { FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';
+import type { Endpoint, FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';
+import { betweenZonesMs, clientRoundTripsMs } from '../../base/zones.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { openRelayThread, type RelayLink, type RelayThread, type Route } from '../relay/thread.js';
+import { openRelayThread, type RelayLink, type Route } from '../relay/thread.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { PeerRelays } from './peer-relays.js';
-import { relayReplication, type ReplicationRelays } from './replication-relays.js';
+import { relayReplication } from './replication-relays.js';
 
 export interface ServerLinks {
   endpointsOf(worker: number): readonly NodeEndpoint[];
@@ -20,6 +21,8 @@ export interface ServerLinks {
   replicationLink(replica: number): FaultLink | null;
   /** Returns the proxies between a server and the other servers of its cluster. Empty if there are no proxies. */
   peerLinks(server: number): readonly FaultLink[];
+  /** Returns the address at which the other servers reach a server. */
+  addressForPeers(server: number): Endpoint;
   /** Redirects all clients from the old primary to the server with the given index. Closes their old connections. */
   movePrimary(server: number): Promise<void>;
   close(): Promise<void>;
@@ -27,36 +30,55 @@ export interface ServerLinks {
 
 export async function openServerLinks(
   plan: Plan,
-  { topology, backend }: StrategyPlan,
+  strategy: StrategyPlan,
   servers: RunningServers,
   needs: readonly FaultNeeds[],
   peerRelays: PeerRelays | null = null,
 ): Promise<ServerLinks> {
-  const { endpoints } = servers;
-  const needsReplicationRelays = topology.replicas > 0 && needs.some((need) => need.replicationRelay === true);
-  const needsRelays = plan.latencyMs.length > 0 || needs.some((need) => need.relay === true);
-  if (endpoints.length === 0 || (!needsRelays && !needsReplicationRelays)) return direct(endpoints);
+  const { topology } = strategy;
+  const { zonesMs, latencyMs, seed } = plan;
+  const shared = peerRelays?.shared ?? [];
+  const needsReplicationRelays =
+    topology.replicas > 0 &&
+    shared.length === 0 &&
+    (zonesMs !== undefined || needs.some((one) => one.replicationRelay));
+  const needsRelays = zonesMs !== undefined || latencyMs.length > 0 || needs.some((need) => need.relay === true);
+  if (servers.endpoints.length === 0 || (!needsRelays && !needsReplicationRelays)) return direct(servers.endpoints);
   const thread = await openRelayThread();
   try {
+    const roundTripsMs = clientRoundTripsMs(plan, topology);
     const links: (readonly RelayLink[])[] = [];
     for (let worker = 0; worker < plan.workers; worker += 1)
-      links.push(await thread.open(routesOf(worker, servers, plan.latencyMs), plan.seed));
-    const replication = needsReplicationRelays
-      ? await relayReplication(thread, servers, plan.seed, backend)
-      : { links: [], endpoints };
-    return relayed(thread, links, replication, peerRelays);
+      links.push(await thread.open(routesOf(worker, servers, roundTripsMs), seed));
+    const { links: replication, endpoints } = needsReplicationRelays
+      ? await relayReplication(thread, servers, seed, strategy)
+      : { links: [], endpoints: servers.endpoints };
+    if (zonesMs !== undefined)
+      for (const [at, link] of replication.entries())
+        await link.setRoundTrip(betweenZonesMs(zonesMs, 0, (at + 1) % zonesMs.length));
+    const farthest = zonesMs && { farthestZoneMs: Math.max(...zonesMs) };
+    return {
+      endpointsOf: (worker) => throughRelays(endpoints, links[worker]).map((one) => ({ ...one, ...farthest })),
+      link: (worker, server) => links[worker][server],
+      replicationLink: (replica) =>
+        shared.length > 0
+          ? peerRelays!.linkToFirst(topology.kind === 'sentinel' ? undefined : replica)
+          : (replication[replica - 1] ?? null),
+      peerLinks: (server) => [
+        ...(peerRelays?.linksOf(server) ?? []),
+        ...replication.filter((_, at) => server === 0 || server === at + 1),
+      ],
+      addressForPeers: (server) => shared[server] ?? endpoints[server],
+      async movePrimary(server) {
+        if (zonesMs !== undefined) await Promise.all(links.map(([link]) => link.setRoundTrip(roundTripsMs[server])));
+        await Promise.all(links.map(([link]) => link.moveTo(endpoints[server])));
+      },
+      close: () => thread.close(),
+    };
   } catch (error) {
     await thread.close();
     throw error;
   }
-}
-
-/**
- * Returns the latency that the option `--latency` sets for a server. If there are more servers than values, the last
- * value applies to the remaining servers.
- */
-function permanentLatencyMs(latencyMs: Plan['latencyMs'], server: number): number {
-  return latencyMs[Math.min(server, latencyMs.length - 1)] ?? 0;
 }
 
 export function direct(endpoints: readonly NodeEndpoint[]): ServerLinks {
@@ -65,29 +87,12 @@ export function direct(endpoints: readonly NodeEndpoint[]): ServerLinks {
     link: () => null,
     replicationLink: () => null,
     peerLinks: () => [],
+    addressForPeers: (server) => endpoints[server],
     movePrimary: () =>
       Promise.reject(
         new Error('lockbench cannot connect clients to another server, because their connections have no relay'),
       ),
     close: () => Promise.resolve(),
-  };
-}
-
-function relayed(
-  thread: RelayThread,
-  links: readonly (readonly RelayLink[])[],
-  { links: replication, endpoints }: ReplicationRelays,
-  peerRelays: PeerRelays | null,
-): ServerLinks {
-  return {
-    endpointsOf: (worker) => throughRelays(endpoints, links[worker]),
-    link: (worker, server) => links[worker][server],
-    replicationLink: (replica) => replication[replica - 1] ?? null,
-    peerLinks: (server) => peerRelays?.linksOf(server) ?? [],
-    movePrimary: async (server) => {
-      await Promise.all(links.map(([primary]) => primary.moveTo(endpoints[server])));
-    },
-    close: () => thread.close(),
   };
 }
 
@@ -99,11 +104,10 @@ function throughRelays(endpoints: readonly NodeEndpoint[], links: readonly Relay
   });
 }
 
-function routesOf(worker: number, servers: RunningServers, latencyMs: Plan['latencyMs']): Route[] {
+function routesOf(worker: number, servers: RunningServers, roundTripsMs: readonly number[]): Route[] {
   return [...servers.controls, ...servers.sentinels].map(({ name, endpoint }, server) => ({
     name: `worker ${worker} to ${name}`,
     upstream: endpoint,
-    // The option `--latency` does not apply to sentinels, because sentinels do not grant locks.
-    initial: { delayMs: server < servers.controls.length ? permanentLatencyMs(latencyMs, server) / 2 : 0 },
+    initial: { delayMs: (roundTripsMs[server] ?? 0) / 2 },
   }));
 }

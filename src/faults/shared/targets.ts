@@ -3,15 +3,18 @@
  * two servers, and `2/one` disturbs the connections of only one client.
  */
 import type { Topology } from '../../contract/index.js';
+import { zoneNumberIn, zonesOf } from '../../base/zones.js';
 
 export interface Target {
   /** Indices of the target servers, or 'leader' for the server that is the leader when the fault begins. */
   readonly servers: readonly number[] | 'leader';
   readonly clients: 'one' | 'all' | null;
+  /** The number of the zone, if the target is one. `servers` then also has its sentinels, after the last server. */
+  readonly zone?: number;
 }
 
 const targetHelp =
-  'a target such as 2 (two servers), minority, majority, all, primary, replicas, leader or node-3 (the third server). Network faults can also say which clients they affect, such as 2/one or 2/all';
+  'a target such as 2 (two servers), minority, majority, all, primary, replicas, leader, node-3 (the third server) or zone-1. Network faults can also say which clients they affect, such as 2/one or 2/all';
 
 /**
  * Resolves a fault target, such as "minority", to server indices. If the target is invalid, returns `{ wrong }` with a
@@ -23,7 +26,15 @@ export function targetOf(
   topology: Topology,
   taken: ReadonlySet<number>,
   shuffle: (indices: readonly number[]) => readonly number[],
+  zoneCount = 0,
 ): Target | { readonly wrong: string } {
+  const zone = zoneNumberIn(text);
+  if (zone !== null) {
+    if (zoneCount === 0) return { wrong: 'a run with zones. Add them, such as --zones 1ms,1ms,1ms' };
+    if (zone < 1 || zone > zoneCount || text.includes('/')) return { wrong: `a zone from zone-1 to zone-${zoneCount}` };
+    const servers = zonesOf(topology, zoneCount).flatMap((one, index) => (one === zone - 1 ? index : []));
+    return { servers, clients: null, zone };
+  }
   const [what = '', whose, ...more] = text.split('/');
   if (more.length > 0 || (whose !== undefined && whose !== 'one' && whose !== 'all')) return { wrong: targetHelp };
   const servers = serversOf(what, topology, taken, shuffle);

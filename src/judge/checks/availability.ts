@@ -2,29 +2,18 @@
  * Checks that contenders still get the lock while some servers are down. Ignores times in which more servers are down
  * than the lock design can tolerate.
  */
-import type { Check, CheckContext, Evidence, History } from '../../contract/index.js';
+import type { Check, CheckContext, Evidence } from '../../contract/index.js';
 import { excuseForStall, stallEvidence, stallLimitMs } from './deadlock-freedom.js';
 import { GapFinder } from './shared/gaps.js';
+import { serversDown, type ServersDown as Outage } from './shared/servers-down.js';
 import { judged, undecided } from './shared/verdict.js';
-
-/**
- * Faults that make servers unavailable. Faults with an immediate restart are not in this list, because such outages are
- * too short to measure.
- */
-const takesDown = new Set(['kill', 'freeze', 'blackhole', 'cut', 'cut-replies', 'delayed-restart']);
-
-interface Outage {
-  readonly fromNs: number;
-  readonly toNs: number;
-  readonly servers: readonly string[];
-}
 
 export default {
   name: 'availability',
   help: 'clients can get the lock while servers are down, as long as the lock is designed for this',
   open(history, context) {
     const { toleratesDown } = context.claims;
-    const outages = outagesOf(history);
+    const outages = serversDown(history, context);
     if (toleratesDown === 0 || outages.length === 0) return null;
     const limitMs = stallLimitMs(context, history);
     const tolerated = mergeAdjacent(outages.filter(({ servers }) => servers.length <= toleratesDown));
@@ -48,24 +37,6 @@ export default {
     };
   },
 } satisfies Check;
-
-function outagesOf(history: History): Outage[] {
-  const [openNs, closeNs] = history.windowNs;
-  const faults = history.faults
-    .filter(({ name, startedMs, effective }) => takesDown.has(name) && startedMs !== null && effective)
-    .map(({ servers, startedMs, healedMs }) => ({
-      servers,
-      fromNs: openNs + startedMs! * 1e6,
-      toNs: healedMs === null ? closeNs : openNs + healedMs * 1e6,
-    }));
-  const edges = [...new Set(faults.flatMap(({ fromNs, toNs }) => [fromNs, toNs]))].sort((a, b) => a - b);
-  return edges.slice(1).flatMap((toNs, i) => {
-    const fromNs = edges[i];
-    const during = faults.filter((fault) => fault.fromNs <= fromNs && fault.toNs >= toNs);
-    const servers = [...new Set(during.flatMap((fault) => fault.servers))];
-    return servers.length === 0 ? [] : [{ fromNs, toNs, servers }];
-  });
-}
 
 function mergeAdjacent(all: readonly Outage[]): Outage[] {
   const merged: Outage[] = [];

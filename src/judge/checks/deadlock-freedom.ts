@@ -1,6 +1,7 @@
 /** Checks that a lock does not stay free for too long while contenders wait for it. */
 import type { Check, CheckContext, Evidence, History, StallEvidence } from '../../contract/index.js';
 import { GapFinder, type Gap } from './shared/gaps.js';
+import { serversDown, type ServersDown } from './shared/servers-down.js';
 import { because, judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
 
 const name = 'deadlock-freedom';
@@ -26,7 +27,11 @@ export default {
           return undecidedBy({ kind: 'count', what: 'run-ms', seen: runMs, expected: limitMs, key: null });
         }
         if (rows.count === 0 && context.isTtlDoubtful === true) return undecidedBy(because('nothing-granted'));
-        const silent = Math.max(history.silentServers, history.unreachable.length);
+        const silent = Math.max(
+          history.silentServers,
+          history.unreachable.length,
+          downDuring(watch.longest, history, context),
+        );
         if (silent > claims.toleratesDown)
           return undecidedBy({
             kind: 'count',
@@ -42,6 +47,17 @@ export default {
     };
   },
 } satisfies Check;
+
+/** Returns the number of servers that were down, if the rest of a gap is too short to count without that time. */
+function downDuring(gap: Gap, history: History, context: CheckContext): number {
+  const overlapNs = ({ fromNs, toNs }: ServersDown): number => Math.min(toNs, gap.toNs) - Math.max(fromNs, gap.fromNs);
+  const tooMany = serversDown(history, context).filter(
+    (down) => down.servers.length > context.claims.toleratesDown && overlapNs(down) > 0,
+  );
+  const restNs = tooMany.reduce((ns, down) => ns - overlapNs(down), gap.toNs - gap.fromNs);
+  const counts = restNs < stallLimitMs(context, history) * 1e6 ? tooMany.map(({ servers }) => servers.length) : [];
+  return Math.max(context.tooFar?.length ?? 0, ...counts);
+}
 
 /**
  * Returns how long a lock may stay free while contenders wait for it. The limit is lease + longest retry delay +
@@ -70,14 +86,14 @@ export function stallEvidence(
   history: History,
   { claims, ttlMs }: CheckContext,
   { key, fromNs, toNs }: Gap,
-  serversDown: readonly string[] = [],
+  down: readonly string[] = [],
 ): StallEvidence {
   return {
     kind: 'stall',
     key,
     fromMs: sinceOpeningMs(history, fromNs),
     untilMs: sinceOpeningMs(history, toNs),
-    serversDown,
+    serversDown: down,
     toleratesDown: claims.toleratesDown,
     leaseMs: claims.expires ? leaseMs(history, ttlMs) : null,
   };

@@ -18,6 +18,7 @@ export function estimateUs(run: RunResult): number | null {
     !isLocal ||
     acquireUs?.p50 == null ||
     run.latencyMs.length > 0 ||
+    run.zones !== undefined ||
     serversWaitForEachOther(run)
   )
     return null;

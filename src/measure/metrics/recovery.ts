@@ -100,6 +100,8 @@ class Throughput {
   #hasCrash = false;
   #sinceMs: number;
   #longestGap: FaultRecord['longestGap'] = null;
+  #gapBeforeMs = 0;
+  #lastBeforeMs = 0;
   #continued = false;
   #firstMs: number | null = null;
   /**
@@ -146,10 +148,20 @@ class Throughput {
       healedMs === null || this.#continued || this.#firstMs === null ? null : this.#firstMs - healedMs;
     const fellShort = this.#undisturbedMs + rateMs <= this.#closeMs && this.#duringFault < this.#recoveredCount();
     const dipped = !this.#hasCrash && this.#before >= leastGrants && fellShort;
-    return { longestGap: this.#longestGap, firstGrantMs, dipped, recoveredMs: dipped ? this.#recoveredMs : null };
+    return {
+      longestGap: this.#longestGap,
+      gapBeforeMs: this.#gapBeforeMs,
+      firstGrantMs,
+      dipped,
+      recoveredMs: dipped ? this.#recoveredMs : null,
+    };
   }
 
   #granted(ms: number): void {
+    if (ms < this.preparationStartMs) {
+      this.#gapBeforeMs = Math.max(this.#gapBeforeMs, ms - this.#lastBeforeMs);
+      this.#lastBeforeMs = ms;
+    }
     if (ms >= this.#beforeMs && ms < this.preparationStartMs) this.#before += 1;
     if (ms >= this.#undisturbedMs && ms < this.#undisturbedMs + rateMs) this.#duringFault += 1;
     if (ms >= this.#startedMs) this.#gap(ms);

@@ -1,5 +1,5 @@
 /** Adds up the request logs of all workers, to totals and to the points of a chart. */
-import type { Requests, SeriesPoint } from '../../contract/index.js';
+import type { FaultRecord, Requests, SeriesPoint } from '../../contract/index.js';
 import { samplesFor } from './histogram.js';
 import { nsOfBucket, outcomeIndex, type LoggedRequests, type Slot } from './request-log.js';
 
@@ -49,6 +49,19 @@ export function quantilesOf(points: readonly (readonly Slot[])[], ratio: number)
     const group = points.slice(ends[at - 1] ?? 0, end);
     return Array<number>(group.length).fill(quantileUs(group.flat(), ratio));
   });
+}
+
+/** Adds the median wait before, during and after a fault. A slot that the fault only touches counts as during it. */
+export function withMedians(fault: FaultRecord, logs: readonly LoggedRequests[], slotMs: number): FaultRecord {
+  const { startedMs, healedMs } = fault;
+  if (startedMs === null) return fault;
+  const [first, last] = [Math.floor(startedMs / slotMs), Math.floor((healedMs ?? Infinity) / slotMs)];
+  const medianOf = (from: number, until: number): number | null =>
+    quantilesOf([logs.flatMap(({ slots }) => slots.slice(from, until))], 0.5)[0];
+  return {
+    ...fault,
+    medianUs: { before: medianOf(0, first), during: medianOf(first, last + 1), after: medianOf(last + 1, Infinity) },
+  };
 }
 
 export function withRequests(

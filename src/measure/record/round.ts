@@ -59,6 +59,7 @@ export interface Round {
   readonly series: readonly SeriesPoint[];
   /** Timeline of the measurement, such as its start time and outages. Missing in results of older versions. */
   readonly course?: Course;
+  readonly afterFault?: NonNullable<NonNullable<RunResult['zones']>['afterFault']>;
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly interrupted: boolean;

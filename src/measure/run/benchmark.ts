@@ -175,7 +175,7 @@ class Benchmark {
 
   async run(): Promise<void> {
     const { plan, signal, observer, faults } = this.context;
-    const opened = this.hosts.all(plan.strategies).then((all) => refuseForeignServers(all, faults));
+    const opened = this.hosts.all(plan.strategies).then((all) => refuseForeignServers(all, faults, 'zonesMs' in plan));
     // Prevent an unhandled rejection. `opened` is awaited later, but it can fail before that.
     opened.catch(() => {});
     const groups = groupsOf(plan);
@@ -208,7 +208,7 @@ class Benchmark {
       if (signal.aborted) return;
       const needed = serversText(strategies, this.hosts);
       if (needed !== '') observer.phase(`${labels}: ${needed}`);
-      servers = await provisionAll(this.hosts, strategies, faults);
+      servers = await provisionAll(this.hosts, strategies, faults, plan.zonesMs);
       const placed = await placeContestants(plan, strategies, servers, faults);
       contestants = placed;
       if (signal.aborted) return;
@@ -319,9 +319,10 @@ class Benchmark {
       const unreachable = await servers.unreachable();
       this.serversOf.set(strategy.label, [...servers.servers, ...(second?.servers.servers ?? [])]);
       for (const round of measured) {
-        // Keys that the lock left on the servers are counted only once, after the last measurement.
+        // Keys that the lock left on the servers are counted only once, after the last measurement. Clients that
+        // have stopped while a zone was lost could not remove their keys there.
         const left: ServersAfterRun = {
-          keysLeft: round === measured.at(-1) ? keysLeft : null,
+          keysLeft: round === measured.at(-1) && round.afterFault === undefined ? keysLeft : null,
           hasWaiters,
           unreachable,
           disturbances,

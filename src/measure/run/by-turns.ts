@@ -17,6 +17,7 @@ import closed from '../worker/load/closed.js';
 import { freeKeySettings } from '../../base/keys.js';
 import { omit } from '../../base/omit.js';
 import { windowOf } from './window.js';
+import { withAfterFault } from './after-fault.js';
 
 export interface Contestant {
   readonly strategy: StrategyPlan;
@@ -47,6 +48,8 @@ export interface Turns extends BenchmarkContext {
 const shortWarmupMs = 100;
 
 function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
+  // Across zones, the clients need many round trips to fill a queue.
+  if (plan.zonesMs !== undefined) return plan.warmupMs;
   if (window > 0) return measurement.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);
   if (plan.steadyLimitMs === undefined)
     return measurement === due[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
@@ -119,7 +122,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
           const { strategy, servers, serverLinks, keyPrefix } = contestant;
           const own = planFor(plan, measurement.name, strategy);
           const startMs = nowMs();
-          const measured = await runRound({
+          const spec: RoundSpec = {
             ...turns,
             observer: clock.observe(observer, measurement.name, plan.operations),
             plan: {
@@ -142,7 +145,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
                 ? null
                 : store.historyFolder(`${keyPrefix.replace(':', '')}-${strategy.name}-${measurement.name}-${round}`),
             doubleGrantLimit: turns.doubleGrantLimit(strategy),
-          });
+          };
+          const measured = await runRound(withAfterFault(spec));
           clock.finished(measurement.name, nowMs() - startMs);
           turns.onRound(contestant, measured);
         }

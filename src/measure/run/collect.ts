@@ -17,7 +17,8 @@ import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
 import { WorstKeyGaps } from '../../judge/checks/shared/gaps.js';
 import { resourcesUsed } from './usage.js';
-import { requestsIn } from '../record/request-series.js';
+import { requestsIn, withMedians } from '../record/request-series.js';
+import { slotMsOf } from '../record/request-log.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -65,7 +66,8 @@ export function collect(
   const unheld = new WorstKeyGaps(read, { ttlMs: spec.plan.ttlMs, retryMaxMs: spec.strategy.retry.maxMs });
   const series = new ViolationSeries(read.rows.keys, otherFields.series, openNs);
   readRows(read, [...recoveries, handoffs, orphans, unheld, series]);
-  const faults = recoveries.map((recovery) => recovery.result());
+  const logs = reports.flatMap(({ requests }) => requests);
+  const faults = recoveries.map((recovery) => withMedians(recovery.result(), logs, slotMsOf(spec.plan)));
   const history: History = { ...read, faults };
   const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
   // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
@@ -83,7 +85,7 @@ export function collect(
     history: { ...stored.history, faults },
     nodeNames: spec.servers.servers.map(({ name }) => name),
     measured: sumCounters(columns.map((worker) => worker.measured)),
-    requests: requestsIn(reports.flatMap(({ requests }) => requests.flatMap(({ slots }) => slots))),
+    requests: requestsIn(logs.flatMap(({ slots }) => slots)),
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,

@@ -16,6 +16,7 @@ import {
   type StoredHistograms,
 } from '../../contract/index.js';
 import { longestJobMs } from '../../base/hold.js';
+import { tooFarServers } from '../../base/zones.js';
 import { listPlugins } from '../../base/plugins.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
@@ -231,22 +232,15 @@ function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly Ru
   });
 }
 
-/**
- * Warns if the simulated network latency is at least as long as the timeout of the lock, because every request then
- * fails.
- */
-function timeoutWarnings({ latencyMs }: Plan, runs: readonly RunResult[]): string[] {
-  return runs.flatMap(({ strategy, options, nodes }) => {
-    const option = 'nodeTimeout' in options ? 'nodeTimeout' : 'timeout';
-    const timeoutMs = Number(options[option] ?? Infinity);
-    const roundTripsMs = Array.from({ length: nodes }, (_, at) => latencyMs[Math.min(at, latencyMs.length - 1)] ?? 0);
-    const servers = roundTripsMs.flatMap((ms, at) => (ms >= timeoutMs ? [at + 1] : []));
-    if (servers.length === 0) return [];
-    return [
-      `${strategy}: ${servers.length === 1 ? 'server' : 'servers'} ${servers.join(', ')} cannot answer in time, because ` +
-        `--latency is not shorter than the timeout of ${timeoutMs} ms. Use a larger ${option} for this lock`,
-    ];
-  });
+/** Warns if a server is so far away that each request to it times out. */
+function timeoutWarnings(plan: Plan, runs: readonly RunResult[]): string[] {
+  return runs.flatMap(({ strategy, options, topology }) =>
+    tooFarServers(plan, topology, options).map(
+      ({ option, timeoutMs, servers }) =>
+        `${strategy}: ${servers.length === 1 ? 'server' : 'servers'} ${servers.map((at) => at + 1).join(', ')} cannot answer in time, because ` +
+        `${plan.zonesMs ? 'the round trip' : '--latency'} is not shorter than the timeout of ${timeoutMs} ms. Use a larger ${option} for this lock`,
+    ),
+  );
 }
 
 /**

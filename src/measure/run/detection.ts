@@ -55,7 +55,14 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
   const startedWorkers = startWorkers(own, strategy, parts.machines);
   const spec: RoundSpec = {
     ...parts,
-    plan: { ...own, warmupMs: 0, durationMs: controlMs(own), operations: null, faults: [], latencyMs: [] },
+    plan: {
+      ...omit(own, 'zonesMs'),
+      warmupMs: 0,
+      durationMs: controlMs(own),
+      operations: null,
+      faults: [],
+      latencyMs: [],
+    },
     strategy,
     measurement: 'chosen',
     round: 0,

@@ -43,7 +43,7 @@ export interface Measured {
   readonly reachedLimit: boolean;
 }
 
-export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series' | 'course'> {
+export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series' | 'course' | 'afterFault'> {
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
   readonly measured: Measured;
@@ -55,7 +55,7 @@ export async function measure(
   workerPool: WorkerPool,
   watcher: Watcher,
   schedule: FaultSchedule,
-): Promise<Measured & Pick<Round, 'series' | 'course'>> {
+): Promise<Measured & Pick<Round, 'series' | 'course' | 'afterFault'>> {
   const { plan, servers, signal } = spec;
   const { window } = controlOf(shared);
   // Reads the CPU time of servers in containers or on other machines. The servers must report it themselves, because
@@ -90,9 +90,10 @@ export async function measure(
   window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], nowNs());
   window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
   const end = sampleUsage(servers.families);
-  const { overTime, faults, answers } = await standstill.during(async () => {
+  const { overTime, answers } = await standstill.during(async () => {
     await workerPool.waitForCounters(window[windowIndex.closeNs]);
-    const results = { overTime: watcher.end(), faults: await schedule.end() };
+    const results = { overTime: watcher.end() };
+    if (spec.beforeHealing === undefined) await schedule.end();
     if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
     return { ...results, answers: await workerPool.stop() };
   });
@@ -100,11 +101,14 @@ export async function measure(
   const longestMs = standstill.look();
   const standstillMs = longestMs > standstillLimitMs ? longestMs : inWindowMs;
   const serverCpuMs = (await readServerCpuMs()).map((ms, i) => ms - cpuBeforeMs[i]);
+  const afterFault = await spec.beforeHealing?.(overTime.series);
+  const faults = await schedule.end();
   const reports = answers.filter((answer) => typeof answer !== 'string');
   // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
   const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
   return {
     ...overTime,
+    ...(afterFault && { afterFault }),
     begin: begin ?? end,
     end,
     serverCpuMs,

@@ -5,6 +5,7 @@ import type { StartedWorker } from '../worker/start-workers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 import { omit } from '../../base/omit.js';
 import type { Observer } from '../../base/observer.js';
+import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
 
 export interface RoundSpec {
@@ -32,6 +33,10 @@ export interface RoundSpec {
    * option.
    */
   readonly doubleGrantLimit: number;
+  /** True if the clients stop while a fault still lasts. They then do not wait for their last releases. */
+  readonly endsDuringFault?: boolean;
+  /** Measures something else with the same workers, after this measurement and before its faults are undone. */
+  readonly beforeHealing?: (series: Round['series']) => Promise<NonNullable<Round['afterFault']>>;
 }
 
 export interface BenchmarkContext {
@@ -59,7 +64,7 @@ export function planFor(
   if (measurement === undefined) return plan;
   const base = measurement.settings.holdMs === undefined ? plan : omit(plan, 'holdSpread');
   const own = { ...base, ...measurement.settings, fencing, durationMs: measurement.windowMs };
-  return { ...own, ttlMs: Math.max(own.ttlMs, leastTtlMs) };
+  return { ...own, ttlMs: Math.max(own.ttlMs, leastTtlMs), ...(name === 'free' && { faults: [] }) };
 }
 
 /** Splits the workers into one group for each machine. */

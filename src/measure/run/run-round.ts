@@ -67,7 +67,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
     const ramp = ramps && new ramps.RampLimits(spec.plan, spec.strategy);
     await schedule.prepare();
-    const { series, course, ...measured } = await measure(
+    const { series, course, afterFault, ...measured } = await measure(
       spec,
       shared,
       workerPool,
@@ -85,6 +85,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
       measured: { ...measured, lost: [...measured.lost, ...lost] },
       incidents,
       clientOptions,
+      ...(afterFault && { afterFault }),
       series: withRequests(series, logs, slotMsOf(plan)),
       ...(course && { course: { ...course, limits: ramp?.finalLimits(series, logs) ?? [] } }),
     };
@@ -127,7 +128,7 @@ function attemptsOf(counters: Counters): { begun: number; underWay: number } {
 }
 
 function tasksOf(
-  { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile }: RoundSpec,
+  { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile, endsDuringFault }: RoundSpec,
   shared: SharedBuffers,
   resource: ResourceProcess | null,
 ): WorkerTask[] {
@@ -147,5 +148,7 @@ function tasksOf(
     hasClientClock: faults.some(({ needs }) => needs.clientClock === true),
     measurement,
     round,
+    isTracedLater: measurement === 'free' && faults.length > 0,
+    ...(endsDuringFault && { endsDuringFault }),
   }));
 }

@@ -23,8 +23,8 @@ export interface ServersInUse {
   readonly byStrategy: readonly RunningServers[];
   /** All servers. Servers that several strategies share are listed only once. */
   readonly all: readonly RunningServers[];
-  /** TCP proxies between the servers of a cluster, for injecting network faults. Null if no fault needs them. */
-  readonly peerRelays: PeerRelays | null;
+  /** TCP proxies between the servers of each strategy. Null unless zones or a fault need them. */
+  readonly peerRelays: readonly (PeerRelays | null)[];
   /** The second server of an app that uses Redis and PostgreSQL. Faults do not hit it. */
   readonly second?: { readonly backend: BackendName; readonly servers: RunningServers };
   stop(): Promise<void>;
@@ -41,7 +41,7 @@ export function placeContestants(
     strategies.map(async (strategy, at) => ({
       strategy,
       servers: byStrategy[at],
-      serverLinks: await openServerLinks(plan, strategy, byStrategy[at], needs, peerRelays),
+      serverLinks: await openServerLinks(plan, strategy, byStrategy[at], needs, peerRelays[at]),
       keyPrefix: `${plan.strategies.indexOf(strategy) + 1}:`,
     })),
   );
@@ -56,6 +56,7 @@ export async function provisionAll(
   hosts: ServerHosts,
   strategies: readonly StrategyPlan[],
   faults: readonly Fault[] = [],
+  zonesMs?: readonly number[],
 ): Promise<ServersInUse> {
   const groups: Group[] = [];
   const groupOf = strategies.map(({ backend, topology }) => {
@@ -73,16 +74,20 @@ export async function provisionAll(
   const { calls, backend: first, topology: single } = strategies[0]!;
   const other = (['redis', 'postgres'] as const).find((one) => one !== first && (calls?.[one].length ?? 0) > 0);
   if (other !== undefined) groups.push({ backend: other, topology: single });
-  const peerRelays = faults.some(({ needs }) => needs.peerRelay === true) ? await PeerRelays.open() : null;
-  const needs = { ...shimsFor(faults), ...(peerRelays === null ? {} : { relayPeers: peerRelays.relay }) };
-  const starting = groups.map(async ({ backend, topology }) =>
-    (await hosts.hostFor(backend)).provision(topology, needs),
+  const needsPeers = zonesMs !== undefined || faults.some(({ needs }) => needs.peerRelay === true);
+  const relays = needsPeers ? groups.map(() => new PeerRelays(zonesMs)) : [];
+  const peerRelays = groupOf.map((group) => relays[groups.indexOf(group!)] ?? null);
+  const starting = groups.map(async ({ backend, topology }, at) =>
+    (await hosts.hostFor(backend)).provision(topology, {
+      ...shimsFor(faults),
+      ...(needsPeers && { peers: relays[at] }),
+    }),
   );
   const started = await Promise.allSettled(starting);
   const all = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
   const stop = async (): Promise<void> => {
     await Promise.all(all.map((servers) => servers.stop()));
-    await peerRelays?.close();
+    await Promise.all(relays.map((one) => one.close()));
   };
   const failed = started.find((one) => one.status === 'rejected');
   const error = failed === undefined ? sharedSessionsError(all, faults) : (failed.reason as Error);
@@ -96,6 +101,7 @@ export async function provisionAll(
   });
   try {
     for (const [at, strategy] of strategies.entries()) await createTables(strategy, seen[at].endpoints);
+    await Promise.all(relays.map((one, at) => one.spreadOverZones(groups[at].topology)));
   } catch (cause) {
     await stop();
     throw cause;
@@ -111,7 +117,7 @@ export async function provisionAll(
 export function commonTopology(a: Topology, b: Topology): Topology | null {
   const independent = ({ kind }: Topology): boolean => kind === 'single' || kind === 'quorum';
   if (independent(a) && independent(b)) return serverCount(a) >= serverCount(b) ? a : b;
-  return a.kind === b.kind && a.nodes === b.nodes && a.replicas === b.replicas ? a : null;
+  return a.kind === b.kind && a.nodes === b.nodes && a.replicas === b.replicas && a.timerMs === b.timerMs ? a : null;
 }
 
 function serverCount({ kind, nodes, replicas }: Topology): number {

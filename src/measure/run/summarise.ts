@@ -26,6 +26,9 @@ import { formatMs } from '../../base/units.js';
 import { jainIndex, starvedCount, median } from '../../base/statistics.js';
 import { summariseLatency } from '../record/hdr.js';
 import { combineRounds } from '../metrics/metrics.js';
+import { failureTimerOf } from '../../backends/registry.js';
+import { zonesOf } from '../../base/zones.js';
+import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 
 export interface JudgedRound {
   readonly round: Round;
@@ -104,6 +107,7 @@ export function summarise(
     resource: plan.resource,
     fencing: strategy.fencing,
     latencyMs: plan.latencyMs,
+    ...placementOf(plan, strategy, shown?.round),
     ttlMs: plan.ttlMs,
     holdMs: plan.holdMs,
     ...(plan.holdSpread !== undefined && { holdSpread: plan.holdSpread }),
@@ -183,6 +187,20 @@ export function summarise(
     }),
     thresholds: [],
   };
+}
+
+/** Returns the zones of the servers, and the timer of their failover. */
+function placementOf(plan: Plan, strategy: StrategyPlan, round?: Round): Pick<RunResult, 'zones' | 'timerMs'> {
+  const { zonesMs, external } = plan;
+  const { topology, backend, raisedMs = {} } = strategy;
+  const timer = external[backend] === undefined ? failureTimerOf(strategy) : null;
+  const known = timer && { timerMs: topology.timerMs ?? timer.defaultMs };
+  if (zonesMs === undefined) return { ...known };
+  const roles = [...rolesOf(topology), ...sentinelRolesOf(topology)];
+  const zones = zonesOf(topology, zonesMs.length);
+  const servers = zonesMs.map((_, zone) => roles.flatMap(({ name }, at) => (zones[at] === zone ? name : [])));
+  const afterFault = round?.afterFault;
+  return { ...known, zones: { roundTripsMs: zonesMs, servers, raisedMs, ...(afterFault && { afterFault }) } };
 }
 
 const typedPath = (file: string): string => (isAbsolute(file) ? relative('', file).replace(/^(?!\.\.\/)/, './') : file);

@@ -58,6 +58,8 @@ export interface Connection {
    * @param waiting Returns the number of pending acquire calls, which must not be counted as releases.
    */
   settle(waiting: () => number): Promise<number>;
+  /** See `BackendClient.useFirstServer`. */
+  useFirstServer?(): void;
   close(): Promise<void>;
   /** Missing for a lock. */
   tallyCalls?(): CallsTally;
@@ -80,7 +82,8 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
     scripts: design.scripts ?? [],
   });
   checkOpenFiles();
-  const recorder = traceFile === null ? null : new TraceRecorder(index, plan.keyPrefix);
+  // With zones, the first measurement has no faults, but a later one on the same connection can have them.
+  const recorder = traceFile === null && !task.isTracedLater ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
   if (design.isModule === true) watchLockFile(task);
   // Set the PostgreSQL application name, so that fault injection can find the sessions of this worker.
@@ -101,6 +104,7 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
     clientOptions: clientOptionsOf(task, opened, design, session),
     isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
     hasJustBroken: () => nowMs() < brokenMs + justBrokenMs,
+    useFirstServer: () => opened.useFirstServer?.(),
     meter() {
       const meter = traffic ?? opened.meter;
       const { commands, roundTrips } = meter;

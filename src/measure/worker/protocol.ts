@@ -45,6 +45,10 @@ export interface WorkerTask {
   /** Name of the measurement. It is part of the random seed, so each measurement uses different random numbers. */
   readonly measurement: Measurement['name'];
   readonly round: number;
+  /** True if a later measurement needs a trace of the commands. */
+  readonly isTracedLater?: boolean;
+  /** See `RoundSpec.endsDuringFault`. */
+  readonly endsDuringFault?: boolean;
 }
 
 export type ProcessTask = Omit<WorkerTask, 'shared'>;

@@ -82,6 +82,8 @@ export class WorkerRound {
     const { plan } = task;
     const connection = await connecting;
     const { session, recorder } = connection;
+    // After an election, each client would stay with the server that it has tried last, which is a matter of chance.
+    if (task.endsDuringFault && task.measurement === 'free') connection.useFirstServer?.();
     this.#takeUsage = connection.meter();
     const shape = await loadPlugin<LoadShape>('load shape', plan.load);
     const context = await openWorkerContext(
@@ -110,7 +112,7 @@ export class WorkerRound {
     const [openNs, closeNs] = [context.control.window[windowIndex.openNs], context.control.window[windowIndex.closeNs]];
     for (const missedMs of missed(closeNs / 1e6)) if (missedMs * 1e6 >= openNs) context.tally.missed(missedMs * 1e6);
     const { backlog } = this.#takeUsage();
-    const unsettled = await connection.settle(() => this.waiting.size);
+    const unsettled = task.endsDuringFault ? 0 : await connection.settle(() => this.waiting.size);
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
     const isFirstFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.round === 1 && task.index === 0;

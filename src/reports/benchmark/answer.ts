@@ -24,6 +24,8 @@ import { isUnanswered } from '../../measure/record/counters.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { comparesOnlySpeed } from './survival.js';
 import { speedAnswer, useShare } from './speed.js';
+import { outageReasons } from './outages.js';
+import { doubleGrantAnswer, nearServersAnswer, shareZones, zonesAnswer } from './zones.js';
 
 /** Returns the summary of a benchmark in a few sentences: a violation, then a run that cannot be trusted, then the answer. */
 export function answerOf(result: Result): readonly string[] {
@@ -36,6 +38,7 @@ export function answerOf(result: Result): readonly string[] {
   const told = (textsOf: (run: RunResult) => readonly string[]): string[] =>
     runs.flatMap((run) => textsOf(run).map((text) => `${run.strategy}: ${text}.`));
   const notes = runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : lockNotes(strategy, lockTest)));
+  const isInZones = shareZones(runs);
   const hasUntested = runs.some(({ verdicts }) =>
     verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict !== 'pass'),
   );
@@ -47,16 +50,18 @@ export function answerOf(result: Result): readonly string[] {
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
-    ...told(faultTexts),
+    ...(isInZones ? zonesAnswer(runs) : told((run) => [...faultTexts(run), ...outageReasons(run)])),
     ...runs.flatMap(lateAnswer),
     ...runs.flatMap(retryAnswer),
     ...(hasUntested ? notes : []),
     ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
-    ...speedAnswer(result),
+    ...(isInZones && runs.some(({ freeKey }) => freeKey) ? [] : speedAnswer(result)),
+    ...nearServersAnswer(runs),
     ...processAnswer(runs),
     ...told(lostRequestsText),
     ...(hasUntested ? [] : notes),
     ...cleanAnswer(runs),
+    ...doubleGrantAnswer(runs),
     ...(comparesOnlySpeed(runs) ? ['No fault was tried, so the fastest lock need not be the right one.'] : []),
   ];
 }

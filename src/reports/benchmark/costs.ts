@@ -79,7 +79,7 @@ export function costsAnswer(all: readonly RunResult[]): readonly string[] {
   if (runs.length < 2) return [];
   const commands = spanOf(runs, ({ freeKey }) => freeKey!.commandsPerGrant);
   const waiting = runs.filter(
-    (run) => serversWaitForEachOther(run) && run.freeKey!.isLocal && run.latencyMs.length === 0,
+    (run) => serversWaitForEachOther(run) && run.freeKey!.isLocal && run.latencyMs.length === 0 && !run.zones,
   );
   const sentences = [
     tripsSentence(runs),

@@ -110,7 +110,11 @@ function topologyText({ topology: { kind, nodes, replicas } }: RunResult): strin
  * Returns text about the latency that the user added, such as `--latency makes round trips longer: 2ms for server 1,
  * 40ms for server 2`.
  */
-function latencyTexts({ latencyMs, nodes }: RunResult): readonly string[] {
+function latencyTexts({ latencyMs, nodes, zones }: RunResult): readonly string[] {
+  if (zones !== undefined)
+    return zones.servers.flatMap((names, at) =>
+      names.length === 0 ? [] : `zone ${at + 1}, ${formatSettingMs(zones.roundTripsMs[at])} away: ${names.join(', ')}`,
+    );
   if (latencyMs.every((ms) => ms === 0)) return [];
   if (latencyMs.length === 1) return [`--latency makes each round trip ${formatSettingMs(latencyMs[0])} longer`];
   const added = latencyMs.slice(0, nodes).map((ms, at) => {

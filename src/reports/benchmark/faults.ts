@@ -193,6 +193,8 @@ export function timeOfFailure(
  * fault may break that assumption. Returns null if no assumption was broken before the failure.
  */
 export function brokenAssumption(run: RunResult, check: string): string | null {
+  // Lost writes and wrong clocks explain why a lock is held twice, but not why nobody gets it.
+  if (check === 'availability' || check === 'deadlock-freedom') return null;
   const { faults, claims, seriesRound } = run;
   const brokenMs = timeOfFailure(run, check).untilMs;
   const before = faults.filter(

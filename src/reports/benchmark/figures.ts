@@ -4,7 +4,7 @@ import { hasHarmlessOverlaps, violationsOrUndecided } from '../../judge/checks/s
 import { metrics, valueOf, type Metric } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { runsWithoutLock, trialsText } from './contestant.js';
-import { outageColumns } from './overview.js';
+import { outageColumns } from './outages.js';
 
 type Measure = Omit<Column, 'cells'> & { cell(run: RunResult): Cell };
 

@@ -1,11 +1,12 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { hasHarmlessOverlaps, heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
-import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
+import { formatCount, formatNumber, formatUs, noFigure } from '../../base/units.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
-import { hasPassed, runsWithoutLock, throughputOf } from './contestant.js';
-import { comparesOnlySpeed } from './survival.js';
+import { hasPassed, throughputOf } from './contestant.js';
+import { outageColumns } from './outages.js';
+import { canGrantTwice, comparesOnlySpeed } from './survival.js';
 
 const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
 
@@ -37,7 +38,7 @@ export function overviewOf(runs: readonly RunResult[]): Table {
         head: ['held', 'twice'],
         cells: runs.map((run) => heldTwiceCell(run, !comparesOnlySpeed(runs))),
       },
-      ...(damage === undefined ? [] : [{ title: 'damage', cells: runs.map(damageCell) }]),
+      ...damageColumns(runs),
     ],
     remarks: [
       ...(damage === undefined ? [] : [`damage: ${damage.words}.`]),
@@ -48,19 +49,13 @@ export function overviewOf(runs: readonly RunResult[]): Table {
   };
 }
 
-/**
- * Returns a column with each lock's longest outage, or no column if there was none. In an outage, clients wait but
- * nobody gets the lock.
- */
-export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
-  if (runs.every((run) => runsWithoutLock(run) || run.unheld === null)) return [];
-  const cells = runs.map(({ unheld }) => numberCell(unheld?.longestMs ?? null, formatMs));
-  return [{ title: 'longest outage', head: ['longest', 'outage'], cells }];
-}
-
 /** Returns the damage to the test data, such as lost updates, or null. Duplicate work does not count as damage. */
 export function damageOf({ harm }: RunResult): RunResult['harm'] {
   return harm === null || harm.count === 0 || harm.costOnly ? null : harm;
+}
+
+export function damageColumns(runs: readonly RunResult[]): readonly Column[] {
+  return runs.some(damageOf) ? [{ title: 'damage', cells: runs.map(damageCell) }] : [];
 }
 
 function damageCell(run: RunResult): Cell {
@@ -120,10 +115,11 @@ function contentionText(runs: readonly RunResult[]): string {
 }
 
 /** @param mayPraise False if green would suggest that all locks are equally safe. */
-function heldTwiceCell(run: RunResult, mayPraise: boolean): Cell {
+export function heldTwiceCell(run: RunResult, mayPraise: boolean): Cell {
   const text = heldTwice(run);
   if (hasHarmlessOverlaps(run)) return { text: 'no harm' };
   if (text === 'BROKEN') return { text, level: 'violation' };
+  if (text === 'never' && canGrantTwice(run)) return { text: 'not seen', level: 'warning' };
   if (text === 'not decided') return { text, level: 'warning' };
   return text === null ? { text: noFigure } : { text, isGood: mayPraise && hasPassed(run) };
 }

@@ -47,6 +47,7 @@ import { refusalFindings } from './refusals.js';
 import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verdictFindings } from './verdicts.js';
 import { survivalOf } from './survival.js';
 import { costsOf } from './costs.js';
+import { shareZones, zoneMapOf, zonesTable } from './zones.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -89,6 +90,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
       .map(timelineOf)
       .concat(runs.flatMap(timelinesOfCalls)),
     ...rampTrends(runs),
+    ...(shareZones(runs) && { zones: zoneMapOf(runs) }),
     ...(hasCalls(runs) && { hasCalls: true }),
     shares: runs.flatMap(({ strategy, calls, fairness: { grantsOf = [], waitUsOf = [] } }) =>
       grantsOf.length < 2 || calls !== undefined ? [] : [{ label: strategy, grantsOf, waitUsOf }],
@@ -114,7 +116,7 @@ const hasCalls = (runs: readonly RunResult[]): boolean => runs.some(({ calls }) 
 /** Returns the chart of the waiting time against the rate, if the run is a ramp. */
 function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
   // Each call of a mix gets a curve, against the rate of all calls.
-  const lines = runs.flatMap<Pick<RunResult, 'strategy' | 'load' | 'series'>>((run) =>
+  const lines = runs.flatMap<Pick<RunResult, 'strategy' | 'load' | 'series' | 'capacityHz'>>((run) =>
     callsOfMix(run).length === 0
       ? run
       : callsOfMix(run)
@@ -122,21 +124,22 @@ function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
           .map(({ name, series }) => ({
             strategy: name,
             load: run.load,
+            capacityHz: run.capacityHz ?? null,
             series: series!.map((point, at) => ({ ...point, wantedHz: run.series[at]!.wantedHz! })),
           })),
   );
-  const curves = lines.flatMap(({ strategy, series, load }) => {
+  const curves = lines.flatMap(({ strategy, series, load, capacityHz }) => {
     const known = series.filter(({ p90Us, wantedHz }) => (p90Us ?? 0) > 0 && wantedHz !== undefined);
     if (load.rampToHz === undefined || known.length < 2) return [];
     const bend = known.indexOf(series[growthOf(series)?.at ?? -1]!);
     const points = known.map(({ wantedHz, p90Us, p50Us }) => ({ x: wantedHz!, value: p90Us!, median: p50Us ?? 0 }));
     const detail = bend < 0 ? 'no bend' : `bends at ${formatNumber(points[bend]!.x)} per second`;
-    return { label: strategy, detail, points, ...(bend >= 0 && { bend }) };
+    return { label: strategy, detail, points, ...(bend >= 0 && { bend }), ...(capacityHz && { capacityHz }) };
   });
   if (curves.length === 0) return {};
   const title = `${hasCalls(runs) ? 'Time of a call' : 'Waiting time'} against the rate`;
   const hint =
-    'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. Both axes are logarithmic.';
+    'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. A dashed line marks the capacity. Both axes are logarithmic.';
   return { trends: [{ title, hint, others: '', unit: 'us', xAxis: `${nounOf(runs[0]!)}s per second`, curves }] };
 }
 
@@ -177,6 +180,7 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
     ...(run.calls !== undefined && { hasCalls: true }),
     faults: run.faults.filter(({ round }) => round === run.seriesRound),
     ...(course === undefined ? {} : course),
+    ...(run.capacityHz != null && { capacityHz: run.capacityHz }),
   };
 }
 
@@ -191,8 +195,7 @@ function blocksOf(result: Result): readonly Block[] {
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
       : [
-          ...costsOf(runs),
-          overviewOf(runs),
+          ...(shareZones(runs) ? [zonesTable(runs)] : [...costsOf(runs), overviewOf(runs)]),
           ...survivalOf(runs),
           ...machinesOf(runs),
           { ...figuresOf(runs), isDetail: true },

@@ -5,6 +5,7 @@ import { requestsOf } from '../../measure/metrics/capacity.js';
 import { inWords, plural } from '../shared/text.js';
 import { startMs } from '../shared/timeline.js';
 import { faultName, windowMs } from './contestant.js';
+import { outageOf } from './outages.js';
 
 /** A call is named if a fault makes it this many times slower than it ever was before. */
 const slowerFactor = 3;
@@ -63,6 +64,15 @@ function effectOf(
   };
 }
 
+/** Returns a sentence with the medians that have enough requests. */
+function mediansText({ medianUs }: FaultRecord, run: RunResult): readonly string[] {
+  const known = Object.entries(medianUs ?? {}).filter(([, us]) => us !== null);
+  const what = run.calls === undefined ? 'wait' : 'time of a call';
+  return known.length === 0
+    ? []
+    : [`The median ${what} was ${inWords(known.map(([when, us]) => `${formatUs(us)} ${when} it`))}`];
+}
+
 function faultText(fault: FaultRecord, run: RunResult): string {
   const { healedMs, longestGap, keptInside, round } = fault;
   const [fromMs, untilMs] = [fault.startedMs!, Math.min(healedMs ?? Infinity, windowMs(run))];
@@ -74,11 +84,14 @@ function faultText(fault: FaultRecord, run: RunResult): string {
   const all = effectOf(run.series, fromMs, untilMs);
   const effects =
     hit.length > 0 && hit.length <= mostNamedCalls ? hit : all === null ? [] : [`${nounOf(run)}s ${all.text}`];
+  const isOpen = outageOf([fault])?.untilMs === null;
   const gap = run.calls === undefined && keptInside === null && longestGap !== null;
   return [
     `the fault ${faultName(fault)} ran ${when}${run.repeats.length > 1 ? ` in round ${round}` : ''}`,
     ...(effects.length === 0 ? [] : [`In that time, ${effects.join('; ')}`]),
-    ...(gap ? [`The longest time without a grant was ${formatMs(longestGap.ms)}`] : []),
+    ...mediansText(fault, run),
+    ...(gap && !isOpen ? [`The longest time without a grant was ${formatMs(longestGap.ms)}`] : []),
+    ...(gap && isOpen ? [`The lock did not recover in the remaining ${formatMs(longestGap.ms)} of the run`] : []),
   ].join('. ');
 }
 

@@ -4,7 +4,7 @@ import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js'
 import { percentileCurve } from '../../measure/record/hdr-text.js';
 import type { Trend } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
-import { forBothLayouts, labelHeight, pathOf, shortened, type Layout, type Point } from './drawing.js';
+import { capacityText, forBothLayouts, labelHeight, pathOf, shortened, type Layout, type Point } from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
@@ -21,6 +21,8 @@ interface Curve {
   readonly thin?: readonly Point[];
   /** A point that gets a ring around it. */
   readonly marked?: Point;
+  /** The position and the label of a vertical line. */
+  readonly limit?: readonly [share: number, text: string];
 }
 
 /** Describes the axes of a chart. The y-axis is logarithmic. */
@@ -90,7 +92,7 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
   const { ticks, shareOf } = isLoad
     ? logAxis(curves.flatMap(({ points }) => points.map(({ x }) => x)))
     : { ticks: xAxis.map((_, at) => at), shareOf: (at: number) => (at + 0.5) / xAxis.length };
-  const drawn = curves.map(({ label, detail, points, bend }, index): Curve => {
+  const drawn = curves.map(({ label, detail, points, bend, capacityHz }, index): Curve => {
     const values = points.map(({ x, value }): Point => [shareOf(x), value]);
     return {
       label,
@@ -100,6 +102,7 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
       points: values.filter(([, value]) => value > 0),
       thin: points.flatMap(({ x, median = 0 }): Point[] => (median > 0 ? [[shareOf(x), median]] : [])),
       ...(bend === undefined ? {} : { marked: values[bend] }),
+      ...(capacityHz !== undefined && { limit: [Math.max(0, shareOf(capacityHz)), capacityText(capacityHz)] }),
     };
   });
   return forBothLayouts(title, (layout) =>
@@ -202,6 +205,16 @@ function drawCurves(
               stroke="${colour}"
               d="${pathOf(thin.map(([share, value]) => [x(share), y(value)]))}"
             />`,
+      ),
+      ...[...new Map(curves.flatMap(({ limit }) => (limit ? [limit] : [])))].map(
+        ([share, text], at) =>
+          html`<line class="wanted" x1="${x(share)}" x2="${x(share)}" y1="${top}" y2="${bottom}" /><text
+              class="name"
+              x="${x(share) + (share > 0.5 ? -6 : 6)}"
+              y="${top + 16 + at * labelHeight}"
+              text-anchor="${share > 0.5 ? 'end' : 'start'}"
+              >${text}</text
+            >`,
       ),
       ...curves.flatMap(({ colour, marked }) =>
         marked === undefined

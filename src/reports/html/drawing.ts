@@ -2,6 +2,7 @@
  * The parts that all charts of the HTML report share. Each chart is drawn twice, for wide screens and for phones. The
  * styles show one of them.
  */
+import { formatCount } from '../../base/units.js';
 import { html, type Markup } from './markup.js';
 
 /** Horizontal dimensions of a chart, in SVG units. The data is drawn between `left` and `right`. */
@@ -40,3 +41,6 @@ export function shortened(label: string, limit: number): string {
 export function pathOf(points: readonly Point[]): string {
   return points.map(([x, y], at) => `${at === 0 ? 'M' : 'L'}${x.toFixed(1)},${y.toFixed(1)}`).join('');
 }
+
+/** Rounds like the sentence about a ramp. */
+export const capacityText = (hz: number): string => `capacity: ${formatCount(Number(hz.toPrecision(3)))}/s`;

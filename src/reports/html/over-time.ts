@@ -4,7 +4,16 @@ import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import type { Timeline } from '../shared/page.js';
 import { rateHzAt, startMs } from '../shared/timeline.js';
-import { forBothLayouts, labelHeight, letterWidth, pathOf, shortened, type Layout, type Point } from './drawing.js';
+import {
+  capacityText,
+  forBothLayouts,
+  labelHeight,
+  letterWidth,
+  pathOf,
+  shortened,
+  type Layout,
+  type Point,
+} from './drawing.js';
 import { html, type Markup } from './markup.js';
 
 type Contestant = Timeline['contestants'][number];
@@ -76,7 +85,7 @@ function drawTimeline(
   colour: string,
   layout: Layout,
 ): { height: number; content: readonly Markup[] } {
-  const { windowMs, series, limits = [] } = contestant;
+  const { windowMs, series, limits = [], capacityHz } = contestant;
   const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
   const [rate, wait] =
@@ -87,6 +96,7 @@ function drawTimeline(
   const labels = [
     ...bands.flatMap(({ fromMs, text }) => (text === null ? [] : { ms: fromMs, text, line: 'start', ink: 'name' })),
     ...limits.map(({ atMs, threshold }) => ({ ms: atMs, text: `${threshold} fails`, line: 'start', ink: 'name' })),
+    ...(capacityHz === undefined ? [] : [capacityLabel(series, capacityHz)]),
     ...violations.slice(0, 1).map((ms) => ({ ms, text: 'two clients held the lock', line: 'crossed', ink: 'red' })),
   ];
   const roof = 6 + labelHeight * labels.length;
@@ -144,6 +154,20 @@ function drawTimeline(
   };
 }
 
+function capacityLabel(series: readonly SeriesPoint[], hz: number) {
+  const { tMs } = series.findLast(({ wantedHz = 0 }) => wantedHz <= hz) ?? { tMs: 0 };
+  return { ms: tMs, text: capacityText(hz), line: 'wanted', ink: 'name' };
+}
+
+/**
+ * Returns the latency to draw for a point. Neighbouring points share a percentile if they have few samples. So it can be
+ * above the maximum of this point, or stand for a time in which no request succeeded.
+ */
+function drawnUs({ planned }: SeriesPoint, us: number | null | undefined): number | null {
+  if (us == null || planned?.succeeded === 0) return null;
+  return Math.min(us, planned?.maxUs ?? Infinity);
+}
+
 function durationText(ms: number): string {
   return ms % 3_600_000 === 0 ? `${ms / 3_600_000}h` : ms % 60_000 === 0 ? `${ms / 60_000}min` : formatSettingMs(ms);
 }
@@ -199,7 +223,7 @@ function waitPanel(series: readonly SeriesPoint[], title: string): readonly Pane
     .map(([name, look]): Line => ({
       name,
       look,
-      values: series.map((point) => (name === 'max' ? point.planned!.maxUs : point[`${name}Us`]) ?? null),
+      values: series.map((point) => drawnUs(point, name === 'max' ? point.planned!.maxUs : point[`${name}Us`])),
     }))
     .filter(({ values }) => values.some((us) => us !== null));
   const powers = lines.flatMap(({ values }) =>

@@ -107,6 +107,9 @@ svg .fault{fill:var(--amber-back)}
 svg .start{stroke:var(--amber)}
 svg .crossed{stroke:var(--red);stroke-width:2}
 svg .both{fill:var(--red-back)}
+svg .zone{fill:var(--page);stroke:var(--soft)}
+svg .lost{fill:var(--red-back);stroke:var(--red)}
+svg .link{fill:none;stroke:var(--soft);stroke-linejoin:round}
 svg .hold{fill:var(--blue)}
 svg .late{fill:none;stroke:var(--blue);stroke-width:2;stroke-dasharray:4 3}
 svg .send{stroke:var(--soft)}

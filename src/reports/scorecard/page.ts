@@ -1,4 +1,5 @@
 /** Builds the report of `lockbench scorecard`: recommendations, and a table of how each lock handles each fault. */
+import { timerText } from '../benchmark/outages.js';
 import { exitCodes } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -97,7 +98,11 @@ export function scorecardPage(
 const otherMeanings = [
   { cell: { text: noFigure }, meaning: 'This cannot happen to the lock.' },
   { cell: { text: 'free lock' }, meaning: 'The median time to get a lock that nobody holds.' },
-  { cell: { text: 'outage' }, meaning: 'The longest time without any lock, while one server was dead for 3s.' },
+  {
+    cell: { text: 'outage' },
+    meaning:
+      'The longest time without any lock, while one server was dead for 3s. Without a failover, it lasts until the server is back.',
+  },
   {
     cell: { text: 'tokens' },
     meaning: 'Fencing tokens: numbers with which storage can reject a holder that is too late.',
@@ -146,13 +151,23 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
       }),
       ...otherMeanings,
     ],
-    remarks:
+    remarks: timerRemarks(rows).concat(
       example === undefined
         ? []
         : [
             `On the web page, a click on a cell shows what happened. In a terminal: ${commandLine(`scorecard --explain ${example}`)}`,
           ],
+    ),
   };
+}
+
+/** Names the timer on which each outage rests, because production usually has a longer one. */
+function timerRemarks(rows: readonly ScorecardRow[]): string[] {
+  const texts = rows.flatMap((row) => {
+    const { timer, outageMs = null } = cellOf(row, situations[0]) ?? {};
+    return timer === undefined || outageMs === null ? [] : `outage: ${timerText(timer.backend, timer.ms)}.`;
+  });
+  return [...new Set(texts)];
 }
 
 /** Returns the cell that says whether a lock has fencing tokens. For a user's own lock, this can be unknown. */

@@ -56,6 +56,31 @@ export interface Page {
   readonly overTime?: Timeline['contestants'];
   /** Charts that show how an option changes a result. Missing if the command does not vary an option. */
   readonly trends?: readonly Trend[];
+  /** Missing unless the servers were in zones. Only the HTML report draws them. */
+  readonly zones?: ZoneMap;
+}
+
+export interface ZoneMap {
+  /** Round trip from the clients to each zone. */
+  readonly roundTripsMs: readonly number[];
+  /** Round trip between each two zones. */
+  readonly betweenMs: readonly (readonly number[])[];
+  /** Index of the zone that the faults hit. Null if they hit none, or several. */
+  readonly lostZone: number | null;
+  /** A text such as "the loss of zone 1 (kill)". */
+  readonly faultTitle: string;
+  readonly designs: readonly {
+    readonly label: string;
+    /** The names of the servers in each zone. */
+    readonly servers: readonly (readonly string[])[];
+    /** Null if no fault has hit this design. */
+    readonly course: {
+      readonly series: readonly SeriesPoint[];
+      readonly faultMs: readonly [from: number, until: number];
+      readonly outageMs: readonly [from: number, until: number] | null;
+      readonly text: string;
+    } | null;
+  }[];
 }
 
 export interface Question {
@@ -89,6 +114,8 @@ export interface TrendCurve {
   readonly points: readonly { readonly x: number; readonly value: number; readonly median?: number }[];
   /** Index of the point at which waiting times begin to rise sharply. Missing if they never do. */
   readonly bend?: number;
+  /** The highest rate that a ramp has sustained. Missing if it has not found the limit. */
+  readonly capacityHz?: number;
 }
 
 /**
@@ -194,6 +221,8 @@ export interface Timeline extends AnyBlock {
     readonly faults: readonly FaultRecord[];
     readonly outages?: readonly Outage[];
     readonly limits?: readonly RampLimit[];
+    /** See `TrendCurve.capacityHz`. */
+    readonly capacityHz?: number;
     /** Start of the measurement, in ISO 8601. Missing if unknown, or if the timeline joins several measurements. */
     readonly startedAt?: string;
     readonly isJoined?: true;

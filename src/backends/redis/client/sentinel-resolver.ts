@@ -77,9 +77,14 @@ export class SentinelResolver implements RoleAddress {
    */
   #askOne(lane: RedisConnection): Promise<number | null> {
     return new Promise((resolve) => {
-      lane.send(this.#addressQuery, queryTimeoutMs, 0, (_, failure, reply) => {
-        resolve(failure === null ? nodeAt(this.role, reply) : null);
-      });
+      lane.send(
+        this.#addressQuery,
+        Math.max(queryTimeoutMs, 2 * (this.endpoints[0].farthestZoneMs ?? 0)),
+        0,
+        (_, failure, reply) => {
+          resolve(failure === null ? nodeAt(this.role, reply) : null);
+        },
+      );
     });
   }
 

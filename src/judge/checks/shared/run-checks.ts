@@ -1,4 +1,5 @@
 import { isMistakeName, mistakeRules } from '../../../contract/finding-names.js';
+import { tooFarServers } from '../../../base/zones.js';
 import { longestJobMs } from '../../../base/hold.js';
 import { standstillEvidence } from '../assumptions.js';
 import type {
@@ -36,6 +37,9 @@ export function contextOf(
     isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
     harm,
     nodeNames,
+    tooFar: tooFarServers({ ...plan, latencyMs: plan.latencyMs ?? [] }, strategy.topology, strategy.options).flatMap(
+      ({ servers }) => servers.map((at) => nodeNames[at]),
+    ),
     contenderNames: (contender) => `w${Math.floor(contender / plan.contenders)}.${contender % plan.contenders}`,
     workerOf: (contender) => Math.floor(contender / plan.contenders),
   };

@@ -1,0 +1,88 @@
+/** Known answers for `--zones`, from the protocols. The same runs give results/published/zones.md. */
+import type { Result, RunResult } from '../../src/contract/index.js';
+import { zonesAnswer, zonesTable } from '../../src/reports/benchmark/zones.js';
+import { publish } from '../publish.js';
+import { atMost, freeKeys, lockbench, type Part, type Row, type Tolerance } from './part.js';
+
+type Zones = readonly [number, number, number];
+/** Returns the time of a free lock, and that after the loss of zone 1. Null if the design cannot recover. */
+type Paper = (zones: Zones, isLedFromZone3: boolean) => readonly [before: number, after: number | null];
+
+const { min, max } = Math;
+/** The round trip from zone 1 to the nearer one of the other zones. */
+const nearest = ([a, b, c]: Zones): number => min(max(a, b), max(a, c));
+/** A write that reaches the server in zone 2. If zone 3 leads, it goes there first, and its result comes back. */
+const laterWrite = ([, b, c]: Zones, isForwarded: boolean): number => b + (isForwarded ? 2 : 1) * max(b, c);
+const majority = (trips: readonly number[]): number => trips.toSorted((x, y) => x - y)[(trips.length - 1) / 2];
+
+const paper: Readonly<Record<string, Paper>> = {
+  single: ([a]) => [a, null],
+  'failover@waitReplicas=1': (z) => [z[0] + nearest(z), null],
+  'failover-sentinel@waitReplicas=1': (z, isFar) => [z[0] + nearest(z), z[isFar ? 2 : 1] + max(z[1], z[2])],
+  'failover-sentinel@waitReplicas=all': (z) => [z[0] + max(...z), null],
+  'redlock@nodes=3': ([a, b, c]) => [majority([a, b, c]), max(b, c)],
+  'redlock@nodes=5': ([a, b, c]) => [majority([a, b, c, a, b]), max(b, c)],
+  etcd: (z, isFar) => [2 * (z[0] + nearest(z)), 2 * laterWrite(z, isFar)],
+  zookeeper: (z, isFar) => [2 * z[0] + nearest(z), z[1] + laterWrite(z, isFar)],
+};
+
+const settings: readonly Zones[] = [
+  [2, 35, 80],
+  [1, 1, 1],
+];
+const designs = `--strategy ${Object.keys(paper).join()}`;
+const commandFor = (zones: Zones): string => `${designs} --zones ${zones.join('ms,')}ms --fault kill:zone-1`;
+const close: Tolerance = {
+  text: '15 % or 1 ms',
+  holds: (expected, measured) => Math.abs(measured - expected) <= max(1, 0.15 * expected),
+};
+
+function rowsOf(zones: Zones, run: RunResult, ownMs: number): readonly Row[] {
+  const { freeLockUs, leader } = run.zones!.afterFault!;
+  const zone = run.zones!.servers.findIndex((names) => names.includes(leader!)) + 1;
+  const [before, after] = paper[run.strategy](zones, zone === 3);
+  const name = `${zones.join(', ')} ms: \`${run.strategy}\``;
+  return [
+    [name, before, run.freeKey!.acquireUs.p50! / 1000 - ownMs, close],
+    after === null
+      ? [`${name}, recoveries without zone 1`, 0, Number(run.faults[0].longestGap!.untilMs !== null), atMost]
+      : [`${name}, without zone 1${zone ? `, led from zone ${zone}` : ''}`, after, freeLockUs! / 1000 - ownMs, close],
+  ];
+}
+
+function section({ runs }: Result, zones: Zones): string {
+  const { columns, rows, remarks } = zonesTable(runs);
+  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  const table = [
+    line(['design', ...columns.map(({ title }) => title)]),
+    line(['---', ...columns.map(() => '--:')]),
+    ...rows.map(({ label }, at) => line([`\`${label}\``, ...columns.map(({ cells }) => cells[at].text)])),
+  ];
+  const command = `\`\`\`sh\nnpx lockbench ${commandFor(zones)}\n\`\`\``;
+  const notes = remarks.map((text) => `- ${text}`).join('\n');
+  return [`## Zones ${zones.join(', ')} ms away`, command, zonesAnswer(runs)[0], table.join('\n'), notes].join('\n\n');
+}
+
+function zoneRows(): readonly Row[] {
+  const own = lockbench(`${designs} ${freeKeys} -c 1 --think 5ms --duration 1s --warmup 1s`).runs;
+  const results = settings.map((zones) => lockbench(commandFor(zones)));
+  const head =
+    '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
+  publish(
+    'zones',
+    [head, ...results.map((one, at) => section(one, settings[at]))].join('\n\n'),
+    'bench:known-answers -- zones',
+  );
+  return results.flatMap(({ runs }, at) =>
+    runs.flatMap((run, design) => rowsOf(settings[at], run, own[design].waitUs.p50! / 1000)),
+  );
+}
+
+export const zoneParts: Readonly<Record<string, Part>> = {
+  zones: {
+    title: 'Zones against the protocols',
+    method:
+      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of one client without them. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
+    rows: zoneRows,
+  },
+};
