@@ -10,7 +10,6 @@ import { LockbenchError, exitCodes } from '../../src/contract/index.js';
 import { cacheFolder } from '../../src/base/cache-folder.js';
 import { freshSeed } from '../../src/base/random.js';
 import { listenForInterruption } from '../../src/cli/step.js';
-import { codeLike } from '../../src/cli/code-to-keep.js';
 import { createProgress } from '../../src/cli/progress.js';
 import { terminalStyle } from '../../src/cli/terminal.js';
 import { openCatalogue } from '../../src/plan/catalogue.js';
@@ -19,6 +18,7 @@ import { resolvePlan } from '../../src/plan/resolve.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
 import { runBenchmark } from '../../src/measure/run/benchmark.js';
+import { codeFile } from '../code-files.js';
 import { compareReleases, releaseMethod } from './releases.js';
 import { limitTable, speedMethod, speedTable } from './speed-page.js';
 
@@ -29,19 +29,11 @@ const raw = (name: string): string => fileURLToPath(new URL(`./${name}.js`, impo
 const library = (name: string, client = ''): string[] =>
   ['default', 'pipelined'].map((profile) => `${name}@${client}profile=${profile}`);
 
-/**
- * Writes the lock template of `lockbench init --like` to two files, for ioredis and for node-redis. Returns the file
- * paths as values for `--strategy`.
- */
-function codeOf(design: 'single' | 'redlock'): string[] {
-  const folder = join(root, 'results', 'code');
-  mkdirSync(folder, { recursive: true });
-  return ['ioredis', 'redis'].map((client) => {
-    const file = join(folder, `like-${design}-on-${client === 'redis' ? 'node-redis' : client}.ts`);
-    writeFileSync(file, codeLike(design, file, new Set([client])).lock);
-    return design === 'redlock' ? `${file}@nodes=5` : file;
-  });
-}
+/** Returns the lock of `lockbench init --like` on both clients, as values for `--strategy`. */
+const codeOf = (design: 'single' | 'redlock'): string[] =>
+  (['ioredis', 'node-redis'] as const).map(
+    (client) => codeFile(design, client) + (design === 'redlock' ? '@nodes=5' : ''),
+  );
 
 const groups: Readonly<Record<string, readonly string[]>> = {
   'One server': [

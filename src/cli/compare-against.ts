@@ -22,6 +22,7 @@ import { givenOptions } from './make-plan.js';
 import type { PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { isCallsFile } from '../base/user-code/calls-file.js';
+import { growthKinds, growthNames } from '../contract/growth.js';
 
 const example = (): string => `Example: ${commandLine('compare ./our-lock.mjs --against main --env REDIS_URL')}`;
 const usualBudgetMs = 30_000;
@@ -138,8 +139,12 @@ function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonl
   const problems = new Problems();
   const measured = { strategies: [candidate], trials: true, rateHz: 1, extendEveryMs: 1 };
   const thresholds = resolveThresholds(readOptions({ threshold }, problems).threshold ?? [], measured, problems);
-  for (const { text } of thresholds.filter(({ metric }) => !(metric in costKinds)))
-    problems.refuse('--threshold', text, `a comparison has only these metrics: ${costNames.join(', ')}`);
+  for (const { text } of thresholds.filter(({ metric }) => !(metric in costKinds || metric in growthKinds)))
+    problems.refuse(
+      '--threshold',
+      text,
+      `a comparison has only these metrics: ${[...costNames, ...growthNames].join(', ')}`,
+    );
   problems.throwIfAny();
   return thresholds;
 }

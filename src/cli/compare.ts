@@ -19,11 +19,13 @@ import { type Args, textOption } from './args.js';
 import { chooseComparison, type Comparison } from './compare-options.js';
 import type { Interruption, PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
+import { isStoredRun, prepareStored } from './compare-stored.js';
 
-export const prepareComparison: PrepareCommand = async (args, onPhase) =>
-  args['against'] === undefined && args._[1] === undefined
-    ? prepare('compare', args, onPhase)
-    : (await import('./compare-against.js')).prepareAgainst(args, onPhase);
+export const prepareComparison: PrepareCommand = async (args, onPhase) => {
+  if (args['against'] !== undefined || args._[1] !== undefined)
+    return (await import('./compare-against.js')).prepareAgainst(args, onPhase);
+  return isStoredRun(args['baseline']) ? prepareStored(args) : prepare('compare', args, onPhase);
+};
 export const prepareCalibration: PrepareCommand = (args, onPhase) => prepare('calibrate', args, onPhase);
 
 async function prepare(

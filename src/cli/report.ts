@@ -20,7 +20,12 @@ import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/
 import { callsAgainstPage } from '../reports/comparison/calls-page.js';
 
 export async function reportCommand(args: Args): Promise<number> {
-  const folders = [runFolder(args, 'report'), ...args._.slice(2)];
+  const given = [runFolder(args, 'report'), ...args._.slice(2)];
+  // `report results/*` also names comparisons, studies and other files.
+  const runs = given.filter((folder) => existsSync(join(folder, 'summary.json')) || !existsSync(folder));
+  const folders = runs.length > 1 ? runs : given;
+  for (const folder of given.filter((one) => !folders.includes(one)))
+    noteOnStderr(`${folder} is left out, because it is no benchmark run`);
   const reports = await chooseReports(args, true);
   const page = folders.length === 1 ? pageOf(folders[0]) : severalRunsPage(folders.map(storedRun));
   return publish(reports, page, exitCodes.ok, noteOnStderr);

@@ -1,17 +1,21 @@
 import { planInFirstVersion, planWithEarlierNames } from '../base/earlier-names.js';
 import { describePlan } from '../plan/describe.js';
 import { variedOptions } from '../plan/study.js';
-import { runBenchmark } from '../measure/run/benchmark.js';
+import { runBenchmark, type BenchmarkOptions } from '../measure/run/benchmark.js';
 import { expectedMs } from '../measure/run/run-clock.js';
-import { textOption } from './args.js';
+import { textOption, type Args } from './args.js';
 import { withMachines } from './machines.js';
 import { createPlan } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
-import type { PrepareCommand } from './step.js';
+import type { PrepareCommand, PreparedCommand } from './step.js';
 
 export const prepareRun: PrepareCommand = async (args) => {
   const varied = variedOptions(args);
   if (varied.length > 0 || args['rate'] === 'max') return (await import('./study.js')).prepareStudy(args, varied);
+  return prepareBenchmark(args);
+};
+
+export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['amend']): Promise<PreparedCommand> {
   const { plan, external, warnings } = await createPlan(args);
   const reports = await chooseReports(args, true);
   return {
@@ -33,6 +37,7 @@ export const prepareRun: PrepareCommand = async (args) => {
           signal: interruption.signal,
           external,
           machines,
+          amend,
           interruptedExitCode: () => interruption.exitCode(),
         }),
       );
@@ -46,4 +51,4 @@ export const prepareRun: PrepareCommand = async (args) => {
       return saveAndPublish(reports, page, result.exitCode, note);
     },
   };
-};
+}

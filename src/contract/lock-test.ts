@@ -3,6 +3,7 @@ import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
 import type { Story } from './simulation.js';
+import type { Growth } from './growth.js';
 
 export type { LockFindingName, LockRule };
 
@@ -123,6 +124,8 @@ export interface LockTest {
   readonly coverage?: Coverage;
   /** Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran in real time. */
   readonly costs?: Costs;
+  /** How the costs grow. Missing if it was not counted. */
+  readonly growth?: Growth;
   /**
    * Hand-over time in ms. It starts when a holder finishes its work, and ends when a waiting client gets the lock.
    * Missing in results of older versions.

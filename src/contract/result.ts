@@ -2,6 +2,7 @@
  * The result of a run, as printed by `--format json` and stored in `summary.json`. Other programs read this format. If
  * the meaning of a field changes, increase `resultSchemaVersion`.
  */
+import type { StoredBaseline } from './baseline.js';
 import type { CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
 import type { LatencySummary } from './latency.js';
@@ -354,6 +355,8 @@ export interface Comparison {
 export interface Environment {
   readonly lockbench: string;
   readonly commit: string | null;
+  /** The commit of the project in which lockbench ran, with `-dirty` if it had changes. Missing without a repository. */
+  readonly projectCommit?: string;
   readonly node: string;
   readonly os: string;
   readonly cpu: string;
@@ -389,6 +392,8 @@ export interface Result {
   readonly runs: readonly RunResult[];
   /** Comparisons of the fastest lock design with each of the others. Empty if only one lock design was measured. */
   readonly comparisons: readonly Comparison[];
+  /** Missing unless the run was compared with a stored one. */
+  readonly baseline?: StoredBaseline;
 }
 
 export interface StoredHistograms {

@@ -626,7 +626,7 @@ export const comparisonOptions: Readonly<Record<string, Option>> = group('Compar
   },
   baseline: {
     ...text,
-    help: 'the lock that you use now. Example: redlock@git=main is the version of redlock on the git branch main',
+    help: 'the lock that you use now. Example: redlock@git=main is the version of redlock on the git branch main. Can also be the folder or the JSON of a stored run',
     commands: ['compare'],
   },
   candidate: {

@@ -27,6 +27,7 @@ import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
 import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
 import { serverVariables } from '../base/user-code/server-variables.js';
+import { growthNames } from '../contract/growth.js';
 
 const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
@@ -66,7 +67,13 @@ export function resolveStrategies(
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
       problems.add('--env', name, 'only the name of an environment variable, such as REDIS_URL');
-  const findings: readonly string[] = [...Object.keys(mistakeRules), ...noteNames, ...costNames, 'real-time'];
+  const findings: readonly string[] = [
+    ...Object.keys(mistakeRules),
+    ...noteNames,
+    ...costNames,
+    ...growthNames,
+    'real-time',
+  ];
   for (const name of given.accept ?? [])
     if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);
   const labels = plans.map((plan) => plan.label);

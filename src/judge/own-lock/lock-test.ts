@@ -41,13 +41,15 @@ const mostRealStories = 130;
 export interface LockTestRequest extends RealSetup {
   /** True to also measure the costs of the lock, such as the commands it sends. Default: false */
   readonly hasCosts?: boolean;
+  /** True to also count how the costs grow. Default: false */
+  readonly hasGrowth?: boolean;
   /** True if the findings are compared with those of another version. Default: false */
   readonly isCompared?: boolean;
   onPhase?(text: string): void;
 }
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
-  const { strategy, signal, hasCosts = false, isCompared = false, onPhase } = request;
+  const { strategy, signal, hasCosts = false, hasGrowth = false, isCompared = false, onPhase } = request;
   const stories = storiesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = whyRealTime(strategy);
@@ -60,6 +62,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
         strategy,
         signal,
         hasCosts,
+        hasGrowth,
         isCompared,
         ...(stories === null ? {} : { stories }),
       });

@@ -12,6 +12,8 @@ export interface CallOrder {
   readonly fails: boolean;
   /** Interval in ms at which the job calls `extend` to renew its lease. Null if the job never does. */
   readonly extendAfterMs: number | null;
+  /** Ends the job early. */
+  readonly ends?: Promise<void> | undefined;
 }
 
 /** An event during one lock call. A lock may run the job more than once, so `job` is the index of the run. */
@@ -81,7 +83,7 @@ function lossOf(given: readonly unknown[]): Promise<'lost'> {
 
 export async function runCall(
   lock: ModuleLock,
-  { name, ttlMs, waitMs, jobMs, fails, extendAfterMs }: CallOrder,
+  { name, ttlMs, waitMs, jobMs, fails, extendAfterMs, ends }: CallOrder,
   report: (event: CallEvent) => void,
 ): Promise<void> {
   let jobs = 0;
@@ -92,7 +94,7 @@ export async function runCall(
   const work = async (given: readonly unknown[], extend?: HandleLock['extend']): Promise<void> => {
     const [held] = given;
     const job = jobs++;
-    const lost = lossOf(given);
+    const lost = ends === undefined ? lossOf(given) : Promise.race([lossOf(given), ends.then(() => 'lost')]);
     let reportedMs = reportedEndMs(held);
     let isAborted = false;
     report({

@@ -18,6 +18,10 @@ export class KnownScripts {
     return this.#loaded.size;
   }
 
+  get knownCount(): number {
+    return this.#known.size;
+  }
+
   /** Empties the emulated script cache, as a server restart does. */
   forget(): void {
     this.#known.clear();

@@ -102,6 +102,10 @@ export class Network implements SocketNetwork {
   /** Hook that returns false to refuse a new connection. Default: accepts all connections */
   accepts: (process: SimProcess) => boolean = always;
   onCommand: (command: SentCommand) => void = nothing;
+  /** Hook that is called if a request must wait for a blocking command on its connection. */
+  onHeld: (process: SimProcess) => void = nothing;
+  /** True if a process has written to the connection of another one, which real processes cannot do. */
+  isShared = false;
   /**
    * Hook that returns which client and which source line sent the current command. The lookup is slow, so the default
    * hook skips it.
@@ -123,7 +127,7 @@ export class Network implements SocketNetwork {
     this.#changes.length = 0;
     this.sockets.clear();
     this.#blocked.clear();
-    this.interfere = this.onCommand = nothing;
+    this.interfere = this.onCommand = this.onHeld = nothing;
     this.accepts = always;
     this.senderOf = () => unknownSender;
   }
@@ -248,6 +252,7 @@ export class Network implements SocketNetwork {
 
   #arrive(socket: SimSocket, bytes: string, sender: Sender): void {
     if (socket.isBroken) return;
+    if (socket.held !== null) this.onHeld(socket.owner);
     if (socket.held !== null) return void socket.held.push(() => this.#arrive(socket, bytes, sender));
     const { time } = this;
     const arrived = socket.unread + bytes;

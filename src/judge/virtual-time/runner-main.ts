@@ -30,6 +30,7 @@ import { StoryRunner, type Knowledge } from './runner.js';
 import { clientFolders } from './senders.js';
 import { ServerLink } from './server-link.js';
 import type { VirtualServer } from './virtual-servers.js';
+import type { Growth } from '../../contract/growth.js';
 
 export interface RunnerSetup {
   readonly strategy: StrategyPlan;
@@ -43,7 +44,7 @@ export type RunnerRequest =
   | { readonly kind: 'open'; readonly setup: RunnerSetup }
   | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly options: PlayOptions }
   | { readonly kind: 'tell'; readonly story: StoryPlan; readonly options: TellOptions }
-  | { readonly kind: 'costs' | 'leaks' }
+  | { readonly kind: 'costs' | 'leaks' | 'growth' }
   | { readonly kind: 'load'; readonly trial: LoadTrial }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
 
@@ -57,6 +58,7 @@ export type RunnerAnswer =
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
   | { readonly kind: 'told'; readonly telling: Telling }
   | { readonly kind: 'costs'; readonly costs: Costs }
+  | { readonly kind: 'growth'; readonly growth: Growth }
   | { readonly kind: 'leaks'; readonly leaks: readonly Leak[] | string }
   | { readonly kind: 'loaded'; readonly figures: LoadFigures | string }
   | { readonly kind: 'paid'; readonly story: PaymentStory };
@@ -128,7 +130,11 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
       return play(request.stories, request.options);
     case 'tell':
       return { kind: 'told', telling: await runner!.tell(request.story, request.options) };
+    case 'growth':
+      await runner!.prepareQuickLoad();
+      return { kind: 'growth', growth: await (await import('./costs/growth.js')).measureGrowth(runner!.costSetup) };
     case 'costs':
+      await runner!.prepareQuickLoad();
       return { kind: 'costs', costs: await measureCosts(runner!.costSetup) };
     case 'leaks':
       return { kind: 'leaks', leaks: await findLeaks(runner!.costSetup, false) };

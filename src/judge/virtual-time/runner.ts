@@ -16,7 +16,7 @@ import type { StrictRules } from '../stories/judge.js';
 import { hasMistake, outcomeOf, type Outcome } from '../stories/outcome.js';
 import type { StoredKey } from '../stories/history.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
-import type { CostSetup } from './costs/cost-stage.js';
+import { CostStage, type CostSetup } from './costs/cost-stage.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
 import { clientFolders, watchClients } from './senders.js';
@@ -209,6 +209,13 @@ export class StoryRunner {
     return again;
   }
 
+  /** Prepares the quick copies of the lock's module. They need one real import first. */
+  async prepareQuickLoad(): Promise<void> {
+    if (this.#quickLoad !== undefined) return;
+    await CostStage.play(this.costSetup, { seed: 1, mostEvents: 10_000 }, (stage) => stage.start());
+    this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
+  }
+
   /** Returns the setup for the round-trip, leak and load measurements. */
   get costSetup(): CostSetup {
     const forget = (isClean: boolean): void => {
@@ -217,8 +224,8 @@ export class StoryRunner {
     };
     this.#modules.clear();
     Error.stackTraceLimit = 40;
-    const load = async (process: SimProcess): Promise<LockModule> =>
-      this.#modules.get(process.number) ?? this.#load(process);
+    const load = async (process: SimProcess, mayBeQuick: boolean): Promise<LockModule> =>
+      this.#modules.get(process.number) ?? this.#load(process, mayBeQuick);
     return { world: this.#world, facts: this.#facts, load, forget };
   }
 

@@ -12,6 +12,7 @@ import { preloadedClock } from './server-time/preloaded-clock.js';
 import type { ServerTime } from './server-time/server-time.js';
 import { Transactions } from './transactions.js';
 import type { VirtualServer } from './virtual-servers.js';
+import { hashOf } from '../stories/recorder.js';
 
 /** Lua script that returns the TTL and the name of every key. One script is faster than one command per key. */
 const listKeys = `local found = redis.call('keys', '*')
@@ -26,6 +27,8 @@ export const mostConnections = 500;
  * script contained a unique token.
  */
 const mostStored = 200;
+/** A script that only this process loads. */
+const ownScript = `return ${process.pid}`;
 
 /** Returns true if the reply to this command is the same on every new connection, and can therefore be cached. */
 function hasFixedAnswer([name = '', first = '']: readonly string[]): boolean {
@@ -325,11 +328,25 @@ export class ServerLink {
     if (this.#hasFunctions) this.#ask('FUNCTION', 'FLUSH');
     this.#hasFunctions = false;
     this.forgetScripts();
-    if (this.#scripts.loadedCount + this.#greetings.size < mostStored) return;
-    this.#ask('SCRIPT', 'FLUSH');
+    this.#time.isPaused = false;
+    // Another process can have used the server, and flushed the scripts whose hashes this one has kept.
+    const isFlushed = this.#ask('SCRIPT', 'EXISTS', hashOf(ownScript)).includes(':0');
+    if (!isFlushed && this.#scripts.loadedCount + this.#greetings.size < mostStored) return;
+    if (!isFlushed) this.#ask('SCRIPT', 'FLUSH');
+    this.#ask('SCRIPT', 'LOAD', ownScript);
     this.#time.forgetScripts();
     this.#scripts = new KnownScripts();
     this.#greetings.clear();
+  }
+
+  /** Number of scripts that the clients have left in the server. */
+  get scriptCount(): number {
+    return this.#scripts.knownCount;
+  }
+
+  /** Lets keys outlive their TTL until the next `reset`, because the search for expired ones is slow among many keys. */
+  pauseExpiry(): void {
+    this.#time.isPaused = true;
   }
 
   forgetScripts(): void {

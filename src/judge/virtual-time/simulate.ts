@@ -24,6 +24,7 @@ import type { StoryPlan } from '../stories/story.js';
 import { lockWords, realTimeHint, withWayOut } from './refusal.js';
 import { wantsPreloadedClock } from './server-time/server-time.js';
 import { VirtualRunner, type VirtualSetup } from './virtual-runner.js';
+import type { Growth } from '../../contract/growth.js';
 
 export interface SimulationRequest extends Pick<
   SearchOptions,
@@ -34,6 +35,8 @@ export interface SimulationRequest extends Pick<
   readonly asked?: readonly Trouble[] | null;
   /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
+  /** Whether to also count how the costs grow, unless the lock has a mistake and is not compared. Default: false */
+  readonly hasGrowth?: boolean;
   /** A single story to run instead of a search. */
   readonly story?: StoryPlan;
   /**
@@ -55,6 +58,7 @@ export interface Simulated {
 interface Extras {
   costs: Costs | null;
   leaks: readonly Leak[];
+  growth?: Growth;
 }
 
 function noteOf(leak: Leak): LockFinding {
@@ -114,6 +118,7 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
       .findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
     const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
     if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
+    if (request.hasGrowth === true && (isSound || request.hasCosts === true)) extras.growth = await runner.growth();
   } catch (error) {
     // Ignores the error if the search was aborted, so that the results so far are still returned.
     if (!signal.aborted) throw error;
@@ -143,7 +148,7 @@ function simulatedOf(
   request: SimulationRequest,
   runner: VirtualRunner | null,
   result: SearchResult,
-  { costs, leaks }: Extras,
+  { costs, leaks, growth }: Extras,
 ): Simulated {
   const { strategy, asked = null } = request;
   const test =
@@ -160,7 +165,7 @@ function simulatedOf(
     ...simulationOf(request, test, result, runner?.versions ?? {}),
     ...(runner === null ? {} : { runsCronJobsTwice: runner.facts.keptMs === 0 }),
   };
-  return { simulation, test: test && costs ? { ...test, costs } : test };
+  return { simulation, test: test && { ...test, ...(costs && { costs }), ...(growth && { growth }) } };
 }
 
 /** Checks that the faults chosen with `--fault` had an effect. Returns the reason if they had none, otherwise null. */

@@ -23,6 +23,7 @@ import type { RunnerAnswer, RunnerRequest } from './runner-main.js';
 import { shareCore } from './shared-core.js';
 import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
+import type { Growth } from '../../contract/growth.js';
 
 /**
  * Fallback timeout for requests to the child process, in case the lock hangs. Normally, a simulation ends much earlier,
@@ -212,6 +213,11 @@ export class VirtualRunner implements Runner {
   /** Measures the lock's round trips, commands and waiting times. */
   costs(): Promise<Costs> {
     return this.#first.inNewProcess(async (child) => (await child.ask({ kind: 'costs' }, limitMs(), 'costs')).costs);
+  }
+
+  /** Counts how the lock's costs grow. */
+  growth(): Promise<Growth> {
+    return this.#first.inNewProcess(async (child) => (await child.ask({ kind: 'growth' }, limitMs(), 'growth')).growth);
   }
 
   /**

@@ -4,6 +4,8 @@
  */
 import { exitCodes, type Costs, type Coverage, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
+import { growthKinds, type Growth, type GrowthName } from '../../contract/growth.js';
+import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
 import type { Metric } from './judge.js';
@@ -17,6 +19,8 @@ export const realTimeName = 'real-time';
 export interface Version {
   /** Costs such as round trips and commands. Null if the lock cannot be simulated. */
   readonly costs: Costs | null;
+  /** How the costs grow. Missing if the lock cannot be simulated, and in older results. */
+  readonly growth?: Growth;
   /** Names of the bugs that were found, except those that the user has accepted. */
   readonly mistakes: readonly string[];
   readonly coverage: Coverage | null;
@@ -32,6 +36,8 @@ export interface ExactPart {
   readonly baselineFailure?: { readonly hint: string };
   readonly candidate: Version;
   readonly costs: readonly CostChange[];
+  /** The growths that the older version lacks. Missing unless both versions were counted. */
+  readonly newGrowths?: readonly GrowthChange[];
   readonly newMistakes: readonly LockFinding[];
   /** Bugs that also exist at the older git revision. */
   readonly oldMistakes: readonly LockFinding[];
@@ -92,6 +98,23 @@ export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(({ verdict, isAccepted }) => verdict === 'worse' && !isAccepted);
 }
 
+export function growthRegressionsOf({ newGrowths = [] }: ExactPart): readonly GrowthChange[] {
+  return newGrowths.filter(({ candidate, isAccepted }) => !isAccepted && growthKinds[candidate.name].isNote !== true);
+}
+
+/** Returns the reason for each growth that could be counted for the old version, but not for the new one. */
+export function lostGrowthsOf({
+  exact: { baseline, candidate },
+  accepted,
+}: Judged): readonly (readonly [GrowthName, string])[] {
+  return (baseline?.growth?.figures ?? []).flatMap(({ name }) => {
+    const why = candidate.growth?.missing[name];
+    return why === undefined || [name, ...growthKinds[name].costs].some((one) => accepted.includes(one))
+      ? []
+      : [[name, why] as const];
+  });
+}
+
 /** Returns the costs, such as round trips, that could be counted for the old version but not for the new one. */
 export function lostCostsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(({ baseline, candidate, isAccepted }) => baseline !== null && candidate === null && !isAccepted);
@@ -123,8 +146,8 @@ export function exitCodeAgainst(judged: Judged): number {
   const { exact, inconclusiveFails } = judged;
   if (exact.newMistakes.length > 0 || hasNewViolation(judged)) return exitCodes.violation;
   if (isSearchUndecided(judged) || exact.baselineFailure !== undefined) return exitCodes.invalid;
-  const isWorse = regressionsOf(exact).length + slowerInRealTime(judged).length > 0;
+  const isWorse = regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(judged).length > 0;
   if (isWorse || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
-  if (lostCostsOf(exact).length > 0) return exitCodes.invalid;
+  if (lostCostsOf(exact).length + lostGrowthsOf(judged).length > 0) return exitCodes.invalid;
   return inconclusiveFails && undecidedInRealTime(judged).length > 0 ? exitCodes.threshold : exitCodes.ok;
 }

@@ -4,12 +4,11 @@
  */
 import { wallClock } from '../../base/clock.js';
 import type { Observer } from '../../base/observer.js';
-import { costOrReason } from '../metrics/metrics.js';
+import { countedOrReason } from '../metrics/metrics.js';
 import { judgeFigure } from '../metrics/thresholds.js';
 import {
   LockbenchError,
   exitCodes,
-  type CostName,
   type LockFinding,
   type LockTest,
   type Plan,
@@ -17,6 +16,8 @@ import {
   type ThresholdPlan,
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../judge/own-lock/lock-test.js';
+import { faultKinds } from '../../judge/stories/faults.js';
+import { parseStory } from '../../judge/stories/story.js';
 import { RunStore } from '../record/run-folder.js';
 import { oldMistakesOf, withoutVariants } from '../../judge/virtual-time/old-mistakes.js';
 import {
@@ -29,6 +30,7 @@ import {
   type Version,
 } from './against-document.js';
 import { costChanges } from './cost-changes.js';
+import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
@@ -71,7 +73,9 @@ export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions)
   const judged = { isIdentical, exact, realTime, accepted, inconclusiveFails };
   // Skip the benchmark if the simulation has already found a slowdown, even an accepted one. The benchmark would report
   // that slowdown again.
-  const isOpen = exitCodeAgainst(judged) === exitCodes.ok && exact.costs.every(({ verdict }) => verdict !== 'worse');
+  const isAccepted =
+    exact.costs.some(({ verdict }) => verdict === 'worse') || exact.newGrowths?.some((one) => one.isAccepted);
+  const isOpen = exitCodeAgainst(judged) === exitCodes.ok && !isAccepted;
   for (const part of isOpen && !isIdentical && exact.baseline !== null ? plan.realTime : [])
     if (!signal.aborted && slowerInRealTime(judged).length === 0)
       realTime.push(await realTimePart(part, inconclusiveFails, { ...options, out: store.where }));
@@ -113,7 +117,9 @@ async function exactPart(
     old.status === 'fulfilled' ? null : old.reason instanceof LockbenchError ? options.explain(old.reason) : null;
   if (old.status === 'rejected' && failure?.code !== 'BAD_PLUGIN') throw failure ?? old.reason;
   const [before, now] = [old.status === 'fulfilled' ? old.value : null, current.value];
-  const isKnown = ({ name }: LockFinding): boolean => before?.findings.some((one) => one.name === name) === true;
+  // A note that needed a fault does not excuse the same note without one, or with a much shorter one.
+  const isKnown = (note: LockFinding): boolean =>
+    before?.findings.some((one) => one.name === note.name && faultMsOf(one) <= 2 * faultMsOf(note)) === true;
   const mistakes = now.findings.filter(({ isMistake }) => isMistake);
   // Stories in real time cannot be repeated exactly, so there the kind of command decides alone.
   const oldMistakes =
@@ -127,23 +133,30 @@ async function exactPart(
       ...(failure && { baselineFailure: { hint: failure.hint } }),
       candidate: versionOf(now, []),
       costs: now.costs === undefined ? [] : costChanges(before?.costs ?? null, now.costs, accepted),
+      ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
       newMistakes: withoutVariants(mistakes.filter((one) => !oldMistakes.includes(one))),
       oldMistakes: withoutVariants(oldMistakes),
       newNotes: now.findings.filter(
         (one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories'),
       ),
-      thresholds: plan.thresholds.map((one) => judgeFigure(one, costOrReason(one.metric as CostName, now.costs))),
+      thresholds: plan.thresholds.map((one) => judgeFigure(one, countedOrReason(one.metric, now))),
     } satisfies ExactPart,
   };
 }
 
+/** Returns how long the faults of a finding's story last. */
+function faultMsOf({ story }: LockFinding): number {
+  const faults = story?.text === undefined ? [] : parseStory(story.text, Object.keys(faultKinds)).faults;
+  return faults.reduce((ms, { forMs }) => ms + Math.max(1, forMs), 0);
+}
+
 function versionOf(
-  { costs, findings, coverage, untested, usedServers }: LockTest,
+  { costs, growth, findings, coverage, untested, usedServers }: LockTest,
   more: readonly LockFinding[],
 ): Version {
   const mistakes = [...new Set([...findings, ...more].filter(({ isMistake }) => isMistake).map(({ name }) => name))];
   const isDecided = mistakes.length > 0 || (untested.length === 0 && usedServers?.length !== 0);
-  return { costs: costs ?? null, mistakes, coverage: coverage ?? null, isDecided };
+  return { costs: costs ?? null, ...(growth && { growth }), mistakes, coverage: coverage ?? null, isDecided };
 }
 
 function test(
@@ -155,7 +168,7 @@ function test(
     if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
   };
   return withOwnServers(strategy, servers, (setup) =>
-    testLock({ ...setup, signal, hasCosts: true, isCompared: true, onPhase }),
+    testLock({ ...setup, signal, hasCosts: true, hasGrowth: true, isCompared: true, onPhase }),
   );
 }
 

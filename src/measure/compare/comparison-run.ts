@@ -28,14 +28,19 @@ import {
   type MeasurementSchedule,
   type Side,
 } from './plan.js';
-import { earlyEndOf, type EarlyEnd } from './stopping.js';
+import { earlyEndOf, hasCollapsed, type EarlyEnd } from './stopping.js';
 import { omit } from '../../base/omit.js';
+import { nowMs } from '../../base/clock.js';
 
 /**
  * A short test before the real measurement. It detects locks that no client can get, and measures how long an acquire
  * takes.
  */
 const firstTest: MeasurementSchedule = { generations: 1, slices: 1, sliceMs: 200, warmupMs: 200 };
+
+/** With `--against`, a comparison stops after this many times its budget, for example if each window drains for long. */
+const overdueBudgets = 3;
+const leastBudgetMs = 15_000;
 
 /**
  * Decides how many measurements to make, and how long each one is. Throws if the time budget is too short.
@@ -82,6 +87,7 @@ export class ComparisonRun {
   design: MeasurementSchedule = firstTest;
   earlyEnd: EarlyEnd | null = null;
   #violations = 0;
+  readonly #startMs = nowMs();
 
   constructor(
     private readonly plan: ComparePlan,
@@ -97,6 +103,12 @@ export class ComparisonRun {
     const firstResults: WorkerSetResults[] = [];
     await this.#run(servers, canEndEarly ? { ...planned, generations: 1 } : firstTest, firstResults, silent);
     if (signal.aborted) return;
+    if (
+      canEndEarly &&
+      hasCollapsed(firstResults[0]?.pairs) &&
+      (await this.#confirmsCollapse(servers, planned, firstResults))
+    )
+      return;
     refuseUngranted(firstResults);
     // With --against, the faster lock sets the length of the intervals. Otherwise, a much slower candidate would not fit
     // into the budget, and would pass as not decided.
@@ -111,7 +123,8 @@ export class ComparisonRun {
         'the --budget is short, so the result will be less precise. Use a larger --budget for a clearer result',
       );
     const rule = { ...options, planned: this.design.generations, seed: plan.seed };
-    const isOver = (): boolean => canEndEarly && (this.earlyEnd = earlyEndOf(this.generations, rule)) !== null;
+    const isOver = (): boolean =>
+      canEndEarly && (this.#isOverdue() || (this.earlyEnd = earlyEndOf(this.generations, rule)) !== null);
     await this.#run(servers, this.design, this.generations, observer, isOver);
     if (this.generations.length < minClusters || options.calibrating || signal.aborted || this.#violations > 0) return;
     if (regressionsIn(judge(this.generations, options.floors, plan.seed)).length === 0) return;
@@ -119,6 +132,26 @@ export class ComparisonRun {
     const secondRun = confirmingDesign(this.design);
     observer.phase('the candidate looks slower. Measuring again to confirm this');
     await this.#run(servers, secondRun, this.confirming, observer);
+  }
+
+  /** Measures a candidate that has collapsed once more, with new workers. */
+  async #confirmsCollapse(
+    servers: ServersInUse,
+    design: MeasurementSchedule,
+    first: readonly WorkerSetResults[],
+  ): Promise<boolean> {
+    this.options.observer.phase('the candidate has collapsed. Measuring again to confirm this');
+    const again: WorkerSetResults[] = [];
+    await this.#run(servers, { ...design, generations: 1 }, again, silent);
+    if (!hasCollapsed(again[0]?.pairs)) return false;
+    this.design = design;
+    this.generations.push(...first);
+    this.confirming.push(...again);
+    return true;
+  }
+
+  #isOverdue(): boolean {
+    return nowMs() > this.#startMs + overdueBudgets * Math.max(this.plan.budgetMs, leastBudgetMs);
   }
 
   /** Adds sets of workers to `into` until it has as many as `design` allows, or until `isOver` returns true. */
@@ -177,6 +210,8 @@ export class ComparisonRun {
               violations: this.#violations,
             });
           },
+          isEnough: (pairs) =>
+            this.options.floors.isStrict === true && (hasCollapsed(pairs) || (pairs.length > 0 && this.#isOverdue())),
           onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
         });
         if (measured.pairs.length > 0) into.push(measured);

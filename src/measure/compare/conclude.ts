@@ -11,7 +11,7 @@ import { judge, overallVerdict, type SmallestRelevantChanges, type Metric } from
 import type { WorkerSetResults } from './generation.js';
 import { noiseOf, type Noise } from './noise.js';
 import { sides, type ComparePlan, type MeasurementSchedule } from './plan.js';
-import type { EarlyEnd } from './stopping.js';
+import { hasCollapsed, type EarlyEnd } from './stopping.js';
 
 export interface Evidence {
   readonly plan: ComparePlan;
@@ -49,6 +49,12 @@ export function conclude(evidence: Evidence): Conclusion {
   const exact = disturbance === null ? counted : withoutViolations(counted);
   const noise = noiseOf(all);
   const confirmation = confirming.length > 0 && regressionsIn(metrics).length > 0 ? confirm(metrics, evidence) : null;
+  const isCollapse =
+    floors.isStrict === true &&
+    all.length === 2 &&
+    confirming.length === 1 &&
+    all.every(({ pairs }) => hasCollapsed(pairs));
+  if (isCollapse && disturbance === null) return { ...collapseOf(judge(all, floors, plan.seed)), exact, noise };
   const found = overallVerdict(metrics);
   const invalid = [
     ...(disturbance ?? []),
@@ -60,6 +66,13 @@ export function conclude(evidence: Evidence): Conclusion {
   const unconfirmed = found === 'regression' && confirmation?.confirmed !== true;
   const verdict = invalid.length > 0 ? 'invalid' : interrupted || unconfirmed ? 'inconclusive' : found;
   return { verdict, invalid, metrics, exact, noise, confirmation };
+}
+
+/** No noise of the machine explains a collapse that two sets of workers have shown in all their windows. */
+function collapseOf(judged: readonly Metric[]): Omit<Conclusion, 'exact' | 'noise'> {
+  const metrics = judged.map((one): Metric => (one.name === 'throughput' ? { ...one, verdict: 'regression' } : one));
+  const confirmation = { alarmed: ['throughput'], confirmed: true, generations: 1, metrics } as const;
+  return { verdict: 'regression', invalid: [], metrics, confirmation };
 }
 
 export function regressionsIn(metrics: readonly Metric[]): Metric[] {

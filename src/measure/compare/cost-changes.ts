@@ -2,7 +2,6 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
-import { varianceOfMean } from '../../base/statistics.js';
 import { costNames, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 
@@ -35,10 +34,13 @@ const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly
 };
 
 /**
- * A difference between two means is significant from this many standard errors. With 8 random seeds, the false positive
- * rate is 1 in 60,000.
+ * Returns whether the seeds of one version are above those of the other, by the Mann-Whitney U test. Ranks, because one
+ * large value would hide a difference of the means. With 8 seeds each, chance does this once in 3,000 times.
  */
-const leastErrors = 6;
+function isAbove(high: readonly number[], low: readonly number[]): boolean {
+  const exceptions = high.reduce((count, value) => count + low.filter((other) => other >= value).length, 0);
+  return exceptions <= (high.length * low.length) / 32;
+}
 
 export function costChanges(
   baseline: Costs | null,
@@ -54,8 +56,9 @@ export function costChanges(
     if (before === null || now === null) return { ...change, verdict: 'unknown' };
     const { times, by } = leastChanges[name];
     const [low, high] = [Math.min(before, now), Math.max(before, now)];
-    const error = Math.sqrt(varianceOfMean(baseline!.values[name]!) + varianceOfMean(candidate.values[name]!));
-    const counts = high >= times * low && high - low >= Math.max(by, leastErrors * error);
+    const seeds = [baseline!.values[name]!, candidate.values[name]!];
+    const counts =
+      high >= times * low && high - low >= by && isAbove(seeds[Number(now > before)], seeds[Number(now <= before)]);
     return { ...change, verdict: !counts ? 'same' : now > before ? 'worse' : 'better' };
   });
 }

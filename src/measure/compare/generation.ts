@@ -9,11 +9,13 @@ import { sides, type Side } from './plan.js';
 export interface GenerationSpec extends Omit<Turns, 'onRound' | 'contestants' | 'doubleGrantLimit'> {
   readonly contestants: Readonly<Record<Side, Contestant>>;
   onPair(pair: WindowPair): void;
+  /** Ends this set of workers early. */
+  isEnough(pairs: readonly WindowPair[]): boolean;
   onClientOptions(side: Side, options: Readonly<Record<string, unknown>>): void;
 }
 
 export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResults> {
-  const { contestants, onPair, onClientOptions, ...turns } = spec;
+  const { contestants, onPair, isEnough, onClientOptions, ...turns } = spec;
   const machineNoise = watchMachine();
   const pairs: WindowPair[] = [];
   const waits: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
@@ -23,6 +25,7 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
     ...turns,
     contestants: sides.map((side) => contestants[side]),
     doubleGrantLimit: () => Infinity,
+    isOver: () => isEnough(pairs),
     onRound(contestant, round) {
       const side = contestant === contestants.baseline ? 'baseline' : 'candidate';
       const [reason] = round.measured.lost;

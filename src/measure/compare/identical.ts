@@ -1,19 +1,14 @@
 /** The result of `compare --against` if both versions have the same files and packages. */
 import type { Observer } from '../../base/observer.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
-import {
-  LockbenchError,
-  type CostName,
-  type Costs,
-  type StrategyPlan,
-  type ThresholdPlan,
-} from '../../contract/index.js';
+import { LockbenchError, type LockTest, type StrategyPlan, type ThresholdPlan } from '../../contract/index.js';
 import { lookAtLock } from '../../judge/own-lock/first-look.js';
 import { simulate } from '../../judge/virtual-time/simulate.js';
-import { costOrReason } from '../metrics/metrics.js';
+import { countedOrReason } from '../metrics/metrics.js';
 import { judgeFigure } from '../metrics/thresholds.js';
 import type { AgainstDocument } from './against-document.js';
 import { costChanges } from './cost-changes.js';
+import { growthKinds } from '../../contract/growth.js';
 
 /** Checks only the thresholds. A comparison is not needed, because the two versions are identical. */
 export async function identicalPart(
@@ -22,7 +17,9 @@ export async function identicalPart(
 ): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
   if (thresholds.length > 0)
     observer.phase(`${candidate.label}: no file has changed. Counting costs for the thresholds`);
-  const costs = thresholds.length === 0 ? undefined : await costsOf(candidate, signal);
+  const hasGrowth = thresholds.some(({ metric }) => metric in growthKinds);
+  const test = (thresholds.length === 0 ? undefined : await countedFor(candidate, hasGrowth, signal)) ?? {};
+  const { costs } = test;
   signal.throwIfAborted();
   const version = { costs: costs ?? null, mistakes: [], coverage: null, isDecided: false };
   return {
@@ -34,18 +31,22 @@ export async function identicalPart(
       newMistakes: [],
       oldMistakes: [],
       newNotes: [],
-      thresholds: thresholds.map((one) => judgeFigure(one, costOrReason(one.metric as CostName, costs))),
+      thresholds: thresholds.map((one) => judgeFigure(one, countedOrReason(one.metric, test))),
     },
   };
 }
 
 /** Measures the costs of a lock in virtual time. Returns undefined if the lock cannot run there. */
-async function costsOf(strategy: StrategyPlan, signal: AbortSignal): Promise<Costs | undefined> {
+async function countedFor(
+  strategy: StrategyPlan,
+  hasGrowth: boolean,
+  signal: AbortSignal,
+): Promise<Pick<LockTest, 'costs' | 'growth'> | undefined> {
   // A lock that also connects to outside servers is not simulated, because such a connection could end up at a
   // simulated server by mistake.
   if (strategy.file!.startsWith('exec:') || (await lookAtLock(strategy)).servers.length > 0) return undefined;
   try {
-    return (await simulate({ strategy, signal, hasCosts: true, stories: 1 })).test?.costs;
+    return (await simulate({ strategy, signal, hasCosts: true, hasGrowth, stories: 1 })).test ?? undefined;
   } catch (error) {
     if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isEndlessLoop(error)) throw error;
     return undefined;

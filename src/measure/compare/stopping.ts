@@ -1,6 +1,7 @@
 /**
  * Decides whether the measurement of `compare --against` can end before its time budget is used up. Ending early adds
  * no false alarms, because a regression is reported only after all planned measurements and their confirmation.
+ * Only a collapse is confirmed at once, because each of its windows takes seconds to drain.
  */
 import { countsOf, windowsOf } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
@@ -24,6 +25,20 @@ export interface StoppingRule {
  * such a slowdown.
  */
 const clearSlowdown = Math.log(2);
+
+/** A candidate has collapsed if it has less than this share of the throughput, in this many windows in a row. */
+const [collapsedShare, collapsedWindows] = [0.1, 3];
+
+/** Returns whether the candidate has collapsed in all windows of one set of workers. */
+export function hasCollapsed(pairs: WorkerSetResults['pairs'] = []): boolean {
+  return (
+    pairs.length >= collapsedWindows &&
+    pairs.every(
+      ({ baseline, candidate }) =>
+        (candidate.locks + 1) / candidate.windowMs < (collapsedShare * baseline.locks) / baseline.windowMs,
+    )
+  );
+}
 
 /** Returns why no further set of workers is needed. Null if the measurement must go on. */
 export function earlyEndOf(generations: readonly WorkerSetResults[], rule: StoppingRule): EarlyEnd | null {

@@ -5,6 +5,7 @@
  */
 import {
   costKinds,
+  type LockTest,
   costNames,
   latencyNames,
   type CostName,
@@ -22,6 +23,7 @@ import { minSamplesAbove } from '../record/histogram.js';
 import { windowMs, type Round } from '../record/round.js';
 import { violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
 import { hasNoRate } from './run-validity.js';
+import { growthKinds, growthNames, type GrowthName } from '../../contract/growth.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -169,6 +171,7 @@ const allMetrics: readonly Metric[] = [
   },
   ...(['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map(holdMetric),
   ...costNames.map(costMetric),
+  ...growthNames.map(growthMetric),
 ];
 
 export const metrics = allMetrics.map(unlessCalls);
@@ -296,6 +299,20 @@ function costMetric(name: CostName): Metric {
   const { title, unit } = costKinds[name];
   const help = `for a lock file, in virtual time: ${title}`;
   return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
+}
+
+function growthMetric(name: GrowthName): Metric {
+  const { title, condition, unit } = growthKinds[name];
+  const help = `for a lock file, in virtual time: ${title} ${condition}`;
+  return { name, help, unit, field: null, of: ({ lockTest }) => countedOrReason(name, lockTest ?? {}) };
+}
+
+/** Returns a cost, or a figure at the large value of its condition. If there is no value, returns the reason as text. */
+export function countedOrReason(name: string, { costs, growth }: Pick<LockTest, 'costs' | 'growth'>): number | string {
+  if (!(name in growthKinds) || growth === undefined)
+    return costOrReason(name as CostName, name in growthKinds ? undefined : costs);
+  const why = growth.missing[name as GrowthName] ?? 'its condition cannot happen to this lock';
+  return growth.figures.find((one) => one.name === name)?.large ?? `this figure could not be counted, because ${why}`;
 }
 
 /** Returns the average of a cost metric, such as round trips. If there is no value, returns the reason as text. */

@@ -18,7 +18,11 @@ import { readTrace } from './trace.js';
 import { convertHistograms, convertResult, convertRound, convertTrace, type OldResult } from './version-1.js';
 
 export function readResult(folder: string): Result {
-  const stored = readStored(join(folder, 'summary.json'), JSON.parse) as Result | OldResult;
+  return currentResult(readStored(join(folder, 'summary.json'), JSON.parse) as Result | OldResult, folder);
+}
+
+/** Converts the result of any version to the current format. */
+export function currentResult(stored: Result | OldResult, folder: string): Result {
   const { schemaVersion } = stored;
   if (schemaVersion === resultSchemaVersion) return { ...withoutEarlierVerdicts(stored), folder };
   if (schemaVersion === 1) return { ...convertResult(stored), folder };

@@ -34,6 +34,7 @@ import type { Machines } from '../machines/machines.js';
 import { killWorkers, startWorkers } from '../worker/start-workers.js';
 import { runGeneration, type Contestant } from './by-turns.js';
 import type { CollectedRound, ServersAfterRun } from './collect.js';
+import type { Ending } from './conclude.js';
 import type { MeasuredRound } from './measure.js';
 import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
@@ -67,6 +68,8 @@ export interface BenchmarkOptions extends RunOptions {
   readonly control?: boolean;
   /** Whether to search a lock file for mistakes before it is measured. Default: true */
   readonly searches?: boolean;
+  /** Changes the result before it is stored. */
+  readonly amend?: Ending['amend'];
 }
 
 /**
@@ -123,6 +126,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   return conclude(context, benchmark, {
     startedAt,
     warnings,
+    amend: options.amend,
     failure,
     endedEarly: benchmark.endedEarly,
     control: (options.control ?? true) && given.strategies[0].calls === undefined,

@@ -41,6 +41,8 @@ export interface Turns extends BenchmarkContext {
    */
   doubleGrantLimit(strategy: StrategyPlan): number;
   onRound(contestant: Contestant, round: MeasuredRound): void;
+  /** Returns true to skip the remaining windows. */
+  isOver?(): boolean;
   onWarmup?(contestant: Contestant, ms: number, isSteady: boolean): void;
 }
 
@@ -114,7 +116,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
     for (const [at, contestant] of contestants.entries()) await warmUp(turns, contestant, startedWorkers[at]);
     for (const measurement of due) {
       const before = measurement.generations * (repeat - 1) + generation - (plan.generations - measurement.generations);
-      for (let window = 0; window < measurement.windows; window += 1) {
+      for (let window = 0; window < measurement.windows && turns.isOver?.() !== true; window += 1) {
         const round = before * measurement.windows + window + 1;
         for (const at of shuffled([...contestants.keys()], random)) {
           if (signal.aborted) return;

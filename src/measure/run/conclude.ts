@@ -56,6 +56,7 @@ export interface Ending {
   readonly endedEarly: string | null;
   readonly control: boolean;
   readonly interruptedExitCode: number;
+  readonly amend?: ((result: Result) => Result) | undefined;
 }
 
 export function contextOfRound(
@@ -163,7 +164,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     runs,
     comparisons: comparisonsOf(runs, plan.measurements),
   };
-  return writeResult(store, result, judged, rounds.free);
+  return writeResult(store, ending.amend?.(result) ?? result, judged, rounds.free);
 }
 
 /**

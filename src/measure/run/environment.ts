@@ -16,6 +16,7 @@ export function environment(servers: Environment['servers'], clients: Environmen
   return {
     lockbench: packageVersion(),
     commit: commit(),
+    ...projectCommit(),
     node: process.version,
     os: `${osType()} ${release()}`,
     cpu: cpus()[0]?.model.trim() ?? 'unknown',
@@ -32,9 +33,22 @@ export function environment(servers: Environment['servers'], clients: Environmen
 function commit(): string | null {
   // In node_modules, git would find the repository of the user's app, and rewrite its index.
   if (!existsSync(join(packageRoot, '.git'))) return null;
+  return git(packageRoot, 'describe', '--always', '--dirty', '--abbrev=12', '--exclude=*');
+}
+
+/** Reads the repository of the working folder without `git describe`, which would rewrite its index. */
+function projectCommit(): Pick<Environment, 'projectCommit'> {
+  const head = git('.', 'rev-parse', '--short=12', 'HEAD');
+  if (head === null) return {};
+  const changes = git('.', '--no-optional-locks', '-c', 'core.fsmonitor=false', 'status', '--porcelain', '-uno');
+  return { projectCommit: changes ? `${head}-dirty` : head };
+}
+
+/** Returns null if git fails, or takes more than a second. */
+function git(cwd: string, ...words: readonly string[]): string | null {
   try {
-    return execFileSync('git', ['describe', '--always', '--dirty', '--abbrev=12', '--exclude=*'], {
-      cwd: packageRoot,
+    return execFileSync('git', words, {
+      cwd,
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
       timeout: 1000,

@@ -13,6 +13,7 @@ import type { Observer } from '../../base/observer.js';
 import { serverUseText } from '../../base/user-code/server-use.js';
 import { testLock } from '../../judge/own-lock/lock-test.js';
 import type { Contestant } from './by-turns.js';
+import { growthKinds } from '../../contract/growth.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;
@@ -33,7 +34,8 @@ export async function testOwnLocks(
         endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
-        hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds),
+        hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
+        hasGrowth: true,
         onPhase: (text) => observer.phase(`${strategy.label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText))

@@ -6,6 +6,7 @@ import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { codeHint, lockNotes } from '../shared/lock-findings.js';
+import { growthText, worstGrowth } from '../shared/growth.js';
 import { inWords, plural } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
 import { checkedGrants, cleanGrants, runsWithoutLock, detectionPowerOf, timesText } from './contestant.js';
@@ -24,6 +25,7 @@ import { isUnanswered } from '../../measure/record/counters.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { comparesOnlySpeed } from './survival.js';
 import { speedAnswer, useShare } from './speed.js';
+import { baselineAnswer } from './history.js';
 import { outageReasons } from './outages.js';
 import { doubleGrantAnswer, nearServersAnswer, shareZones, zonesAnswer } from './zones.js';
 
@@ -47,6 +49,7 @@ export function answerOf(result: Result): readonly string[] {
     ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
     ...runs.toSorted((a, b) => Number(rateReached(a)) - Number(rateReached(b))).flatMap((run) => diagnosisOf(run)),
     ...runs.flatMap(ungrantedAnswer),
+    ...baselineAnswer(result),
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
@@ -55,15 +58,21 @@ export function answerOf(result: Result): readonly string[] {
     ...runs.flatMap(retryAnswer),
     ...(hasUntested ? notes : []),
     ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
-    ...(isInZones && runs.some(({ freeKey }) => freeKey) ? [] : speedAnswer(result)),
+    ...(result.baseline || (isInZones && runs.some(({ freeKey }) => freeKey)) ? [] : speedAnswer(result)),
     ...nearServersAnswer(runs),
     ...processAnswer(runs),
     ...told(lostRequestsText),
     ...(hasUntested ? [] : notes),
+    ...runs.flatMap(growthAnswer),
     ...cleanAnswer(runs),
     ...doubleGrantAnswer(runs),
     ...(comparesOnlySpeed(runs) ? ['No fault was tried, so the fastest lock need not be the right one.'] : []),
   ];
+}
+
+function growthAnswer({ strategy, lockTest }: RunResult): readonly string[] {
+  const worst = lockTest?.growth && worstGrowth(lockTest.growth);
+  return worst === undefined ? [] : [`${strategy}: ${growthText(worst)}.`];
 }
 
 function hasMistake({ lockTest }: RunResult): boolean {

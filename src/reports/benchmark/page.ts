@@ -40,6 +40,7 @@ import { checkFacts, isUndecided, planLines, rateFacts, setupFacts, thresholdFac
 import { faultFacts, faultFindings } from './faults.js';
 import { figuresOf } from './figures.js';
 import { firstVersionOf } from './first-version.js';
+import { baselineCases, baselineTable } from './history.js';
 import { machinesOf } from './machines.js';
 import { overviewOf } from './overview.js';
 import { csvTableOf } from './columns.js';
@@ -192,10 +193,11 @@ function blocksOf(result: Result): readonly Block[] {
   const withFaults = runs.filter(isEventful);
   const ofRound = runs.some(({ repeats }) => repeats.length > 1) ? ' of one round' : '';
   return [
+    ...baselineTable(result),
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
       : [
-          ...(shareZones(runs) ? [zonesTable(runs)] : [...costsOf(runs), overviewOf(runs)]),
+          ...(shareZones(runs) ? [zonesTable(runs)] : [...(result.baseline ? [] : costsOf(runs)), overviewOf(runs)]),
           ...survivalOf(runs),
           ...machinesOf(runs),
           { ...figuresOf(runs), isDetail: true },
@@ -257,6 +259,7 @@ function suiteOf(run: RunResult, result: Result): TestSuite {
     },
     cases: [
       ...run.verdicts.map((verdict): TestCase => ({ name: verdict.check, group: 'check', ...caseOf(run, verdict) })),
+      ...baselineCases(result),
       ...run.thresholds.map((threshold): TestCase => ({
         name: threshold.text,
         group: 'threshold',

@@ -1,6 +1,8 @@
 import type { Result, StoredHistograms } from '../../contract/index.js';
 import type { Page } from '../shared/page.js';
-import { safetyAnswer } from './answer.js';
+import { omit } from '../../base/omit.js';
+import { failureAnswer, safetyAnswer } from './answer.js';
+import { historyAnswer, historyTrends, shortCommit } from './history.js';
 import { runPage } from './page.js';
 
 export interface StoredRun {
@@ -8,21 +10,25 @@ export interface StoredRun {
   readonly histograms: () => readonly StoredHistograms[];
 }
 
+/** Names a lock that is in several runs by commit and date, such as "redlock (1a2b3c4, 2026-01-31)". */
+function nameAmong(results: readonly Result[], own: Result, strategy: string): string {
+  const others = results.filter((one) => one !== own && one.runs.some((run) => run.strategy === strategy));
+  if (others.length === 0) return strategy;
+  const tagOf = ({ environment: { projectCommit }, startedAt }: Result, length: number): string =>
+    `${projectCommit === undefined ? '' : `${shortCommit(projectCommit)}, `}${startedAt.slice(0, length).replace('T', ' ')}`;
+  // The day is enough unless another run has it too. Then come the minute and the second.
+  const length = [10, 16, 19].find((one) => others.every((other) => tagOf(other, one) !== tagOf(own, one)));
+  return `${strategy} (${length === undefined ? `${tagOf(own, 10)}, run ${results.indexOf(own) + 1}` : tagOf(own, length)})`;
+}
+
 /**
  * Creates one report of several runs, with a row for each lock of each run. It does not say which lock is faster,
  * because the machine may have been busier during one of the runs.
  */
 export function severalRunsPage(stored: readonly StoredRun[]): Page {
-  const seen = new Map<string, number>();
+  const originals = stored.map(({ result }) => result);
   const renamed = stored.map(({ result, histograms }) => {
-    // The same lock can be in several runs. Then its name gets a number, such as "redlock (2)".
-    const names = new Map(
-      result.runs.map(({ strategy }) => {
-        const count = (seen.get(strategy) ?? 0) + 1;
-        seen.set(strategy, count);
-        return [strategy, count === 1 ? strategy : `${strategy} (${count})`];
-      }),
-    );
+    const names = new Map(result.runs.map(({ strategy }) => [strategy, nameAmong(originals, result, strategy)]));
     const rename = <T extends { readonly strategy: string }>(one: T): T => ({
       ...one,
       strategy: names.get(one.strategy) ?? one.strategy,
@@ -32,7 +38,7 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
   const results = renamed.map(({ result }) => result);
   const pages = results.map((result) => runPage(result));
   const all: Result = {
-    ...results[0],
+    ...omit(results[0], 'baseline'),
     partial: results.some(({ partial }) => partial),
     exitCode: Math.max(...results.map(({ exitCode }) => exitCode)),
     folder: null,
@@ -43,7 +49,9 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
   return {
     ...runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
     answer: [
-      ...safetyAnswer(all),
+      ...failureAnswer(all.runs),
+      ...historyAnswer(originals),
+      ...safetyAnswer(all).slice(failureAnswer(all.runs).length),
       `These are ${results.length} separate runs, so small differences in speed between them can be chance.`,
     ],
     intro: results.map(({ folder, runs }, at) =>
@@ -52,6 +60,7 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
       ),
     ),
     repeat: null,
+    ...(historyTrends(originals).length > 0 && { trends: historyTrends(originals) }),
     environment: [...new Set(pages.map(({ environment }) => environment))].join(' '),
     partial: pages.find(({ partial }) => partial !== null)?.partial ?? null,
     document: pages.map(({ document }) => document),

@@ -36,8 +36,8 @@ export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
   if (!comparesOnlySpeed(runs)) return [];
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const questions = { 'a crashed holder': crashedHolder, 'a lost server': lostServer, 'a failover': failover };
-  // A report of several runs numbers equal names.
-  const names = new Set(locks.map(({ strategy, file }) => file ?? strategy.replace(/ \(\d+\)$/, '')));
+  // A report of several runs adds a date to equal names.
+  const names = new Set(locks.map(({ strategy, file }) => file ?? strategy.replace(/ \(.*\)$/, '')));
   const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
   const words = `--strategy ${shellQuoted([...names].join())}${variables === undefined ? '' : ` --env ${variables.join()}`}`;
   return [

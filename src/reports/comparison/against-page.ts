@@ -3,6 +3,7 @@ import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
 import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import {
+  growthRegressionsOf,
   hasNewViolation,
   isSearchUndecided,
   lostCostsOf,
@@ -28,6 +29,14 @@ import { inWords } from '../shared/text.js';
 import { storyBlock } from '../simulation/page.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
 import { figureText, gatedWords, mostSlowdownText } from './words.js';
+import {
+  firstGrowth,
+  growthCases,
+  growthCells,
+  growthChangeText,
+  growthNotes,
+  lostGrowthSentences,
+} from './growth-words.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
@@ -134,7 +143,7 @@ function answerOf(document: AgainstDocument): readonly string[] {
     ),
     ...exact.thresholds.filter(({ ok }) => !ok).map(thresholdText),
     ...(lostCostsOf(exact).length === 0
-      ? []
+      ? lostGrowthSentences(document)
       : [
           `${strategy}: not decided, because ${inWords(lostCostsOf(exact).map(({ name }) => name))} can no longer be counted: ${exact.candidate.costs!.whyMissing}`,
         ]),
@@ -160,7 +169,9 @@ function answerOf(document: AgainstDocument): readonly string[] {
     ...noteTexts({
       findings: exact.newNotes.filter(({ name }) => name !== 'leak' || exact.baseline === null),
       ttlMs: 1000,
-    }).map((text) => `Note: ${text}`),
+    })
+      .concat(growthNotes(document))
+      .map((text) => `Note: ${text}`),
   ];
 }
 
@@ -170,17 +181,29 @@ function costSentences(document: AgainstDocument): readonly string[] {
     roots.includes(change.name) ? roots.indexOf(change.name) : causeOf(change, document) === null ? 3 : 2;
   const worse = regressionsOf(exact).toSorted((a, b) => rank(a) - rank(b));
   const [first] = worse;
-  if (first === undefined) return [];
-  const better = exact.costs.filter(({ verdict }) => verdict === 'better');
-  const how = slowing.includes(first.name)
-    ? 'is slower'
-    : first.name === 'cost.overtaking'
-      ? 'is less fair'
-      : 'costs more';
-  return [
-    `${strategy} ${how} than on ${revision.name}: ${worseText(first, document)}`,
-    `${better.length === 0 ? '' : `This is a trade, because ${changeText(better[0]!, document)}. `}If you want this, add --accept ${worse.map(({ name }) => name).join(',')}`,
+  const growth = firstGrowth(document);
+  if (first === undefined && growth === undefined) return [];
+  const accept = [
+    ...worse.map(({ name }) => name),
+    ...growthRegressionsOf(exact).map(({ candidate }) => candidate.name),
   ];
+  const better = exact.costs.filter(({ verdict }) => verdict === 'better');
+  const ofCost = first && ([howWorse(first.name), worseText(first, document)] as const);
+  const ofGrowth = growth && (['scales worse', growthChangeText(growth)] as const);
+  // A cost of one job is easier to understand, but a growth beside it often tells the real harm.
+  const isCostFirst = first !== undefined && roots.includes(first.name);
+  const [[how, text], also] = (isCostFirst ? [ofCost, ofGrowth] : [ofGrowth, ofCost]).filter(
+    (one) => one !== undefined,
+  );
+  return [
+    `${strategy} ${how} than on ${revision.name}: ${text}`,
+    ...(also === undefined ? [] : [`Also, ${also[1]}`]),
+    `${better.length === 0 ? '' : `This is a trade, because ${changeText(better[0]!, document)}. `}If you want this, add --accept ${accept.join(',')}`,
+  ];
+}
+
+function howWorse(name: CostName): string {
+  return slowing.includes(name) ? 'is slower' : name === 'cost.overtaking' ? 'is less fair' : 'costs more';
 }
 
 function passedText(document: AgainstDocument): string {
@@ -197,9 +220,12 @@ function passedText(document: AgainstDocument): string {
   ];
   const isCounted = exact.costs.some(({ verdict }) => verdict !== 'unknown');
   const isMeasured = isCounted || (realTime.length > 0 && undecidedInRealTime(document).length === 0);
+  const growth = exact.newGrowths?.find(({ isAccepted }) => isAccepted);
+  if (growth !== undefined && accepted.length === 0)
+    return `${strategy} has no new mistake. You have accepted that ${growthChangeText(growth)}`;
   if (accepted.length > 0 || realTime.some(({ verdict }) => verdict === 'regression'))
     return `${strategy} has no new mistake. You have accepted that ${accepted.length === 0 ? 'it is slower in real time' : worseText(accepted[0]!, document)}`;
-  const where = realTime.some(({ verdict }) => verdict === 'invalid') ? ' in virtual time' : '';
+  const where = undecidedInRealTime(document).length > 0 ? ' in virtual time' : '';
   const verdict = isMeasured
     ? `is no slower than on ${revision.name}${where}, and has no new mistake`
     : `has no new mistake since ${revision.name}, but its speed was not decided`;
@@ -254,6 +280,10 @@ function tableOf(document: AgainstDocument): Table {
     ...exact.costs
       .filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better')
       .map(costRow),
+    ...growthRegressionsOf(exact).map((one): Row => {
+      const origin = one.candidate.cause?.origin;
+      return [...growthCells(one), bad(origin ? originText(origin) : 'worse')];
+    }),
     [
       'mistakes',
       mistakesOf(baseline),
@@ -378,6 +408,7 @@ function casesOf(document: AgainstDocument): readonly TestCase[] {
         ]
       : []),
     ...exact.costs.map(costCase),
+    ...growthCases(document),
     ...exact.thresholds.map((one): TestCase => ({
       name: one.text,
       group: 'threshold',

@@ -110,10 +110,13 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
       drawn.filter(({ points }) => points.length > 0),
       layout,
       {
-        labels: ticks.map((tick, at) => ({
-          x: shareOf(tick),
-          text: isLoad ? formatCount(tick) : shortened(xAxis[at], (layout.name === 'wide' ? 80 : 40) / xAxis.length),
-        })),
+        labels: ticks.flatMap((tick, at) => {
+          const letters = layout.name === 'wide' ? 80 : 40;
+          // With many labels, every second or third one stays readable.
+          const every = isLoad ? 1 : Math.ceil((Math.min(9, xAxis[0].length + 1) * xAxis.length) / letters);
+          const text = isLoad ? formatCount(tick) : shortened(xAxis[at], (every * letters) / xAxis.length);
+          return at % every === 0 ? { x: shareOf(tick), text } : [];
+        }),
         format: (value) => (unit === 'us' ? formatSettingMs(value / 1000) : formatFigure(value, unit)),
         hasMarks: true,
         ...(isLoad && { unit: xAxis }),

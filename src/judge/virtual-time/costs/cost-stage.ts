@@ -8,12 +8,14 @@ import type { LockFacts, Sender } from '../../stories/history.js';
 import type { Network } from '../network.js';
 import { SimProcess } from '../virtual-time.js';
 import { virtualUrls, type World } from '../world.js';
+import { kindOf } from '../command-kinds.js';
+import { real } from '../virtual-globals.js';
 
 export interface CostSetup {
   readonly world: World;
   readonly facts: LockFacts;
   /** Loads the lock's module for a simulated process. */
-  load(process: SimProcess): Promise<LockModule>;
+  load(process: SimProcess, mayBeQuick: boolean): Promise<LockModule>;
   /**
    * Clears the cache of lock modules if they may contain state from the last simulation.
    * @param isClean True if all calls to the lock have returned.
@@ -37,6 +39,8 @@ export interface Sent {
   /** The command and its arguments. Null if this entry records a new connection. */
   readonly words: readonly string[] | null;
   readonly origin: Origin | null;
+  /** Real time that the server took, in us. Only the first command of a request has it. */
+  serverUs?: number;
 }
 
 export interface JobTimes {
@@ -55,6 +59,9 @@ export interface JobOrder {
   readonly ttlMs?: number;
   /** Mean delay before retrying a lock that is busy. Default: 20 ms */
   readonly retryMs?: number;
+  readonly onEntered?: () => void;
+  /** Ends the job early. */
+  readonly ends?: Promise<void>;
 }
 
 export interface StageOptions {
@@ -76,6 +83,10 @@ export const retryMs = 20;
 const usualTtlMs = 10_000;
 const waitMs = 60_000;
 const connectMs = 100;
+/** Only the first processes name their lines, because the others can then load the lock many times faster. */
+export const tracedProcesses = 4;
+const sharesConnection =
+  'a package of the lock keeps one connection for all its callers, which the simulated processes would share';
 
 export class CostStage {
   readonly sent: Sent[] = [];
@@ -83,6 +94,10 @@ export class CostStage {
   isTraced = false;
   /** Returns the line of the user's code that is running. Returns null if tracing (`isTraced`) is off. */
   readonly origin: () => Origin | null;
+  /** The blocking commands behind which another request has waited, once for each such request. */
+  readonly blockers: (Sent | undefined)[] = [];
+  #onSent: (() => void) | null = null;
+  #lateAnswer: { readonly process: SimProcess; readonly forMs: number; readonly left: number[] } | null = null;
   #crash: string | null = null;
   #processes = 0;
 
@@ -97,7 +112,9 @@ export class CostStage {
     world.reset(seededRandom(seed, 'network'));
     world.onCrash = (_, error) => void (this.#crash ??= `the lock threw an error: ${errorOf(error).text}`);
     world.servers[0]!.replicas = world.servers.length - setup.facts.servers;
-    this.origin = time.throughImmediates(() => (this.isTraced ? originOf(new Error()) : null));
+    this.origin = time.throughImmediates(() =>
+      this.isTraced && (time.current?.number ?? 0) <= tracedProcesses ? originOf(new Error()) : null,
+    );
     for (const [at, network] of this.servers.entries()) {
       const oneWayMs = (roundTripsMs[at] ?? roundTripsMs.at(-1)!) / 2;
       const usualMs = [oneWayMs - jitterMs, oneWayMs + jitterMs] as const;
@@ -105,10 +122,24 @@ export class CostStage {
       network.senderOf = () => ({ client: null, place: this.origin() });
       network.accepts = (process) => this.sent.push({ atMs: time.nowMs, process, words: null, origin: null }) > 0;
       network.interfere = (process, commands, { place }: Sender) => {
-        for (const words of commands)
-          this.sent.push({ atMs: time.nowMs, process, words, origin: place as Origin | null });
-        return null;
+        const sent = commands.map((words): Sent => ({
+          atMs: time.nowMs,
+          process,
+          words,
+          origin: place as Origin | null,
+        }));
+        this.sent.push(...sent);
+        this.#onSent?.();
+        const startMs = real.nowMs();
+        const executed = (): void => void (sent[0].serverUs ??= 1000 * (real.nowMs() - startMs));
+        const late = this.#lateAnswer;
+        const isLate = late?.process === process && late.left[at]-- === 0;
+        return isLate ? { fate: 'hold-answer', forMs: late.forMs, executed } : { fate: null, executed };
       };
+      network.onHeld = (process) =>
+        void this.blockers.push(
+          this.sent.findLast((one) => one.process === process && one.words && kindOf(one.words).blocks),
+        );
     }
   }
 
@@ -131,7 +162,8 @@ export class CostStage {
       if (!(error instanceof LockbenchError)) throw error;
       stage.#crash = error.message;
     }
-    const outcome = stage.#crash ?? result ?? 'the jobs did not come to an end';
+    const isShared = world.servers.some((server) => server.isShared);
+    const outcome = (isShared ? sharesConnection : stage.#crash) ?? result ?? 'the jobs did not come to an end';
     await world.end().catch(() => {});
     setup.forget(typeof outcome !== 'string');
     return outcome;
@@ -157,7 +189,7 @@ export class CostStage {
     const randomFor = (purpose: string): Random => seededRandom(seed, `${purpose} ${process.number}`);
     const lock = await this.#inProcess(process, async () => {
       process.random = { usual: randomFor('load'), tokens: randomFor('load tokens') };
-      const module = await setup.load(process);
+      const module = await setup.load(process, !this.isTraced || process.number > tracedProcesses);
       process.random = { usual: randomFor('lock'), tokens: randomFor('tokens') };
       return module({ urls: virtualUrls(setup.world.servers.length) });
     });
@@ -169,11 +201,12 @@ export class CostStage {
   async job({ process, lock, random }: Client, job: JobOrder): Promise<JobTimes> {
     const { name, jobMs, fails = false, ttlMs = usualTtlMs, retryMs: pauseMs = retryMs } = job;
     const times = { askedMs: this.nowMs, enteredMs: Infinity, leftMs: Infinity };
-    const order = { name, ttlMs, waitMs, jobMs, fails, extendAfterMs: null };
+    const order = { name, ttlMs, waitMs, jobMs, fails, extendAfterMs: null, ends: job.ends };
     for (;;) {
       await this.#inProcess(process, () =>
         runCall(lock, order, ({ kind }) => {
           if (kind === 'entered') times.enteredMs = Math.min(times.enteredMs, this.nowMs);
+          if (kind === 'entered') job.onEntered?.();
           if (kind === 'left') times.leftMs = this.nowMs;
         }),
       );
@@ -181,6 +214,46 @@ export class CostStage {
       // Some locks stay held long after the job ends. Use a longer retry delay for them, to avoid thousands of retries.
       await this.sleep((0.5 + random()) * Math.max(pauseMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
     }
+  }
+
+  /** Takes the lock, and keeps it until `release` is called or the job has taken `jobMs`. */
+  async hold(client: Client, job: JobOrder): Promise<{ release(): Promise<unknown> }> {
+    let [end, onEntered] = [(): void => {}, (): void => {}];
+    const ends = new Promise<void>((resolve) => (end = resolve));
+    const entered = new Promise<void>((resolve) => (onEntered = resolve));
+    const holding = this.job(client, { ...job, ends, onEntered });
+    await entered;
+    return { release: () => (this.setup.world.time.schedule(0, client.process, end), holding) };
+  }
+
+  /** Calls the lock once, and returns whether the client has got it. */
+  async tryOnce({ process, lock }: Client, name: string, patienceMs: number): Promise<boolean> {
+    let hasEntered = false;
+    const order = { name, ttlMs: usualTtlMs, waitMs: patienceMs, jobMs: 1, fails: false, extendAfterMs: null };
+    await this.#inProcess(process, () => runCall(lock, order, ({ kind }) => void (hasEntered ||= kind === 'entered')));
+    return hasEntered;
+  }
+
+  /** Returns whether `work` ends before the clients have sent `most` further commands. */
+  within(most: number, work: Promise<unknown>): Promise<boolean> {
+    const limit = this.sent.length + most;
+    return new Promise((resolve, reject) => {
+      this.#onSent = () => void (this.sent.length > limit && resolve(false));
+      work.then(() => resolve(true), reject);
+    });
+  }
+
+  /** Delays the answer of each server to one request of a process, after `skipped` others. */
+  delayAnswer(process: SimProcess, skipped: number, forMs: number): void {
+    this.#lateAnswer = { process, forMs, left: this.servers.map(() => skipped) };
+  }
+
+  /** Frees the records of the simulation, so that the heap holds only what the lock keeps. */
+  forgetRecords(): void {
+    this.sent.length = 0;
+    for (const server of this.servers) server.forgetChanges();
+    // Drops the cancelled timers.
+    this.setup.world.time.pending();
   }
 
   #inProcess<T>(process: SimProcess, work: () => Promise<T>): Promise<T> {

@@ -15,6 +15,7 @@ const allDatabases = Array.from({ length: 16 }, (_, at) => String(at));
 
 export class FarExpiries implements ServerTime {
   readonly expiryCommand = 'PEXPIRETIME';
+  isPaused = false;
   #dueMs = Infinity;
   /** Hashes of the rewritten Lua scripts, keyed by their original source. Null if a script does not compile. */
   readonly #hashes = new Map<string, string | null>();
@@ -40,7 +41,7 @@ export class FarExpiries implements ServerTime {
 
   prepare(nowMs: number): string {
     const ms = Math.floor(nowMs);
-    const isDue = ms !== this.#sweptMs && (this.#isChanged || ms > this.#dueMs);
+    const isDue = !this.isPaused && ms !== this.#sweptMs && (this.#isChanged || ms > this.#dueMs);
     this.#isChanged = (this.#isChanged && !isDue) || this.#willChange;
     this.#willChange = false;
     if (!isDue) return '';

@@ -2,6 +2,8 @@
 import { LockbenchError } from '../../../contract/errors.js';
 
 export interface ServerTime {
+  /** True if expired keys may stay. Only a server whose clock cannot be set needs this. */
+  isPaused?: boolean;
   /**
    * Returns the raw request that advances the server to the virtual time `nowMs`. Send it before any other command.
    * Returns an empty string if no request is needed.

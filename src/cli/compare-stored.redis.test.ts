@@ -1,0 +1,30 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import type { Result } from '../contract/index.js';
+import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+
+afterAll(removeTempFolders);
+
+it('repeats the load of a stored run, but neither its addresses nor its code', async () => {
+  const room = makeTempFolder();
+  const json = async (words: string, code: number): Promise<Result> => {
+    const ended = await bench(`${words} --json`.split(' '), { room }).ended;
+    expect(ended.code, ended.err).toBe(code);
+    return JSON.parse(ended.out) as Result;
+  };
+  const stored = await json('--strategy redlock --nodes 3 --duration 1s --warmup 100ms -c 2 --hold 3ms', 0);
+  const planFile = join(stored.folder!.startsWith('/') ? '' : room, stored.folder!, 'plan.json');
+  const plan = JSON.parse(readFileSync(planFile, 'utf8')) as { strategies: object[] };
+  const strategies = [{ ...plan.strategies[0], file: '/missing/lock.mjs' }];
+  writeFileSync(
+    planFile,
+    JSON.stringify({ ...plan, strategies, external: { redis: [{ host: '127.0.0.1', port: 1 }] } }),
+  );
+  const same = await json(`compare --baseline ${stored.folder} --candidate redlock`, 0);
+  expect(same.runs[0]).toMatchObject({ nodes: 3, contenders: 2, holdMs: 3 });
+
+  writeFileSync(join(room, 'night.json'), JSON.stringify(stored));
+  const worse = await json('compare --baseline night.json --candidate redlock@fanout=sequential', 4);
+  expect(worse.baseline!.counts[0]).toMatchObject({ baseline: 1, verdict: 'worse' });
+});

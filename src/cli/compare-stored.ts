@@ -1,0 +1,143 @@
+/**
+ * `lockbench compare --baseline results/RUN --candidate LOCK`: repeats the load of a stored run. The stored files give only
+ * numbers and names of built-in parts, so they can neither choose a server nor run code.
+ */
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { LockbenchError, type Result, type RunResult } from '../contract/index.js';
+import { commandLine } from '../base/command-line.js';
+import { holdOption } from '../base/hold.js';
+import { readSmallFile, whyUnreadable } from '../base/small-file.js';
+import { withBaseline } from '../measure/compare/count-changes.js';
+import { currentResult } from '../measure/record/stored-run.js';
+import type { RawOptions } from '../plan/options.js';
+import { parseJson } from '../plan/parse-json.js';
+import { topologiesByOption } from '../plan/resolve-strategies.js';
+import { parseStoredPlan, storedOptions } from '../plan/stored-plan.js';
+import { isPath, parseStrategies } from '../plan/strategy-text.js';
+import { parsedOption, type Args } from './args.js';
+import { givenOptions } from './make-plan.js';
+import { prepareBenchmark } from './run.js';
+import type { PreparedCommand } from './step.js';
+
+const summaryFile = 'summary.json';
+const loadOptions = [
+  ...'workers contenders keys key-choice workload resource fencing holder load rate duration operations'.split(' '),
+  ...'ttl hold think wait extend-every max-extensions latency zones fault repeat trials'.split(' '),
+];
+/** A default run spends this share of its duration on one key. */
+const hotShare = 0.7;
+
+const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+
+/** Returns whether the value of `--baseline` is meant as a stored run, and not as a lock. */
+export function isStoredRun(value: unknown): boolean {
+  if (typeof value !== 'string' || value.startsWith('exec:')) return false;
+  const isMissingRun = /^(\.\/)?results\//.test(value) && !existsSync(value) && !/\.[cm]?[jt]s(@|$)/.test(value);
+  return (
+    /\.json$/i.test(value) ||
+    isMissingRun ||
+    (isFolder(value) && (/[\\/]/.test(value) || existsSync(join(value, summaryFile))))
+  );
+}
+
+function refuse(
+  message: string,
+  hint = `Example: ${commandLine('compare --baseline results/RUN --candidate redlock')}`,
+): never {
+  throw new LockbenchError('BAD_ARGUMENT', message, hint);
+}
+
+function textOf(file: string): string {
+  try {
+    return readSmallFile(file);
+  } catch (error) {
+    return refuse(`--baseline: ${file} cannot be read: ${whyUnreadable(error)}`);
+  }
+}
+
+function readBaseline(path: string): { result: Result; planFile: string | null } {
+  const file = isFolder(path) ? join(path, summaryFile) : path;
+  const hint = `Name the folder of a benchmark run, its ${summaryFile}, or the output of --json.`;
+  const stored = parseJson(textOf(file), file, hint) as Partial<Result> | null;
+  if (stored?.runs?.[0]?.waitUs === undefined || stored.environment === undefined)
+    refuse(`--baseline: ${file} is not the result of a benchmark that has measured a lock`, hint);
+  const planFile = join(dirname(file), 'plan.json');
+  return {
+    result: currentResult(stored as Result, dirname(file)),
+    planFile: basename(file) === summaryFile && existsSync(planFile) ? planFile : null,
+  };
+}
+
+function chooseRun({ runs }: Result, text: string, name: string): RunResult {
+  const alike = runs.filter(({ design, file }) =>
+    isPath(name) ? basename(file ?? '') === basename(name) : design === name,
+  );
+  const found = runs.find(({ strategy }) => strategy === text) ?? [alike, runs].find(({ length }) => length === 1)?.[0];
+  return (
+    found ??
+    refuse(
+      `the stored run has several locks, and none is ${text}`,
+      `Use one of ${runs.map(({ strategy }) => strategy).join(', ')} as --candidate.`,
+    )
+  );
+}
+
+/** Reads the load from a result whose plan is missing. */
+function loadOf(run: RunResult): RawOptions {
+  const { workers, keys, keyChoice, load, freeKey, operations, durationMs } = run;
+  if (run.faults.length > 0)
+    refuse('the JSON of a run does not have the settings of its faults', 'Name the folder of the run.');
+  const isDefault = freeKey != null && keys === 1 && run.zones === undefined;
+  return {
+    workers: workers / (run.machines?.length ?? 1),
+    contenders: run.contenders / workers,
+    ...(!isDefault && { keys, 'key-choice': keyChoice }),
+    workload: run.workload,
+    holder: run.holder,
+    load: load.shape,
+    rate: load.rampToHz === undefined ? (load.targetHz ?? undefined) : `${load.targetHz}..${load.rampToHz}`,
+    ...(operations === null
+      ? { duration: `${Math.round(durationMs / (isDefault ? hotShare : 1))}ms` }
+      : { operations }),
+    ttl: run.ttlMs,
+    hold: holdOption(run),
+    think: run.thinkMs,
+    wait: run.waitMs,
+    latency: run.latencyMs.join(),
+    zones: run.zones?.roundTripsMs.join(),
+  };
+}
+
+/** The number of servers belongs to the load, because the same lock sends more commands to more servers. */
+function serversOf({ topology: { kind, nodes, replicas } }: RunResult): RawOptions {
+  return {
+    ...(topologiesByOption.nodes.includes(kind) && { nodes }),
+    ...(topologiesByOption.replicas.includes(kind) && { replicas: replicas / nodes }),
+  };
+}
+
+export function prepareStored(args: Args): Promise<PreparedCommand> {
+  const path = String(args['baseline']);
+  const texts = typeof args['candidate'] === 'string' ? parseStrategies([args['candidate']]) : [];
+  if (texts.length !== 1) refuse('a comparison with a stored run needs one lock as --candidate');
+  const unused = ['budget', 'build'].find((option) => args[option] !== undefined);
+  if (unused !== undefined) refuse(`--${unused} has no effect, because the stored run sets the load and its length`);
+  const { result, planFile } = readBaseline(path);
+  const [candidate, { name }] = [String(args['candidate']), texts[0]];
+  const run = chooseRun(result, candidate, name);
+  const stored = planFile === null ? loadOf(run) : storedOptions(parseStoredPlan(textOf(planFile)));
+  const load = Object.entries(stored).filter(
+    ([option, value]) => loadOptions.includes(option) && String(value ?? '') !== '',
+  );
+  const isSameLock = isPath(name) ? run.file !== undefined : run.design === name;
+  const options = { ...Object.fromEntries(load), ...(isSameLock && serversOf(run)), ...givenOptions(args) };
+  const baseline = {
+    path,
+    result,
+    run,
+    accepted: [args['accept'] ?? []].flat().flatMap((one) => String(one).split(',')),
+    inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
+  };
+  return prepareBenchmark({ ...args, ...options, strategy: candidate }, (now) => withBaseline(now, baseline));
+}

@@ -1,0 +1,126 @@
+/**
+ * How the costs of a lock grow under the conditions of production. Each cost is counted at a small and at a large value
+ * of its condition. The package does not export this file.
+ */
+import type { CostName, Origin } from './costs.js';
+import type { MetricUnit } from './plan.js';
+
+export interface GrowthKind {
+  /** The large value of the condition, in words. */
+  readonly condition: string;
+  readonly title: string;
+  /** `--accept` with one of these costs also accepts this growth. */
+  readonly costs: readonly CostName[];
+  readonly unit: MetricUnit;
+  /** A figure grows if it reaches both this factor and this difference. */
+  readonly times: number;
+  readonly by: number;
+  /** True if the figure comes from a real clock or heap. A second run must then confirm its growth. */
+  readonly isMeasured?: true;
+  /** True if the growth never fails a comparison. */
+  readonly isNote?: true;
+}
+
+export const largeSizes = { keys: 100_000, names: 2000, waiters: 50, slowMs: 500, quitters: 10, lateMs: 30 } as const;
+
+const keys = `with ${largeSizes.keys.toLocaleString('en')} other keys`;
+const names = `after ${largeSizes.names.toLocaleString('en')} lock names`;
+const [apart, together] = ['as many processes', 'one process'].map(
+  (where) => `with ${largeSizes.waiters} waiters in ${where}`,
+);
+const slow = `with one server ${largeSizes.slowMs}ms away`;
+
+const commands = { title: 'commands for each job', unit: 'number', times: 2, by: 2 } as const;
+const stays = { condition: names, costs: ['cost.leaks'], unit: 'number', times: 10, by: 500 } as const;
+const waiting = { ...commands, costs: ['cost.waiterCommands', 'cost.commands'], by: 5 } as const;
+const time = { unit: 'us', times: 5, by: 50_000 } as const;
+const idle = { ...time, title: 'lock free while clients wait', costs: ['cost.handOver', 'cost.wait'] } as const;
+
+const kinds = {
+  'growth.keys.commands': { ...commands, condition: keys, costs: ['cost.commands'] },
+  'growth.keys.serverTime': {
+    condition: keys,
+    title: "server's time for each job",
+    costs: ['cost.commands'],
+    unit: 'us',
+    times: 10,
+    by: 1500,
+    isMeasured: true,
+  },
+  'growth.names.keys': { ...stays, title: 'keys and entries that stay' },
+  'growth.names.counters': { ...stays, title: 'counters that stay', isNote: true },
+  'growth.names.scripts': { ...stays, title: 'scripts in the server' },
+  'growth.names.heap': { ...stays, title: 'bytes in the heap of the client', by: 100_000, isMeasured: true },
+  'growth.waiters.commands': { ...waiting, condition: apart },
+  'growth.waiters.idle': { ...idle, condition: apart },
+  'growth.localWaiters.commands': { ...waiting, condition: together },
+  'growth.localWaiters.idle': { ...idle, condition: together },
+  'growth.lateWaiter.idle': {
+    ...idle,
+    condition: `if an answer to a waiter is ${largeSizes.lateMs}ms late`,
+    by: 200_000,
+  },
+  'growth.slowServer.acquire': {
+    ...time,
+    condition: slow,
+    title: 'time for a free lock',
+    costs: ['cost.acquire', 'cost.roundTrips'],
+    by: 20_000,
+  },
+  'growth.slowServer.release': {
+    ...time,
+    condition: slow,
+    title: 'time for its release',
+    costs: ['cost.releaseRoundTrips', 'cost.acquire'],
+    by: 20_000,
+  },
+  'growth.quitters.wait': {
+    ...time,
+    condition: `after ${largeSizes.quitters} waiters have given up`,
+    title: 'wait of the next client',
+    costs: ['cost.wait', 'cost.handOver'],
+  },
+} as const satisfies Record<string, GrowthKind>;
+
+export type GrowthName = keyof typeof kinds;
+export const growthKinds: Readonly<Record<GrowthName, GrowthKind>> = kinds;
+export const growthNames = Object.keys(kinds) as readonly GrowthName[];
+
+/**
+ * The part of the lock that causes a growth.
+ * - sends: it sends `command`
+ * - awaits: it waits for the answer to `command`
+ * - blocks: its `command` blocks a connection on which other commands wait
+ * - sleeps: after `command`, it sends nothing while the lock is free
+ * - leaves: its `command` leaves `keys` behind
+ * - loads: it sends a new script with `command`
+ * - allocates: it allocates memory that stays. The line is the first one of a function
+ */
+export interface GrowthCause {
+  readonly how: 'sends' | 'awaits' | 'blocks' | 'sleeps' | 'leaves' | 'loads' | 'allocates';
+  readonly origin: Origin | null;
+  readonly command?: string;
+  readonly keys?: readonly string[];
+}
+
+export interface GrowthFigure {
+  readonly name: GrowthName;
+  readonly small: number;
+  readonly large: number;
+  /** True if the count was stopped at a limit, so that the real figure is higher. */
+  readonly isAtLeast?: true;
+  readonly grows: boolean;
+  /** Missing unless the figure grows and the cause is known. */
+  readonly cause?: GrowthCause;
+}
+
+export interface Growth {
+  /** A condition that cannot happen to the lock has no figure. For example, a single server is never one of several. */
+  readonly figures: readonly GrowthFigure[];
+  /** The reason for each figure that could not be counted. */
+  readonly missing: Readonly<Partial<Record<GrowthName, string>>>;
+}
+
+export function isGrowth(name: GrowthName, small: number, large: number, times = growthKinds[name].times): boolean {
+  return large >= times * small && large - small >= growthKinds[name].by;
+}

@@ -1,0 +1,164 @@
+/** The conditions of `growth.ts` that need only one client: a full database, many lock names, and a slow server. */
+import { hashOf } from '../../stories/recorder.js';
+import { kindOf } from '../command-kinds.js';
+import type { Client, CostStage, JobTimes, Sent } from './cost-stage.js';
+import { HeapWatch } from './heap-watch.js';
+import { commandsIn, usualCause, type Reading, type Readings } from './readings.js';
+
+/** Time for commands that are still on their way, because a lock need not await its release. */
+const settleMs = 20;
+const measuredJobs = 4;
+/** The count of one job stops here. A SCAN in steps of ten needs 10,000 commands. */
+const mostCommands = 2000;
+const mostCommandsForNames = 40_000;
+
+async function job(stage: CostStage, client: Client, name: string): Promise<JobTimes & { sent: readonly Sent[] }> {
+  const from = stage.sent.length;
+  const times = await stage.job(client, { name, jobMs: 2 });
+  await stage.sleep(settleMs);
+  return { ...times, sent: commandsIn(stage.sent.slice(from)) };
+}
+
+/** Starts a client whose scripts are loaded and whose connections are open. */
+async function warmClient(stage: CostStage): Promise<Client> {
+  const client = await stage.start();
+  for (const name of ['first', 'second']) await job(stage, client, name);
+  return client;
+}
+
+const fill = `local batch = {}
+for i = 1, tonumber(ARGV[1]) do
+  batch[#batch + 1] = 'other:' .. i batch[#batch + 1] = 'x'
+  if #batch == 2000 then redis.call('mset', unpack(batch)) batch = {} end
+end
+return 0`;
+
+export async function otherKeys(stage: CostStage, size: number): Promise<Readings> {
+  const client = await warmClient(stage);
+  for (const { server } of stage.servers) server.pauseExpiry();
+  for (const server of stage.servers) server.evaluate(fill, String(size));
+  const jobs: (readonly Sent[])[] = [];
+  for (let at = 0; at < measuredJobs; at += 1) {
+    const from = stage.sent.length;
+    const isWhole = await stage.within(mostCommands, job(stage, client, `job-${at}`));
+    const sent = commandsIn(stage.sent.slice(from));
+    if (!isWhole)
+      return { 'growth.keys.commands': { value: mostCommands, isAtLeast: true, cause: usualCause('sends', sent) } };
+    jobs.push(sent);
+  }
+  const serverUs = (sent: readonly Sent[]): number => sent.reduce((us, one) => us + (one.serverUs ?? 0), 0);
+  // Other programs can only add time, so the fastest job is the most exact one.
+  const [fastest] = jobs.toSorted((a, b) => serverUs(a) - serverUs(b));
+  const slowest = fastest.toSorted((a, b) => serverUs([b]) - serverUs([a])).slice(0, 1);
+  return {
+    'growth.keys.commands': { value: jobs.flat().length / measuredJobs, cause: usualCause('sends', jobs.flat()) },
+    'growth.keys.serverTime': { value: serverUs(fastest) / stage.servers.length, cause: usualCause('sends', slowest) },
+  };
+}
+
+/**
+ * Counts the keys without an expiry within an hour, with each entry of a collection. With the argument `counters`,
+ * counts only numbers above 1, and otherwise all the rest.
+ */
+const countLasting = `local lengths = { list = 'llen', set = 'scard', zset = 'zcard', stream = 'xlen' }
+local counts = { counters = 0, others = 0 }
+local function add(value) local kind = (tonumber(value) or 0) > 1 and 'counters' or 'others' counts[kind] = counts[kind] + 1 end
+for _, key in ipairs(redis.call('keys', '*')) do
+  local ms, kind = redis.call('pttl', key), redis.call('type', key).ok
+  if ms == -1 or ms > 3600000 then
+    if kind == 'string' then add(redis.call('get', key))
+    elseif kind == 'hash' then for _, value in ipairs(redis.call('hvals', key)) do add(value) end
+    else counts.others = counts.others + (lengths[kind] and redis.call(lengths[kind], key) or 1) end
+  end
+end
+return counts[ARGV[1]]`;
+
+/** The last jobs name their lines. Tracing all of them would take too long. */
+const tracedJobs = 3;
+
+export async function lockNames(stage: CostStage, size: number, isRepeated: boolean): Promise<Readings> {
+  const { isTraced, servers } = stage;
+  const client = await warmClient(stage);
+  for (const { server } of servers) server.pauseExpiry();
+  const lasting = (kind: string): number => Math.max(...servers.map((server) => server.evaluate(countLasting, kind)));
+  const heap = await HeapWatch.start(isRepeated);
+  let commands = 0;
+  const useNames = async (from: number, until: number): Promise<void> => {
+    stage.forgetRecords();
+    for (let at = from; at < until && commands < mostCommandsForNames * servers.length; at += 1) {
+      stage.isTraced = isTraced && at >= size - tracedJobs;
+      commands += (await job(stage, client, `name-${at}`)).sent.length;
+    }
+  };
+  const look = (): readonly number[] => [lasting('others') + lasting('counters'), servers[0].server.scriptCount];
+  const heapBytes = (): number => (stage.forgetRecords(), heap.bytes());
+  const before = look();
+  // The first jobs fill the heap with optimised code.
+  await useNames(0, size / 4);
+  const quarterBytes = heapBytes();
+  await useNames(size / 4, (5 * size) / 8);
+  const [halfway, halfwayBytes] = [look(), heapBytes()];
+  await useNames((5 * size) / 8, size);
+  const traced = commandsIn(stage.sent).filter(({ origin }) => origin !== null);
+  const [after, afterBytes] = [look(), heapBytes()];
+  const [dataGrowth, scripts] = after.map((count, at): Reading => ({
+    value: count - before[at],
+    hasLevelledOff: count - halfway[at] < size / 10,
+  }));
+  const steps = [halfwayBytes - quarterBytes, afterBytes - halfwayBytes];
+  // The simulation keeps each script too, so its own heap grows with them.
+  const heapGrowth: Readings =
+    scripts.value > size / 10
+      ? {}
+      : {
+          'growth.names.heap': {
+            value: size < 100 ? 0 : Math.max(0, (8 / 3) * Math.min(...steps)),
+            cause: await heap.cause(),
+          },
+        };
+  // A counter differs from other data that stays, because a second job with the same name raises it.
+  const oddKey = dataGrowth.value > size / 2 ? await secondJobs() : undefined;
+  async function secondJobs(): Promise<string | undefined> {
+    await useNames(0, size);
+    return servers[0]
+      .keys()
+      .find(({ name, expiresInMs }) => name.includes('name-0') && (expiresInMs ?? Infinity) > 3.6e6)?.name;
+  }
+  const counters = Math.min(dataGrowth.value, lasting('counters'));
+  const cause = leftBy(traced, oddKey?.replace('name-0', `name-${size - 1}`), `name-${size - 1}`);
+  return {
+    'growth.names.keys': { ...dataGrowth, value: dataGrowth.value - counters, cause },
+    'growth.names.counters': { ...dataGrowth, value: counters, cause },
+    'growth.names.scripts': { ...scripts, cause: usualCause('loads', withNewScripts(traced)) },
+    ...heapGrowth,
+  };
+}
+
+/** Blames the last command that names a key. Without one, names only the key. */
+function leftBy(traced: readonly Sent[], key: string | undefined, name: string): Reading['cause'] {
+  if (key === undefined) return undefined;
+  const cause = usualCause('leaves', [traced.findLast(({ words }) => words!.includes(key))]);
+  return { how: 'leaves', origin: null, ...cause, keys: [key.replace(name, 'NAME')] };
+}
+
+/** Returns the commands whose script no other one of them has. */
+function withNewScripts(sent: readonly Sent[]): readonly Sent[] {
+  const hashes = sent.map(({ words }) => {
+    const { hasScriptText, managesScripts } = kindOf(words!);
+    return hasScriptText || managesScripts ? hashOf(words![hasScriptText ? 1 : 2] ?? '') : null;
+  });
+  return sent.filter((_, at) => hashes[at] !== null && hashes.indexOf(hashes[at]) === hashes.lastIndexOf(hashes[at]));
+}
+
+/** The first server is the slow one, because a lock that asks the servers in turn cannot avoid it. */
+export async function slowServer(stage: CostStage, roundTripMs: number): Promise<Readings> {
+  if (stage.setup.facts.mayBeDown === 0) return {};
+  const client = await warmClient(stage);
+  stage.servers[0].delays = { usualMs: [roundTripMs / 2, roundTripMs / 2], slowShare: 0, slowMs: [0, 0] };
+  const { askedMs, enteredMs, leftMs, returnedMs, sent } = await job(stage, client, 'slow');
+  const awaited = (fromMs: number): Reading['cause'] => usualCause('awaits', [sent.find(({ atMs }) => atMs > fromMs)]);
+  return {
+    'growth.slowServer.acquire': { value: 1000 * (enteredMs - askedMs), cause: awaited(askedMs) },
+    'growth.slowServer.release': { value: 1000 * (returnedMs - leftMs), cause: awaited(leftMs) },
+  };
+}

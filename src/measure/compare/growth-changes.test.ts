@@ -1,0 +1,68 @@
+import { expect, it } from 'vitest';
+import { isGrowth, type Growth } from '../../contract/growth.js';
+import type { Result, RunResult } from '../../contract/index.js';
+import { runPage } from '../../reports/benchmark/page.js';
+import { severalRunsPage } from '../../reports/benchmark/several.js';
+import { latency, result, run } from '../../reports/benchmark/testing.js';
+import { withBaseline } from './count-changes.js';
+import { newGrowths } from './growth-changes.js';
+
+const name = 'growth.waiters.commands';
+const commands = (large: number): Growth => ({
+  figures: [{ name, small: 3, large, grows: isGrowth(name, 3, large) }],
+  missing: {},
+});
+
+it.each([
+  ['a growth that main lacks', 4, 30, 1],
+  ['polling in both versions', 12, 20, 0],
+  ['polling that has become much worse', 12, 130, 1],
+  ['a small step across the limit', 7.9, 8.1, 0],
+])('%s: from %d to %d commands gives %d regressions', (_, before, now, count) =>
+  expect(newGrowths(commands(before), commands(now), [])).toHaveLength(count),
+);
+
+it('--accept covers the growth of its cost, and a baseline that was not counted proves nothing', () => {
+  expect(newGrowths(commands(4), commands(30), ['cost.waiterCommands'])[0].isAccepted).toBe(true);
+  expect(newGrowths(commands(4), commands(30), ['cost.leaks'])[0].isAccepted).toBe(false);
+  expect(newGrowths({ figures: [], missing: { [name]: 'it hung' } }, commands(30), [])).toEqual([]);
+});
+
+function night(day: number, commandsPerGrant: number, us = 100): Result {
+  const acquireUs = latency(us, null, us);
+  const freeKey = {
+    throughputHz: 9,
+    acquireUs,
+    releaseUs: acquireUs,
+    grants: 99,
+    failed: 0,
+    commandsPerGrant,
+    roundTripsPerGrant: 2,
+    windows: [],
+  };
+  const plain = result([run('redlock', { freeKey })]);
+  const environment = { ...plain.environment, projectCommit: String(day).repeat(12) };
+  return { ...plain, environment, startedAt: `2026-03-0${day}T02:00:00.000Z` };
+}
+
+it('a stored baseline judges counts, and never times', () => {
+  const judged = (now: Result, accepted: string[] = [], old: RunResult = night(1, 10).runs[0]): Result =>
+    withBaseline(now, { path: 'old', result: night(1, 10), run: old, accepted, inconclusiveFails: false });
+  expect(judged(night(2, 10.4, 9000)).exitCode).toBe(0);
+  expect(judged(night(2, 10.5)).exitCode).toBe(4);
+  expect(judged(night(2, 15), ['cost.commands']).exitCode).toBe(0);
+  expect(judged({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
+  expect(runPage(judged(night(2, 15))).answer[0]).toContain('(1111111, 2026-03-01): a free lock needs 15 commands');
+  expect(runPage(judged(night(2, 15), [], run('redlock', { freeKey: null }))).answer[0]).toContain('not decided');
+});
+
+it('a report of several runs names the commit at which a count has changed', () => {
+  const page = severalRunsPage(
+    [night(3, 15), night(1, 10), night(2, 10)].map((one) => ({ result: one, histograms: () => [] })),
+  );
+  expect(page.answer[0]).toBe(
+    'redlock: at 3333333 (2026-03-03), a free lock needs 15 commands to lock and unlock instead of 10. The run before was at 2222222 (2026-03-02).',
+  );
+  expect(JSON.stringify(page.blocks)).toContain('redlock (1111111, 2026-03-01)');
+  expect(page.trends![0].curves[0].points.map(({ value }) => value)).toEqual([10, 10, 15]);
+});

@@ -1,0 +1,28 @@
+/** Decides which costs of a lock grow in its new version, but not or much less in the old one. */
+import { growthKinds, isGrowth, type Growth, type GrowthFigure } from '../../contract/growth.js';
+
+export interface GrowthChange {
+  readonly baseline: GrowthFigure | null;
+  readonly candidate: GrowthFigure;
+  readonly isAccepted: boolean;
+}
+
+/** If both versions grow, as all polling locks do, the new one must be this many times worse. */
+const leastFactor = 3;
+
+/** Returns the growths that the baseline lacks. */
+export function newGrowths(before: Growth, now: Growth, accepted: readonly string[]): readonly GrowthChange[] {
+  return now.figures.flatMap((candidate) => {
+    const { name, large, grows } = candidate;
+    const { costs, isMeasured } = growthKinds[name];
+    const baseline = before.figures.find((one) => one.name === name) ?? null;
+    const factor = isMeasured || baseline?.grows ? leastFactor : 2;
+    // A figure is missing without a reason if the baseline has no such growth, or if another one has hidden it.
+    const isNew =
+      baseline === null
+        ? before.missing[name] === undefined && isMeasured !== true
+        : baseline.isAtLeast !== true && isGrowth(name, baseline.large, large, factor);
+    const isAccepted = [name, ...costs].some((one) => accepted.includes(one));
+    return grows && isNew ? { baseline, candidate, isAccepted } : [];
+  });
+}

@@ -1,0 +1,60 @@
+/** The parts of the report of `compare --against` that tell how the costs grow. */
+import { growthKinds } from '../../contract/growth.js';
+import { growthRegressionsOf, lostGrowthsOf, type AgainstDocument } from '../../measure/compare/against-document.js';
+import type { GrowthChange } from '../../measure/compare/growth-changes.js';
+import { growthText, largeText, worstGrowth } from '../shared/growth.js';
+import type { TestCase } from '../shared/page.js';
+import { inWords } from '../shared/text.js';
+
+export const growthChangeText = ({ baseline, candidate }: GrowthChange): string =>
+  growthText(candidate, baseline?.large);
+
+/** Returns the growth to tell first. An exact count comes before a measured figure, which often only follows from it. */
+export function firstGrowth({ exact }: AgainstDocument): GrowthChange | undefined {
+  const all = growthRegressionsOf(exact);
+  const counted = all.filter(({ candidate }) => growthKinds[candidate.name].isMeasured !== true);
+  const worst = worstGrowth({ figures: (counted.length > 0 ? counted : all).map((one) => one.candidate), missing: {} });
+  return all.find(({ candidate }) => candidate === worst);
+}
+
+export function growthNotes({ exact: { newGrowths = [] } }: AgainstDocument): readonly string[] {
+  return newGrowths.filter(({ candidate }) => growthKinds[candidate.name].isNote).map(growthChangeText);
+}
+
+export function lostGrowthSentences(document: AgainstDocument): readonly string[] {
+  const lost = lostGrowthsOf(document);
+  const names = inWords(lost.map(([name]) => name));
+  return lost.length === 0
+    ? []
+    : [`${document.strategy}: not decided, because ${names} can no longer be counted: ${lost[0][1]}`];
+}
+
+/** Returns a label, and the figure of each version. */
+export function growthCells({ baseline, candidate }: GrowthChange): readonly [string, string, string] {
+  const { title, condition } = growthKinds[candidate.name];
+  return [`${title} ${condition}`, baseline === null ? '-' : largeText(baseline), largeText(candidate)];
+}
+
+export function growthCases(document: AgainstDocument): readonly TestCase[] {
+  const { candidate, newGrowths } = document.exact;
+  const figures = (candidate.growth?.figures ?? []).map((figure): TestCase => {
+    const { name, cause } = figure;
+    const change = growthRegressionsOf(document.exact).find((one) => one.candidate.name === name);
+    if (change === undefined)
+      return { name, group: 'growth', outcome: newGrowths ? 'passed' : 'skipped', message: largeText(figure) };
+    return {
+      name,
+      group: 'growth',
+      outcome: 'failure',
+      message: growthChangeText(change),
+      ...(cause?.origin && { place: cause.origin }),
+    };
+  });
+  const lost = lostGrowthsOf(document).map(([name, message]): TestCase => ({
+    name,
+    group: 'growth',
+    outcome: 'error',
+    message,
+  }));
+  return [...figures, ...lost];
+}
