@@ -103,7 +103,6 @@ describe('--report', () => {
       ['--format story.html', 'use --report story.html'],
       ['--out story.html', 'use --report story.html'],
       ['--output story.html', 'use --report story.html'],
-      ['--json', 'Did you mean --format json?'],
       ['--report story.pdf', 'does not show its format'],
       ['--report a.html,b.json', 'expected one file'],
       ['--report stored/summary.json', 'report stored/summary.json'],

@@ -15,7 +15,7 @@ import type { Role } from '../../servers/roles.js';
 import type { ServerPlace, ServerProgram } from '../../servers/server-process.js';
 import type { Peers } from '../../servers/backend-servers.js';
 import { freeAddress } from '../../servers/free-port.js';
-import etcd from './etcd.js';
+import { failureTimer } from './failure-timer.js';
 
 const host = '127.0.0.1';
 /** The default of etcd. */
@@ -42,7 +42,7 @@ interface Node {
   readonly role: Role;
 }
 
-export function timerSettings({ timerMs = etcd.failureTimer.defaultMs }: Role): Readonly<Record<string, number>> {
+export function timerSettings({ timerMs = failureTimer.defaultMs }: Role): Readonly<Record<string, number>> {
   return {
     'heartbeat-interval': Math.min(longestHeartbeatMs, Math.floor(timerMs / leastHeartbeats)),
     'election-timeout': Math.ceil(timerMs),

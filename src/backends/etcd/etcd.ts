@@ -1,5 +1,6 @@
 import type { Backend } from '../shared/backend.js';
 import { readEtcdNodes } from './etcd-url.js';
+import { failureTimer } from './failure-timer.js';
 
 export default {
   product: 'etcd',
@@ -7,15 +8,7 @@ export default {
   variableNames: /ETCD/i,
   ownLockTopologies: ['cluster'],
   alwaysWritesToDisk: true,
-  failureTimer: {
-    topology: 'cluster',
-    option: 'electionTimeout',
-    defaultMs: 250,
-    // The documentation of etcd recommends ten round trips.
-    inZonesMs: (farthestMs) => 10 * farthestMs,
-    productMs: 1000,
-    words: 'etcd gives up on a silent leader after at least',
-  },
+  failureTimer,
   url: ({ tls }, hostAndPort) => `${tls ? 'https' : 'http'}://${hostAndPort}`,
   parseAddresses: readEtcdNodes,
   servers: async () => (await import('./etcd-servers.js')).etcdServers,

@@ -1,19 +1,12 @@
 import type { Backend } from '../shared/backend.js';
+import { failureTimer } from './failure-timer.js';
 
 export default {
   product: 'Redis',
   addressHelp:
     'addresses of your own Redis servers, such as host1:6379,host2:6379 or rediss://host:6379. List primaries first, then replicas, then sentinels',
   variableNames: /REDIS|VALKEY|KEYDB|DRAGONFLY/i,
-  failureTimer: {
-    topology: 'sentinel',
-    option: 'downAfter',
-    defaultMs: 500,
-    // A sentinel can need a second to connect to a new primary. With a shorter timer, it starts another failover.
-    inZonesMs: (farthestMs) => 1200 + 5 * farthestMs,
-    productMs: 30_000,
-    words: 'Sentinel gives up on a primary after',
-  },
+  failureTimer,
   url({ tls, username = '', password, database }, hostAndPort) {
     const login = password === undefined ? '' : `${encodeURIComponent(username)}:${encodeURIComponent(password)}@`;
     return `${tls ? 'rediss' : 'redis'}://${login}${hostAndPort}${database === undefined ? '' : `/${database}`}`;

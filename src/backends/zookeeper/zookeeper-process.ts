@@ -8,7 +8,7 @@ import { nowMs } from '../../base/clock.js';
 import { sendAdminCommand, modeIn } from './zookeeper-four-letter-words.js';
 import type { Endpoint, Persistence } from '../../contract/index.js';
 import type { Peers } from '../../servers/backend-servers.js';
-import zookeeper from './zookeeper.js';
+import { failureTimer } from './failure-timer.js';
 import type { PidRequest } from '../../servers/server-process.js';
 import { nextPort, type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser } from '../../servers/server-user.js';
@@ -144,7 +144,7 @@ const maxSessionMs = 60_000;
  * Returns the settings for ZooKeeper's configuration file. ZooKeeper syncs to disk either after every write or never,
  * so the persistence level `everysec` behaves like `always`.
  */
-export function zookeeperSettings(persistence: Persistence, timerMs: number = zookeeper.failureTimer.defaultMs) {
+export function zookeeperSettings(persistence: Persistence, timerMs: number = failureTimer.defaultMs) {
   return {
     tickTime: tickMs,
     initLimit: initTicks,

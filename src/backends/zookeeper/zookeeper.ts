@@ -1,5 +1,6 @@
 import type { Backend } from '../shared/backend.js';
 import { readHostPorts } from './zookeeper-url.js';
+import { failureTimer } from './failure-timer.js';
 
 export default {
   product: 'ZooKeeper',
@@ -7,14 +8,7 @@ export default {
   variableNames: /ZOOKEEPER|(^|_)ZK(_|$)/i,
   ownLockTopologies: ['cluster'],
   alwaysWritesToDisk: true,
-  failureTimer: {
-    topology: 'cluster',
-    option: 'electionTimeout',
-    defaultMs: 1000,
-    inZonesMs: (farthestMs) => 10 * farthestMs,
-    productMs: 10_000,
-    words: 'ZooKeeper gives up on a killed leader at once, and on a silent one after',
-  },
+  failureTimer,
   url: (_, hostAndPort) => hostAndPort,
   parseAddresses: readHostPorts,
   servers: async () => (await import('./zookeeper-servers.js')).zookeeperServers,

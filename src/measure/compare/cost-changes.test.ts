@@ -21,6 +21,7 @@ it.each([
   ['cost.bytes', [260], [900], 'same'],
   ['cost.wait', [50e3, 52e3], [58e3, 60e3], 'same'],
   ['cost.wait', [50e3, 52e3], [98e3, 100e3], 'worse'],
+  ['cost.handOver', [900, 1e3, 2e3, 1e3, 900, 1e3, 2e3, 1e3], [3e3, 4e3, 3e3, 5e3, 4e3, 3e3, 4e3, 220e3], 'worse'],
   ['cost.leaks', [0], [4], 'worse'],
   ['cost.leaks', [0], undefined, 'unknown'],
 ] as const)('%s from %j to %j is %s', (name, before, now, verdict) => {

@@ -87,7 +87,8 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
     stage.forgetRecords();
     for (let at = from; at < until && commands < mostCommandsForNames * servers.length; at += 1) {
       stage.isTraced = isTraced && at >= size - tracedJobs;
-      commands += (await job(stage, client, `name-${at}`)).sent.length;
+      const { sent } = await job(stage, client, `name-${at}`);
+      commands += sent.length;
     }
   };
   const look = (): readonly number[] => [lasting('others') + lasting('counters'), servers[0].server.scriptCount];

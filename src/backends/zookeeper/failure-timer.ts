@@ -1,0 +1,10 @@
+import type { FailureTimer } from '../shared/backend.js';
+
+export const failureTimer: FailureTimer = {
+  topology: 'cluster',
+  option: 'electionTimeout',
+  defaultMs: 1000,
+  inZonesMs: (farthestMs) => 10 * farthestMs,
+  productMs: 10_000,
+  words: 'ZooKeeper gives up on a killed leader at once, and on a silent one after',
+};
