@@ -108,18 +108,14 @@ writeFileSync(
 ${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one. Made by \`npm run bench:calls${isQuick ? ' -- --quick' : ''}\` on ${availableParallelism()} cores.
 
 The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
-made with them in view, so expect misses with other apps. The other rows are unmodified public packages, before and after the repair of a reported race.
+made with them in view, so expect misses with other apps.
 Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers.${isQuick ? '' : ' The last column is a search with ten times the orders.'}
 
 The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, BullMQ, node-cron, cron, redlock and redis-semaphore.
 
 A fairer figure comes from 71 further apps that a model wrote and labelled without a look at the rules. At the first try, the search missed 6 of 34 mistakes, and blamed
 none of 37 correct apps. That trial cannot be repeated: the apps are not in this repository, and the rules have changed since.
-
-In Vendure, two calls for the same order have races of their own, which the public reports are not about and 3.8.2 still has: one order gets two payments, or a paid
-order is opened again. lockbench names these first, so the rows accept them. Vendure 3.6.3 has the repair of the coupon, but still the race of the stock.
-
-An earlier version of the rules also found better-auth#9993 with Prisma in 1.6.16, and payload#13204 in Payload 3.49.0. It passed the repaired 1.6.17 and 3.49.1.
+Of apps that were rebuilt from unseen public reports, the search at 28177a54 found 2 of 6. These apps are not in this repository either.
 
 | app | mistake | lines of its story | stories | seconds | MB |${isQuick ? '' : ' longer search |'}
 | --- | --- | --: | --: | --: | --: |${isQuick ? '' : ' --- |'}

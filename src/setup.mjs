@@ -135,6 +135,7 @@ async function build() {
   for (const file of stamp.files.filter((old) => !files.includes(old))) removeCompiled(file);
   const done = await step('building', () => succeeds(process.execPath, [compiler, '-p', root]));
   if (!done) fail(exitCodes.harness, 'the build failed; the reason is above');
+  removeUnreachableTypes(files);
   // Writes the file under another name first. Renaming is atomic, so another process never reads an incomplete file.
   writeFileSync(`${stampFile}.${process.pid}`, JSON.stringify({ fingerprint, files }));
   renameSync(`${stampFile}.${process.pid}`, stampFile);
@@ -146,6 +147,19 @@ async function build() {
  */
 function removeCompiled(file) {
   for (const suffix of ['.js', '.js.map', '.d.ts']) rmSync(join(dist, file.replace(/\.ts$/, suffix)), { force: true });
+}
+
+/**
+ * Removes the declarations that no user of the package can import.
+ * @type {(files: string[]) => void}
+ */
+function removeUnreachableTypes(files) {
+  const reachable = new Set([join(dist, 'src', 'index.d.ts')]);
+  for (const file of reachable)
+    for (const [, path] of readFileSync(file, 'utf8').matchAll(/(?:from |import[( ])['"](\.[^'"]+)\.js['"]/g))
+      reachable.add(join(dirname(file), `${path}.d.ts`));
+  for (const file of files.map((source) => join(dist, source.replace(/\.\w+$/, '.d.ts'))))
+    if (!reachable.has(file)) rmSync(file, { force: true });
 }
 
 /** Imports a compiled file of lockbench. @type {(file: string) => Promise<any>} */

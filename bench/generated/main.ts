@@ -46,7 +46,13 @@ const rows = ['broken', 'correct', 'neither'].map((label) => {
   const own = all.filter((one) => one.label === label);
   return `| ${[label, own.length, ...verdicts.map((verdict) => own.filter((one) => one.verdict === verdict).length)].join(' | ')} |`;
 });
+const share = (label: string, verdict: string): string => {
+  const own = all.filter((one) => one.label === label);
+  return `${own.filter((one) => one.verdict === verdict).length} of ${own.length}`;
+};
 const page = `# Verdicts about generated apps${hasTime ? ' with sleeps, leases and queued jobs' : ''}
+
+The search finds ${share('broken', 'mistake')} broken apps, and asks a question about ${share('correct', 'question')} correct ones.
 
 | label of the model | apps | mistake (exit 5) | question (exit 0) | no mistake (exit 0) | no verdict |
 | --- | --: | --: | --: | --: | --: |

@@ -19,6 +19,7 @@ import { runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
 import { runBenchmark } from '../../src/measure/run/benchmark.js';
 import { codeFile } from '../code-files.js';
+import { originOf } from '../publish.js';
 import { compareReleases, releaseMethod } from './releases.js';
 import { limitTable, speedMethod, speedTable } from './speed-page.js';
 
@@ -139,7 +140,7 @@ async function main(): Promise<number> {
       env: title.startsWith('One') ? 'REDIS_URL' : 'REDIS_URLS',
       workers: '1',
       contenders: values.contenders,
-      duration: values.quick ? '3s' : '25s',
+      duration: values.quick ? '3s' : '10s',
     };
     const plan = resolvePlan(options, await openCatalogue(options), 0);
     const result = await runBenchmark(plan, {
@@ -180,12 +181,9 @@ async function main(): Promise<number> {
   const folder = join(root, 'results', ...(isPublished ? ['published'] : []));
   mkdirSync(folder, { recursive: true });
   const given = process.argv.slice(2).filter((word) => !word.startsWith('--seed'));
-  const command = ['npm run bench:peers --', ...given, `--seed=${seed}`].join(' ');
+  const command = ['bench:peers --', ...given, `--seed=${seed}`].join(' ');
   const file = join(folder, 'speed.md');
-  writeFileSync(
-    file,
-    [`# Speed of lock clients on Node\n\nMade with \`${command}\`.\n`, ...methods, ...parts].join('\n'),
-  );
+  writeFileSync(file, [`# Speed of lock clients on Node\n\n${originOf(command)}\n`, ...methods, ...parts].join('\n'));
   process.stdout.write(`Results: ${file}\n`);
   return interruption.signal.aborted ? interruption.exitCode() : exitCodes.ok;
 }

@@ -35,7 +35,24 @@ export function speedTable(title: string, result: Result): string {
   ]);
   const head = ['lock', 'free lock', 'slower', 'free locks/s', 'one lock for all', 'slower'];
   const lines = [head, head.map((_, at) => (at === 0 ? ':--' : '--:')), ...rows].map((row) => `| ${row.join(' | ')} |`);
-  return [`## ${title}`, '', ...lines, ''].join('\n');
+  return [`## ${title}`, '', ...lines, '', ...codeAgainstLibraries(runs), ''].join('\n');
+}
+
+/** @param runs The fastest first. */
+function codeAgainstLibraries(runs: readonly RunResult[]): readonly string[] {
+  return runs.flatMap((code) => {
+    const client = /^like-\w+-on-(ioredis|node-redis)/.exec(code.strategy)?.[1];
+    const library = runs.find(
+      (run) =>
+        run.file === undefined &&
+        run.strategy.includes('profile=') &&
+        !run.strategy.startsWith('raw') &&
+        run.client === client,
+    );
+    if (client === undefined || library === undefined) return [];
+    const times = (speedHz(code) / speedHz(library)).toFixed(1);
+    return `- On ${client}, the code of \`init --like\` takes ${times} times as many free locks per second as the fastest library, \`${library.strategy}\`.`;
+  });
 }
 
 export function limitTable(result: Result): string {
@@ -53,7 +70,6 @@ export function limitTable(result: Result): string {
   return `## Five servers, 64 clients with a lock each
 
 The CPU times are for one lock and its release. The last column follows from them: the rate at which each server would use a whole core of its own.
-In one CPU profile of the pipelined client, writes to the sockets took 33 % of the time, waiting 14 %, building commands 6 %, and each other function less than 5 %.
 
 | lock | free locks/s | slower | CPU of the client | CPU of all servers | the servers could do |
 | :-- | --: | --: | --: | --: | --: |
@@ -65,9 +81,9 @@ export function speedMethod({ environment }: Result, contenders: string): string
   const { servers, node, cpu, cores } = environment;
   return `- **free lock**: median time to get a lock that nobody else wants. **free locks/s**: with a lock for each of the ${contenders} clients.
 - **one lock for all**: how often per second the lock went to the next client, when ${contenders} clients want the same lock. Each holds it for 2 ms and then pauses for 10 ms.
-- **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks took turns on the same servers, in six rounds with new workers, which first warm up until their speed is steady.
+- **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks are [interleaved](../../docs/method.md#interleaving-and-intervals) on the same servers.
 - \`profile=default\` is a library with the defaults of its Redis client. With \`pipelined\`, the client sends several commands in one write. \`raw\` and \`raw-fanout\` are a few lines of code without a library.
-- \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It also sets up the renewal and an \`AbortSignal\` for each lock.
+- \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It also sets up the renewal of each lock. This job does not read its \`signal\`, which is made on first use.
 - Measured on ${servers[0]?.version ?? 'Redis'}, Node ${node} and ${cores} cores (${cpu}). Clients and servers share them, so only the ratios are useful on other machines.
 `;
 }

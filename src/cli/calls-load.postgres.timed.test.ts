@@ -124,7 +124,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     writeFileSync(file, stock);
     const { code, out, err } = await run(file, '--env DATABASE_URL --rate 50 --duration 3s --keys 1');
     expect(flat(out), err).toMatch(/^stock: calls wait for each other in PostgreSQL: .*"update stock .* Besides, /);
-    expect([code, flat(out)]).toEqual([6, expect.stringMatching(/cannot carry 50|reached only/)]);
+    expect([code, flat(out)]).toEqual([6, expect.stringMatching(/cannot sustain 50|reached only/)]);
   });
 
   it('knows locks that always expire, have several keys, or are left behind', { tags: ['long'] }, async () => {

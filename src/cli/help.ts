@@ -34,7 +34,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
       ['scorecard', 'test the most common locks'],
       [
         'scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms',
-        'also find out which lock carries your load, and with which settings',
+        'also find out which lock sustains your load, and with which settings',
       ],
       ['scorecard ./our-lock.mjs', 'compare your own lock with the locks single and etcd'],
       ['scorecard --explain redlock:clock-jump', 'show what happens to Redlock when the clock of a server jumps'],

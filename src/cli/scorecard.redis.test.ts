@@ -82,7 +82,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     const { code, err, out } = await bench(['scorecard', '--strategy', 'single', ...load, '--quiet'], { room }).ended;
     expect(code, err).toBe(0);
     expect(out.replace(/\s+/g, ' ')).toMatch(
-      /^single carries 100 jobs .* is BROKEN by .* Set the TTL to 2s.* Renewal is not needed.* Retry after about (\d+ms).* --like single --retry \1/,
+      /^single sustains 100 jobs .* is BROKEN by .* Set the TTL to 2s.* Renewal is not needed.* Retry after about (\d+ms).* --like single --retry \1/,
     );
     const page = join(room, out.trimEnd().split(' ').at(-1)!);
     expect(readFileSync(page, 'utf8')).toMatch(/single: server restarts[^]*restarts without its data/);
@@ -96,11 +96,11 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(tuning?.afterCrash?.waitUs.max).toBeGreaterThan(1_500_000);
   });
 
-  it('answers a load that no lock can carry by arithmetic', async () => {
+  it('answers a load that no lock can sustain by arithmetic', async () => {
     const { code, out } = await bench(['scorecard', '--hold', '20ms', '--rate', '300'], { env: { PATH: '' } }).ended;
     expect([code, out.replace(/\s+/g, ' ')]).toEqual([
       4,
-      expect.stringMatching(/^No lock can carry .* at most 50.* at least 7 keys,/),
+      expect.stringMatching(/^No lock can sustain .* at most 50.* at least 7 keys,/),
     ]);
   });
 

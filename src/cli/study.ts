@@ -52,7 +52,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
   const plan = { ...planned.plan, seed };
   return prepare(args, [planned], unfinished, {
     study: rateSearch(id, plan),
-    description: `searches for the highest rate that ${thresholds.length === 0 ? 'is carried' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
+    description: `searches for the highest rate that ${thresholds.length === 0 ? 'is sustained' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
     plan: { id, seed, search: 'rate', firstRun: plan },
   });
 }

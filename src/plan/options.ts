@@ -371,7 +371,8 @@ const table = {
     warmup: {
       ...duration,
       default: 1000,
-      help: 'how long clients use the locks before the measurement starts. Without this option, new workers first warm up until their speed is steady',
+      defaultText: 'until their speed is steady',
+      help: 'how long clients use the locks before the measurement starts',
     },
     operations: {
       kind: 'integer',
@@ -680,7 +681,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   full: {
     kind: 'boolean',
     default: false,
-    help: 'test all locks and installed lock libraries with all faults. This takes hours. If you interrupt it, run the same command again to continue',
+    help: 'test all locks and installed lock libraries with all faults. This takes about half an hour. If you interrupt it, run the same command again to continue',
     commands: ['scorecard'],
   },
   install: {

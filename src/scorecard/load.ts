@@ -30,7 +30,7 @@ export interface LoadResult {
   readonly time: 'virtual' | 'real';
   /** True if the lock sustains the requested rate. Null if unknown, for example because this machine is too slow. */
   readonly carries: boolean | null;
-  /** The highest rate that is carried, in jobs per second. See `capacity.ts`. Null if it was not measured. */
+  /** The highest rate that is sustained, in jobs per second. See `capacity.ts`. Null if it was not measured. */
   readonly mostHz: number | null;
   /** True if `mostHz` was limited by this machine rather than by the lock. */
   readonly isLowerBound: boolean;

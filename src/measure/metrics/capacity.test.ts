@@ -133,7 +133,7 @@ describe('a ramp', () => {
   });
 });
 
-it('a rate is carried only within all three limits', async () => {
+it('a rate is sustained only within all three limits', async () => {
   expect([
     overloadOf(9, 10, true, 0.01),
     overloadOf(10, 10, true, 0),

@@ -1,5 +1,5 @@
 /**
- * The one definition of capacity, for a constant rate, a ramp, `--rate max` and the scorecard. A rate is carried if
+ * The one definition of capacity, for a constant rate, a ramp, `--rate max` and the scorecard. A rate is sustained if
  * - the hottest key allows it,
  * - the backlog of requests does not keep growing, and
  * - at least 99 of 100 requests succeed.
@@ -83,13 +83,13 @@ export function backlogGrows(series: readonly SeriesPoint[]): boolean {
   return isGrowing && all.at(-1)!.backlog >= last[0].backlog && (isSlower || middle.some(({ open }) => open > 0));
 }
 
-/** Returns why a constant rate was not carried. Null if it was. */
+/** Returns why a constant rate was not sustained. Null if it was. */
 export function overloadOf(rateHz: number, limitHz: number, hasKeptUp: boolean, lost: number): Overload | null {
   return rateHz >= limitHz ? 'key' : !hasKeptUp ? 'backlog' : lost > toleratedLoss ? 'lost' : null;
 }
 
 export interface RampCapacity {
-  /** The index of the first point from which the load is not carried any more. */
+  /** The index of the first point from which the load is not sustained any more. */
   readonly at: number;
   /** The last rate that was carried. Null if the first one was already too high. */
   readonly hz: number | null;
@@ -157,7 +157,7 @@ export function callCapacities(run: RunResult): readonly (RampCapacity & { reado
     .sort((a, b) => a.at - b.at);
 }
 
-/** Returns the capacity that a run with a ramp shows. A mix is carried only as long as each of its calls is. */
+/** Returns the capacity that a run with a ramp shows. A mix is sustained only as long as each of its calls is. */
 export function capacityOfRamp(run: RunResult): (RampCapacity & { readonly name?: string }) | null {
   const ofAll = rampCapacity(run.series, keyLimitOf(run));
   return (
@@ -168,7 +168,7 @@ export function capacityOfRamp(run: RunResult): (RampCapacity & { readonly name?
 
 const mostTries = 5;
 
-/** Tries ever lower rates below `boundHz`, down to `knownHz`. Returns the first one that is carried, or else `knownHz`. */
+/** Tries ever lower rates below `boundHz`, down to `knownHz`. Returns the first one that is sustained, or else `knownHz`. */
 export async function highestCarried(
   boundHz: number,
   knownHz: number | null,

@@ -35,14 +35,14 @@ export function pileUp(run: RunResult): boolean {
   if (load.targetHz === null || load.rampToHz !== undefined || load.shape === 'bursts' || faults.length > 0)
     return false;
   if (series[0]?.planned === undefined) return piledUpEarlier(run);
-  // A few long jobs can keep a queue growing for a whole run, although the key could carry the rate.
+  // A few long jobs can keep a queue growing for a whole run, although the key could sustain the rate.
   if (holdSpread !== undefined && load.targetHz < keyLimitOf(run)) return false;
   return (calls?.calls ?? [run]).some((one) => backlogGrows(one.series ?? []));
 }
 
 export const rateReached = (run: RunResult): boolean => startedOnTime(run) && !pileUp(run);
 
-/** Returns why a run has not carried its constant rate. Null if it has. See `capacity.ts`. */
+/** Returns why a run has not sustained its constant rate. Null if it has. See `capacity.ts`. */
 export function overloadOfRun(run: RunResult): Overload | null {
   const all = [requestsOf(run), ...(run.calls?.calls.flatMap(({ requests }) => requests ?? []) ?? [])];
   return overloadOf(

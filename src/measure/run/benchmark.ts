@@ -7,7 +7,6 @@ import {
   LockbenchError,
   exitCodes,
   type Addresses,
-  type CallsRun,
   type Environment,
   type LoadShape,
   type Plan,
@@ -23,7 +22,6 @@ import { loadPlugin } from '../../base/plugins.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { keysOfRun, leftoverKeys } from '../../base/run-keys.js';
 import { explainSystemError } from '../../base/system-errors.js';
-import type { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
 import { ServerHosts } from '../../backends/open-servers.js';
 import { unlessForbidden } from '../../servers/admin-commands.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -40,7 +38,8 @@ import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import { RunClock } from './run-clock.js';
 import { withoutUnusedServers } from './unused-servers.js';
-import { describeServers, placeContestants, provisionAll, type ServersInUse } from './servers-in-use.js';
+import { placeContestants, provisionAll, type ServersInUse } from './servers-in-use.js';
+import { subjectOf, type Subject } from './subject.js';
 import { windowOf, UncontendedResults } from './window.js';
 import type { JudgedRound } from './summarise.js';
 
@@ -100,7 +99,8 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   const { servers: kind, image, persistence } = given;
   const external = options.external ?? given.external;
   const hosts = new ServerHosts({ kind, image, persistence, ...keys, note: warn, external, clients: given });
-  const benchmark = new Benchmark(context, hosts, options.lockTests ?? new Map(), options.searches ?? true);
+  const subject = subjectOf(context);
+  const benchmark = new Benchmark(context, hosts, subject, options.lockTests ?? new Map(), options.searches ?? true);
   let failure: LockbenchError | null = null;
   try {
     await benchmark.run();
@@ -118,8 +118,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   } finally {
     await hosts.close();
   }
-  if (existsSync(store.logFile))
-    observer.note(`the output of your ${given.strategies[0].calls ? 'app' : 'lock'} is in ${store.logFile}`);
+  if (existsSync(store.logFile)) observer.note(`the output of your ${subject.noun} is in ${store.logFile}`);
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
   store.writeJson('plan.json', planWithEarlierNames(given));
   const { conclude } = await lateModules();
@@ -129,7 +128,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     amend: options.amend,
     failure,
     endedEarly: benchmark.endedEarly,
-    control: (options.control ?? true) && given.strategies[0].calls === undefined,
+    control: (options.control ?? true) && subject.hasControl,
     interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,
   });
 }
@@ -162,11 +161,11 @@ class Benchmark {
   endedEarly: string | null = null;
   readonly #clock: RunClock;
   #reachedLimit = false;
-  #guard: GuardFolder | null = null;
 
   constructor(
     private readonly context: BenchmarkContext,
     private readonly hosts: ServerHosts,
+    private readonly subject: Subject,
     public lockTests: LockTests,
     private readonly searches: boolean,
   ) {
@@ -210,17 +209,17 @@ class Benchmark {
     try {
       await opened;
       if (signal.aborted) return;
-      const needed = serversText(strategies, this.hosts);
+      const needed = this.subject.serversText(strategies, this.hosts);
       if (needed !== '') observer.phase(`${labels}: ${needed}`);
       servers = await provisionAll(this.hosts, strategies, faults, plan.zonesMs);
       const placed = await placeContestants(plan, strategies, servers, faults);
       contestants = placed;
       if (signal.aborted) return;
-      const callsRun = strategies[0].calls && (await this.#prepareCalls(placed[0], servers));
+      const prepared = await this.subject.prepare(placed[0], servers);
       if (this.searches) this.lockTests = await testOwnLocks(plan, placed, this.lockTests, observer, signal);
       contestants = placed.map((one) => ({
         ...one,
-        strategy: { ...withTest(one.strategy, this.lockTests), ...(callsRun && { callsRun }) },
+        strategy: { ...withTest(one.strategy, this.lockTests), ...prepared },
       }));
       const isLong = plan.operations === null && plan.durationMs >= longRunMs;
       if (isLong) observer.event?.(`the figures of each second are written to ${this.context.store.where}/seconds.csv`);
@@ -260,27 +259,9 @@ class Benchmark {
       } finally {
         await Promise.all(contestants.map(({ serverLinks }) => serverLinks.close()));
         await servers?.stop();
-        this.#guard?.close();
+        this.subject.close();
       }
     }
-  }
-
-  async #prepareCalls({ strategy, servers }: Contestant, { second }: ServersInUse): Promise<CallsRun> {
-    const { plan, observer, signal } = this.context;
-    const endpoints = {
-      [strategy.backend]: servers.endpoints[0],
-      ...(second && { [second.backend]: second.servers.endpoints[0] }),
-    };
-    const { GuardFolder } = await import('../../base/user-code/guard/guard-folder.js');
-    this.#guard = new GuardFolder((text) => observer.note(text));
-    return (await import('../calls/prepare.js')).prepareCalls(
-      strategy,
-      plan,
-      endpoints,
-      this.#guard.path,
-      observer,
-      signal,
-    );
   }
 
   #addFree({ label }: StrategyPlan, generation: number, round: MeasuredRound): void {
@@ -315,7 +296,7 @@ class Benchmark {
         },
       }));
       const found =
-        strategy.topology.kind === 'none' || strategy.calls !== undefined
+        strategy.topology.kind === 'none' || !this.subject.countsKeysLeft
           ? null
           : await unlessForbidden(servers.keysLeft(keyPrefix));
       const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);
@@ -394,15 +375,4 @@ function groupsOf({ seed, strategies, repeat: repeats, faults }: Plan): readonly
     const order = repeats > 1 ? shuffled(strategies, seededRandom(seed, `order of round ${repeat}`)) : strategies;
     return order.map((strategy) => ({ strategies: [strategy], repeat }));
   });
-}
-
-/** Returns text such as "starting 5 independent Redis servers". Empty if the strategies need no servers. */
-function serversText(strategies: readonly StrategyPlan[], hosts: ServerHosts): string {
-  if (strategies[0].calls !== undefined) return 'starting its servers';
-  const used = strategies.filter(({ topology }) => topology.kind !== 'none');
-  const listed = (verb: string, isExternal: boolean): string[] => {
-    const texts = used.filter(({ backend }) => hosts.isExternal(backend) === isExternal).map(describeServers);
-    return texts.length === 0 ? [] : [`${verb} ${[...new Set(texts)].join(', ')}`];
-  };
-  return [...listed('starting', false), ...listed('connecting to', true)].join(', ');
 }

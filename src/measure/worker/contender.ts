@@ -67,9 +67,7 @@ export class Contender {
 
   async run(): Promise<void> {
     const { context, schedule } = this;
-    const { session, workload, tally, expectedUpdates, triggers, ending, cancel } = context;
-    const { ttlMs, lateEvery } = context.plan;
-    const { visit } = context.resource;
+    const { triggers, ending } = context;
     const log = this.#log;
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
@@ -93,47 +91,52 @@ export class Contender {
       }
       if (this.#isAbandoned) return outcome.kind === 'granted' ? this.#giveBack(outcome.grant) : undefined;
       const section = this.#handleOutcome(outcome);
-      if (section === null) {
-        // Let other tasks run first. Otherwise, a strategy that always refuses the lock immediately would block the
-        // event loop.
-        await yieldTurn();
-        continue;
-      }
-      const pause = triggers.active ? triggers.granted(section, section.guard) : null;
-      if (pause !== null) await pause;
-      if (visit !== null) {
-        const sentNs = nowNs();
-        log.entryConfirmed(await visit(), sentNs, section.grant);
-      }
-      // If the lock never expires, `validUntilMs` is Infinity. Use the normal duration of a lease instead.
-      const endMs = Math.min(section.grant.validUntilMs, nowMs() + ttlMs);
-      const releasesLate = lateEvery !== null && (this.#grants + this.id) % lateEvery === 0;
-      if (releasesLate) section.guard.keepUntil(endMs);
-      if (context.nextJobMs !== null) this.#visit.holdMs = context.nextJobMs();
-      try {
-        const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
-        // Do not write `expectedUpdates[key] += await ...`. That would read the count before the `await`, and lose the
-        // updates that other clients make in the meantime.
-        expectedUpdates[section.key] += updates;
-      } catch (error) {
-        tally.error(error, null, log.measured);
-      }
-      if (section.stopExtending !== null && (await section.stopExtending())) log.row.flags |= rowFlags.extended;
-      if (this.#isAbandoned) return this.#giveBack(section.grant);
-      this.#leave(section);
-      if (visit !== null) log.leaveConfirmed(await visit(), section.grant);
-      if (releasesLate) await sleep(endMs + ttlMs / 2 - nowMs(), cancel);
-      let kind: ReleaseKind = 'error';
-      try {
-        const released = await session.release(section.grant);
-        if (this.#isAbandoned) return;
-        kind = tally.released(released, log.measured);
-      } catch (error) {
-        if (this.#isAbandoned) return;
-        tally.error(error, at.releaseErrors, log.measured);
-      }
-      this.#recordRelease(section, kind);
+      // The same holds for a strategy that always refuses the lock immediately.
+      await (section === null ? yieldTurn() : this.#workAndRelease(section));
+      if (this.#isAbandoned) return;
     }
+  }
+
+  async #workAndRelease(section: Section): Promise<void> {
+    const { context } = this;
+    const { session, workload, tally, expectedUpdates, triggers, cancel } = context;
+    const { ttlMs, lateEvery } = context.plan;
+    const { visit } = context.resource;
+    const log = this.#log;
+    const pause = triggers.active ? triggers.granted(section, section.guard) : null;
+    if (pause !== null) await pause;
+    if (visit !== null) {
+      const sentNs = nowNs();
+      log.entryConfirmed(await visit(), sentNs, section.grant);
+    }
+    // If the lock never expires, `validUntilMs` is Infinity. Use the normal duration of a lease instead.
+    const endMs = Math.min(section.grant.validUntilMs, nowMs() + ttlMs);
+    const releasesLate = lateEvery !== null && (this.#grants + this.id) % lateEvery === 0;
+    if (releasesLate) section.guard.keepUntil(endMs);
+    if (context.nextJobMs !== null) this.#visit.holdMs = context.nextJobMs();
+    try {
+      const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
+      // Do not write `expectedUpdates[key] += await ...`. That would read the count before the `await`, and lose the
+      // updates that other clients make in the meantime.
+      expectedUpdates[section.key] += updates;
+    } catch (error) {
+      tally.error(error, null, log.measured);
+    }
+    if (section.stopExtending !== null && (await section.stopExtending())) log.row.flags |= rowFlags.extended;
+    if (this.#isAbandoned) return this.#giveBack(section.grant);
+    this.#leave(section);
+    if (visit !== null) log.leaveConfirmed(await visit(), section.grant);
+    if (releasesLate) await sleep(endMs + ttlMs / 2 - nowMs(), cancel);
+    let kind: ReleaseKind = 'error';
+    try {
+      const released = await session.release(section.grant);
+      if (this.#isAbandoned) return;
+      kind = tally.released(released, log.measured);
+    } catch (error) {
+      if (this.#isAbandoned) return;
+      tally.error(error, at.releaseErrors, log.measured);
+    }
+    this.#recordRelease(section, kind);
   }
 
   get isWaiting(): boolean {

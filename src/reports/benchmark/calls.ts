@@ -225,7 +225,7 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
         'The parts count from the real start of a call, and the percentiles from its planned start.',
         ...(limits.length === 0
           ? []
-          : ['limit: the highest rate of all calls together at which this call is carried.']),
+          : ['limit: the highest rate of all calls together at which this call is sustained.']),
         ...(calls.some(({ unfinished }) => unfinished > 0)
           ? ['The parts include all calls that had not ended, also those that began outside the measurement.']
           : []),
@@ -261,7 +261,7 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
         column(hottestKeys, ['time', 'held'], ({ busyRatio }) => busyRatio, ratio),
         column(
           hottestKeys,
-          ['can carry', 'calls/s'],
+          ['can sustain', 'calls/s'],
           ({ mostHz }) => mostHz,
           (hz) => formatNumber(hz, 2),
         ),

@@ -80,7 +80,7 @@ function rateText(run: RunResult, hasCause: boolean): readonly string[] {
   if (run.grants === 0) return [];
   if (rateReached(run))
     return overloadOfRun(run) === 'key' && faults.length === 0
-      ? [`cannot carry ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${keyLimitText(run)}`]
+      ? [`cannot sustain ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${keyLimitText(run)}`]
       : [];
   const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   if (silencesOf(run).length > 0 || faults.some(({ effective }) => effective))
@@ -97,7 +97,7 @@ function rateText(run: RunResult, hasCause: boolean): readonly string[] {
     overloadOfRun(run) === 'key' ? Infinity : (throughputHz ?? 0),
   );
   const result = cause.isOfLock
-    ? `cannot carry ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
+    ? `cannot sustain ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
     : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
   return [`${result}.${when}${backlogText(run)} ${cause.text}`];
 }
@@ -164,7 +164,7 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
     atMs === 0
       ? `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`
       : rateHz > (capacity?.shownHz ?? capacity?.hz ?? Infinity)
-        ? `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer carried`
+        ? `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer sustained`
         : `${threshold} is met up to ${rate(rateHz)}, and fails from ${momentText(run, atMs)}`,
   );
   const growth = growthOf(series);
@@ -181,8 +181,8 @@ function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   const isMix = name !== undefined && run.calls!.calls.length > 1;
   const result =
     hz === null
-      ? `${isMix ? name : 'the load'} is not carried even at the start of the ramp: ${overloadTexts[why]}`
-      : `${isMix ? name : 'the load'} is carried up to about ${rate(hz)}${isMix ? ' in all' : ''}${above}, ${overloadTexts[why]}`;
+      ? `${isMix ? name : 'the load'} is not sustained even at the start of the ramp: ${overloadTexts[why]}`
+      : `${isMix ? name : 'the load'} is sustained up to about ${rate(hz)}${isMix ? ' in all' : ''}${above}, ${overloadTexts[why]}`;
   // Errors and faults have causes of their own.
   const isLoad =
     run.faults.length === 0 && !(why === 'lost' && series.slice(at, at + 3).some(({ planned }) => planned?.failed));

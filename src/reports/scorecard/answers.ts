@@ -160,7 +160,7 @@ export function rejectedTexts(rows: readonly ScorecardRow[]): readonly string[] 
 export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined): readonly string[] {
   return rows.flatMap(({ strategy, missing, lockTest, hasMistake, breaksWithoutFault, confirmation }) => [
     ...(confirmation?.carries === null && strategy !== tuned
-      ? [`No real run has confirmed that ${strategy} carries your load, because ${confirmation.why}.`]
+      ? [`No real run has confirmed that ${strategy} sustains your load, because ${confirmation.why}.`]
       : []),
     ...(missing === undefined ? [] : [`${strategy} was not tested: ${missing}`]),
     ...(breaksWithoutFault === undefined

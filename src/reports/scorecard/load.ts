@@ -38,7 +38,7 @@ export function impossibleTexts(load: Load): readonly string[] {
   const hot = keyChoice && shortages.find(({ of }) => of === 'keys');
   if (hot)
     return [
-      `No lock can carry ${loadText(load)}.`,
+      `No lock can sustain ${loadText(load)}.`,
       `The hottest key gets ${formatPercent(hottestShare(keyChoice, keys), 2)} of the jobs, and serves one at a time. With ${formatSettingMs(holdMs)} for an average job, this allows at most ${formatNumber(hot.mostHz)} jobs per second in all. Split that key, or make the jobs shorter.`,
     ];
   const reasons = shortages.map(
@@ -47,7 +47,7 @@ export function impossibleTexts(load: Load): readonly string[] {
   );
   const needs = shortages.map(({ of, needed }) => `${formatCount(needed)} ${of}`);
   return [
-    `No lock can carry ${loadText(load)}.`,
+    `No lock can sustain ${loadText(load)}.`,
     `${reasons.join(' ')} You need at least ${inWords(needs)}, and about twice as many if jobs should rarely wait. Or make the jobs shorter.`,
   ];
 }
@@ -63,18 +63,18 @@ function roomOf({ mostHz }: LoadResult, load: Load): number | null {
 export function carryText(load: Load, row: ScorecardRow | undefined, rows: readonly ScorecardRow[]): string {
   if (row?.underLoad?.carries === true) {
     const room = roomOf(row.underLoad, load);
-    return `${row.strategy} carries ${loadText(load)}${room === null ? '' : `, and could carry ${formatNumber(room, 2)} times as many${row.underLoad.time === 'virtual' ? ' in virtual time' : ''}`}.${whyAcceptable(row)}`;
+    return `${row.strategy} sustains ${loadText(load)}${room === null ? '' : `, and could sustain ${formatNumber(room, 2)} times as many${row.underLoad.time === 'virtual' ? ' in virtual time' : ''}`}.${whyAcceptable(row)}`;
   }
   if (row !== undefined)
     return row.underLoad?.carries === false
-      ? `On this machine, ${row.strategy} did not carry ${loadText(load)}.`
-      : `Not decided: whether ${row.strategy} carries ${loadText(load)}.`;
+      ? `On this machine, ${row.strategy} did not sustain ${loadText(load)}.`
+      : `Not decided: whether ${row.strategy} sustains ${loadText(load)}.`;
   if (rows.some(({ confirmation }) => confirmation?.carries === false))
     return `No lock can be recommended for ${loadText(load)}, because each one has failed this load. Use more keys or clients, or shorter jobs.`;
   const mostHz = Math.max(0, ...rows.map(({ underLoad }) => underLoad?.mostHz ?? 0));
   return mostHz === 0
     ? `No lock was tried with ${loadText(load)}.`
-    : `No lock that can be recommended carries ${loadText(load)}. The best one reached ${formatNumber(mostHz)}. Use more keys or clients, or shorter jobs.`;
+    : `No lock that can be recommended sustains ${loadText(load)}. The best one reached ${formatNumber(mostHz)}. Use more keys or clients, or shorter jobs.`;
 }
 
 function renewalText({ holdSpread }: Load, { ttlMs, inRealTime }: Tuning): string {
@@ -122,7 +122,7 @@ function carriesCell(strategy: string, result: LoadResult): Cell {
     time === 'virtual'
       ? 'Tried in virtual time, where servers answer at once. The result is the same on every machine.'
       : 'Tried in real time, with clients and servers on this machine. Your servers can be faster.',
-    ...(mostHz === null ? [] : [`It carries up to about ${formatNumber(mostHz)} jobs per second.`]),
+    ...(mostHz === null ? [] : [`It sustains up to about ${formatNumber(mostHz)} jobs per second.`]),
     ...(why === '' ? [] : [`Not decided, because ${why}.`]),
   ];
   const detail = { title: `${strategy}: your load`, texts, command };
@@ -144,8 +144,8 @@ export function loadBlocks(load: Load, all: readonly ScorecardRow[], tuning: Tun
     label: 'under your load',
     rows: rows.map(({ strategy }) => ({ label: strategy })),
     columns: [
-      { title: 'carries it', cells: rows.map((row) => carriesCell(row.strategy, row)) },
-      { title: 'could carry', cells: rows.map(roomCell) },
+      { title: 'sustains it', cells: rows.map((row) => carriesCell(row.strategy, row)) },
+      { title: 'could sustain', cells: rows.map(roomCell) },
       { title: 'median wait', cells: rows.map(({ waitUs }) => numberCell(waitUs.p50, formatUs)) },
       { title: 'p99 wait', cells: rows.map(({ waitUs }) => numberCell(waitUs.p99, formatUs)) },
       { title: 'time', rank: 1, cells: rows.map(({ time }) => ({ text: time })) },

@@ -152,8 +152,8 @@ it('tells once that a lock breaks without any fault', () => {
 });
 
 it.each([
-  ['virtual', /^No lock that can be recommended carries .* reached 200\./],
-  ['real', /^On this machine, single did not carry/],
+  ['virtual', /^No lock that can be recommended sustains .* reached 200\./],
+  ['real', /^On this machine, single did not sustain/],
 ] as const)('a lock that is too slow in %s time', (time, text) => {
   const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
   const underLoad = {
@@ -176,7 +176,9 @@ it('says which lock the last step has rejected, and which one it has not confirm
   const open = { ...single, strategy: 'redlock', confirmation: { ...run, carries: null, why: 'nothing was measured' } };
   const answer = (...rows: ScorecardRow[]): string => scorecardPage({ ...card, load, rows }, 0, '').answer.join('\n');
   expect(answer(failed)).toMatch(/^No lock can be recommended .*\nsingle is not recommended, because 3 of 900 jobs/);
-  expect(answer(failed, open)).toMatch(/duplicate work, use redlock[^]*No real run has confirmed that redlock carries/);
+  expect(answer(failed, open)).toMatch(
+    /duplicate work, use redlock[^]*No real run has confirmed that redlock sustains/,
+  );
 });
 
 it.each(libraries)('names only faults of $name that its published test has found', ({ name, fails }) => {

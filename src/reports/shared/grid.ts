@@ -1,4 +1,5 @@
 /** Formats a table as text. If the table is too wide, some columns are left out. */
+import stringWidth from 'string-width';
 import type { TextStyle, Paint } from '../../base/terminal-text.js';
 import type { Cell, Column, Level, Table } from './page.js';
 import { wrap } from './text.js';
@@ -26,7 +27,7 @@ export function layOut(
   width: number,
   paint: Paint,
 ): Grid {
-  const labels = rows.map(({ label }) => label.length);
+  const labels = rows.map(({ label }) => stringWidth(label));
   const shown = fitting(columns, width - Math.max(title.length, Math.min(labelWidthLimit, Math.max(0, ...labels))));
   const freeWidth = width - totalWidth(shown);
   const labelWidth = Math.max(title.length, ...labels.filter((length) => length <= freeWidth));
@@ -37,8 +38,8 @@ export function layOut(
     .map((line) => paint('bold', line));
   rows.forEach(({ label, remark }, row) => {
     const cells = shown.map((column, at) => cellText(column, row, gapBefore(shown, at), paint)).join('');
-    if (label.length > labelWidth) lines.push(...wrap(label, width), ' '.repeat(labelWidth) + cells);
-    else lines.push(label.padEnd(labelWidth) + cells);
+    if (labels[row] > labelWidth) lines.push(...wrap(label, width), ' '.repeat(labelWidth) + cells);
+    else lines.push(label + ' '.repeat(labelWidth - labels[row]) + cells);
     if (remark !== undefined) lines.push(paint('dim', `  ${remark}`));
   });
   return { lines, leftOut: columns.filter((column) => !shown.includes(column)) };
@@ -60,12 +61,14 @@ function heads(columns: readonly Column[]): [top: string, bottom: string] {
   columns.forEach((column, at) => {
     const before = ' '.repeat(gapBefore(columns, at));
     const [first, second] = headOf(column);
-    bottom += before + second.padStart(widthOf(column));
-    if (column.group === undefined) top += before + first.padStart(widthOf(column));
+    bottom += before + alignRight(second, widthOf(column));
+    if (column.group === undefined) top += before + alignRight(first, widthOf(column));
     else if (!isSameGroup(columns, at)) top += before + rule(column.group, groupWidth(columns, at));
   });
   return [top, bottom];
 }
+
+const alignRight = (text: string, width: number): string => ' '.repeat(Math.max(0, width - stringWidth(text))) + text;
 
 function headOf({ head, title }: Column): readonly [string, string] {
   return head ?? ['', title];
@@ -73,8 +76,8 @@ function headOf({ head, title }: Column): readonly [string, string] {
 
 /** Returns the heading of a group of columns, such as `---- wait ----`. */
 function rule(title: string, width: number): string {
-  const dashes = width - title.length - 2;
-  if (dashes < 2) return title.padStart(width);
+  const dashes = width - stringWidth(title) - 2;
+  if (dashes < 2) return alignRight(title, width);
   const left = Math.floor(dashes / 2);
   return `${'-'.repeat(left)} ${title} ${'-'.repeat(dashes - left)}`;
 }
@@ -97,12 +100,18 @@ function totalWidth(columns: readonly Column[]): number {
   return columns.reduce((sum, column, at) => sum + widthOf(column) + gapBefore(columns, at), 0);
 }
 
+const widths = new WeakMap<Column, number>();
+
 function widthOf(column: Column): number {
-  return Math.max(...[...headOf(column), ...column.cells.map(({ text }) => text)].map((text) => text.length));
+  const width =
+    widths.get(column) ??
+    Math.max(...[...headOf(column), ...column.cells.map(({ text }) => text)].map((text) => stringWidth(text)));
+  widths.set(column, width);
+  return width;
 }
 
 function cellText(column: Column, row: number, before: number, paint: Paint): string {
   const { text, level = 'note' }: Cell = column.cells[row];
   const ink = inks[level];
-  return ' '.repeat(before + widthOf(column) - text.length) + (ink === null ? text : paint(ink, text));
+  return ' '.repeat(before + widthOf(column) - stringWidth(text)) + (ink === null ? text : paint(ink, text));
 }

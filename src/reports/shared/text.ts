@@ -1,3 +1,4 @@
+import stringWidth from 'string-width';
 import { printable } from '../../base/terminal-text.js';
 import { splitAtCommand } from '../../base/command-line.js';
 
@@ -19,7 +20,7 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
     .filter((word) => word !== '')
     .flatMap((word) => (word.startsWith('--accept ') ? word : chunks(word, wordLimit)));
   for (const word of words) {
-    if (!empty && line.length + 1 + word.length > width) {
+    if (!empty && stringWidth(`${line} ${word}`) > width) {
       lines.push(line);
       line = indent;
       empty = true;
@@ -31,8 +32,11 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
 }
 
 function chunks(word: string, size: number): string[] {
-  const parts: string[] = [];
-  for (let at = 0; at < word.length; at += size) parts.push(word.slice(at, at + size));
+  if (stringWidth(word) <= size) return [word];
+  const parts = [''];
+  for (const { segment } of new Intl.Segmenter().segment(word))
+    if (stringWidth(parts.at(-1) + segment) > size) parts.push(segment);
+    else parts[parts.length - 1] += segment;
   return parts;
 }
 

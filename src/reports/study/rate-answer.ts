@@ -49,7 +49,7 @@ export function searchAnswer(study: Study): readonly string[] {
     const thresholds = inWords(
       (met ?? missed ?? undecided)!.run.thresholds.map(({ text }) => text.replace(`${strategy}:`, '')),
     );
-    const goal = thresholds === '' ? 'is carried' : `meets ${thresholds}`;
+    const goal = thresholds === '' ? 'is sustained' : `meets ${thresholds}`;
     if (met !== null) {
       const next = missed === null ? 'Higher rates were not measured.' : `With ${reasonOf(missed)}.`;
       return `${strategy}: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;

@@ -82,7 +82,7 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
   for (const { server } of servers) server.pauseExpiry();
   const lasting = (kind: string): number => Math.max(...servers.map((server) => server.evaluate(countLasting, kind)));
   const heap = await HeapWatch.start(isRepeated);
-  let commands = 0;
+  let [commands, connections] = [0, 0];
   const useNames = async (from: number, until: number): Promise<void> => {
     stage.forgetRecords();
     for (let at = from; at < until && commands < mostCommandsForNames * servers.length; at += 1) {
@@ -90,6 +90,7 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
       const { sent } = await job(stage, client, `name-${at}`);
       commands += sent.length;
     }
+    connections += stage.sent.length - commandsIn(stage.sent).length;
   };
   const look = (): readonly number[] => [lasting('others') + lasting('counters'), servers[0].server.scriptCount];
   const heapBytes = (): number => (stage.forgetRecords(), heap.bytes());
@@ -107,9 +108,9 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
     hasLevelledOff: count - halfway[at] < size / 10,
   }));
   const steps = [halfwayBytes - quarterBytes, afterBytes - halfwayBytes];
-  // The simulation keeps each script too, so its own heap grows with them.
+  // The simulation keeps each script and connection too, so its own heap grows with them.
   const heapGrowth: Readings =
-    scripts.value > size / 10
+    Math.max(scripts.value, connections) > size / 10
       ? {}
       : {
           'growth.names.heap': {

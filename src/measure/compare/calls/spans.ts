@@ -32,7 +32,9 @@ function storedLocks(trips: readonly Trip[], changedTables: readonly string[]): 
       uses.find(
         (one) =>
           one.step!.result?.change === 'deleted' ||
-          one.step!.access.verb.split(', ').some((verb) => verb === 'delete' || isDelete(verb)),
+          (server === 'Redis'
+            ? one.step!.commands.some(([verb]) => isDelete(verb))
+            : one.step!.access.verb === 'delete'),
       ) ?? uses.findLast((one) => one.step!.access.verb === 'script' && !hasTakenEffect(one.step!));
     return isTake && release !== undefined
       ? { kind: 'lock', name: server === 'Redis' ? name : `a row in ${name}`, from, to: trips.indexOf(release) }
@@ -42,7 +44,7 @@ function storedLocks(trips: readonly Trip[], changedTables: readonly string[]): 
 
 function sessionSpans(trips: readonly Trip[], connection: number): readonly Span[] {
   const spans: Span[] = [];
-  let open: (Omit<Span, 'to'> & { readonly isOfTransaction: boolean })[] = [];
+  let open: (Omit<Span, 'to'> & { readonly isOfTransaction: boolean; readonly key?: string })[] = [];
   const end = (to: number, isEnded: (span: (typeof open)[number]) => boolean): void => {
     spans.push(...open.filter(isEnded).map((one) => ({ ...one, to })));
     open = open.filter((one) => !isEnded(one));
@@ -50,15 +52,15 @@ function sessionSpans(trips: readonly Trip[], connection: number): readonly Span
   for (const [at, { commands, step, ...trip }] of trips.entries())
     for (const [sql, ...values] of trip.connection === connection ? commands : [])
       for (const statement of statementsOf(sql)) {
-        const take = (name: string, isOfTransaction = true): void => {
+        const take = (name: string, isOfTransaction = true, key = name): void => {
           const lasts = !isOfTransaction || open.some(({ kind }) => kind === 'transaction');
           if (
             lasts &&
             step?.result?.error === null &&
             (step.result.isEmpty === false || commands.length > 1) &&
-            open.every((one) => one.name !== name)
+            open.every((one) => one.key !== key)
           )
-            open.push({ kind: 'lock', name, from: at, isOfTransaction });
+            open.push({ kind: 'lock', name, from: at, isOfTransaction, key });
         };
         if (statement.verb === 'begin')
           open.push({ kind: 'transaction', name: 'a transaction', from: at, isOfTransaction: true });
@@ -66,10 +68,11 @@ function sessionSpans(trips: readonly Trip[], connection: number): readonly Span
         // Other calls cannot see a new row, so they do not wait for it.
         if (statement.verb !== 'insert') for (const table of statement.changed) take(`rows of ${table}`);
         for (const { kind, table, words, endsWithTransaction } of statement.locks) {
-          const key = shortText(words.map((word) => (typeof word === 'number' ? values[word] : word)).join(' '), 80);
+          const key = words.map((word) => (typeof word === 'number' ? values[word] : word)).join(' ');
           if (table !== null) take(`${kind === 'table' ? 'the table' : 'rows of'} ${table}`);
-          else if (kind === 'take' || kind === 'try') take(`advisory lock ${key}`, endsWithTransaction);
-          else end(at, (one) => !one.isOfTransaction && (kind === 'unlock-all' || one.name === `advisory lock ${key}`));
+          else if (kind === 'take' || kind === 'try')
+            take(`advisory lock ${shortText(key, 80)}`, endsWithTransaction, key);
+          else end(at, (one) => !one.isOfTransaction && (kind === 'unlock-all' || one.key === key));
         }
       }
   end(trips.length, () => true);

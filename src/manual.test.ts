@@ -1,0 +1,55 @@
+/** Tests the links of all documents, and the figures of the README. */
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+
+const root = join(import.meta.dirname, '..', '..');
+const textOf = (document: string): string => readFileSync(join(root, document), 'utf8');
+const documents = ['.', 'docs', 'results', 'results/published', 'strategies'].flatMap((folder) =>
+  readdirSync(join(root, folder))
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => join(folder, name)),
+);
+
+function anchorsOf(document: string): readonly string[] {
+  const titles =
+    textOf(document)
+      .replace(/```[^]*?```/g, '')
+      .match(/(?<=^#+ ).*/gm) ?? [];
+  return titles.map((title) =>
+    title
+      .toLowerCase()
+      .replace(/[^\p{L}\d _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+it.each(documents)('%s links only to files and anchors that exist', (document) => {
+  const broken = [...textOf(document).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)].filter(
+    ([, path, anchor]) => {
+      const target = path === '' ? document : join(dirname(document), path);
+      return (
+        !existsSync(join(root, target)) ||
+        (anchor !== undefined && target.endsWith('.md') && !anchorsOf(target).includes(anchor))
+      );
+    },
+  );
+  expect(broken.map(([link]) => link)).toEqual([]);
+});
+
+const claims = /## Figures\n([^]*?)\n## /
+  .exec(textOf('README.md'))![1]
+  .trim()
+  .split(/\n(?=- )/);
+
+it.each(claims)('the published page has the figures of: %s', (claim) => {
+  const pages = claim.match(/results\/published\/[\w-]+\.md/g) ?? [];
+  const numbersIn = (text: string): readonly string[] => text.match(/\d+(?:[.,]\d+)*(?: of \d+)?/g) ?? [];
+  const published = pages.flatMap((page) => numbersIn(textOf(page).replace(/^\|.*/gm, '')));
+  expect(pages).not.toEqual([]);
+  expect(numbersIn(claim.replace(/\]\(.*?\)/g, '')).filter((figure) => !published.includes(figure))).toEqual([]);
+});
+
+it('the README has no command that can fetch a package', () => {
+  expect(textOf('README.md').match(/npx (?!--no-install ).*/g)).toBeNull();
+});
