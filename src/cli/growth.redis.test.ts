@@ -1,4 +1,4 @@
-/** The locks in `test-data/locks/scale/` are safe, but slow in production. Each has a twin without its fault. */
+/** The locks in `test-data/locks/scale/` are safe, but slow in production. Each is compared with a twin without its fault. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { Growth } from '../contract/growth.js';
@@ -8,18 +8,18 @@ import { catalogueFor } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { growthText } from '../reports/shared/growth.js';
 
-async function growthOf(side: string, name: string): Promise<Growth> {
+async function growthOf(side: string, name: string, condition: string): Promise<Growth> {
   const strategy = join(import.meta.dirname, '../../../test-data/locks/scale', side, `${name}.mjs`);
   const raw = { strategy, env: 'REDIS_URL', ...(name.includes('for-all') && { nodes: 3 }) };
   const plan = resolvePlan(raw, await catalogueFor(raw), 0);
   let growth!: Growth;
   await withRunner({ strategy: plan.strategies[0], signal: new AbortController().signal }, async (runner) => {
-    growth = await runner.growth();
+    growth = await runner.growth([condition]);
   });
   return growth;
 }
 
-let plain: Promise<Growth> | undefined;
+const plain: Record<string, Promise<Growth>> = {};
 
 it.each([
   ['01-waits-for-all', 'own', 'slowServer.acquire', /takes 500ms .* waits for the answer of that server to SET/],
@@ -33,8 +33,11 @@ it.each([
   ['14-mutex-for-each-name', 'plain', 'names.heap', /the function at 14-mutex-for-each-name.mjs:10/],
   ['15-counter-for-each-name', 'plain', 'names.counters', /2,000 counters/],
 ])('%s, against its %s twin, has a new growth.%s', async (name, twin, figure, text) => {
-  const before = await (twin === 'own' ? growthOf('twin', name) : (plain ??= growthOf('twin', '03-scan')));
-  const now = await growthOf('fault', name);
+  const [condition] = figure.split('.');
+  const before = await (twin === 'own'
+    ? growthOf('twin', name, condition)
+    : (plain[condition] ??= growthOf('twin', '03-scan', condition)));
+  const now = await growthOf('fault', name, condition);
   const found = newGrowths(before, now, []).map(({ candidate }) => candidate);
   expect(found.map((one) => one.name)).toContain(`growth.${figure}`);
   expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);

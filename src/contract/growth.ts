@@ -54,7 +54,8 @@ const kinds = {
   'growth.waiters.commands': { ...waiting, condition: apart },
   'growth.waiters.idle': { ...idle, condition: apart },
   'growth.localWaiters.commands': { ...waiting, condition: together },
-  'growth.localWaiters.idle': { ...idle, condition: together },
+  // Two waiters that share a connection can already block each other, so the small figure can be high.
+  'growth.localWaiters.idle': { ...idle, condition: together, times: 3 },
   'growth.lateWaiter.idle': {
     ...idle,
     condition: `if an answer to a waiter is ${largeSizes.lateMs}ms late`,

@@ -44,7 +44,8 @@ export type RunnerRequest =
   | { readonly kind: 'open'; readonly setup: RunnerSetup }
   | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly options: PlayOptions }
   | { readonly kind: 'tell'; readonly story: StoryPlan; readonly options: TellOptions }
-  | { readonly kind: 'costs' | 'leaks' | 'growth' }
+  | { readonly kind: 'costs' | 'leaks' }
+  | { readonly kind: 'growth'; readonly only: readonly string[] | undefined }
   | { readonly kind: 'load'; readonly trial: LoadTrial }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
 
@@ -132,7 +133,10 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
       return { kind: 'told', telling: await runner!.tell(request.story, request.options) };
     case 'growth':
       await runner!.prepareQuickLoad();
-      return { kind: 'growth', growth: await (await import('./costs/growth.js')).measureGrowth(runner!.costSetup) };
+      return {
+        kind: 'growth',
+        growth: await (await import('./costs/growth.js')).measureGrowth(runner!.costSetup, request.only),
+      };
     case 'costs':
       await runner!.prepareQuickLoad();
       return { kind: 'costs', costs: await measureCosts(runner!.costSetup) };

@@ -216,8 +216,10 @@ export class VirtualRunner implements Runner {
   }
 
   /** Counts how the lock's costs grow. */
-  growth(): Promise<Growth> {
-    return this.#first.inNewProcess(async (child) => (await child.ask({ kind: 'growth' }, limitMs(), 'growth')).growth);
+  growth(only?: readonly string[]): Promise<Growth> {
+    return this.#first.inNewProcess(
+      async (child) => (await child.ask({ kind: 'growth', only }, limitMs(), 'growth')).growth,
+    );
   }
 
   /**

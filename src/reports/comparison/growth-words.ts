@@ -13,8 +13,12 @@ export const growthChangeText = ({ baseline, candidate }: GrowthChange): string 
 export function firstGrowth({ exact }: AgainstDocument): GrowthChange | undefined {
   const all = growthRegressionsOf(exact);
   const counted = all.filter(({ candidate }) => growthKinds[candidate.name].isMeasured !== true);
-  const worst = worstGrowth({ figures: (counted.length > 0 ? counted : all).map((one) => one.candidate), missing: {} });
-  return all.find(({ candidate }) => candidate === worst);
+  const figures = (counted.length > 0 ? counted : all).map(({ baseline, candidate }) => ({
+    ...candidate,
+    small: baseline?.large ?? candidate.small,
+  }));
+  const worst = worstGrowth({ figures, missing: {} });
+  return all.find(({ candidate }) => candidate.name === worst?.name);
 }
 
 export function growthNotes({ exact: { newGrowths = [] } }: AgainstDocument): readonly string[] {

@@ -36,10 +36,12 @@ const conditions: Readonly<Record<string, Condition>> = {
 
 const mostEvents = 300_000;
 
-export async function measureGrowth(setup: CostSetup): Promise<Growth> {
+/** @param only The keys of the conditions to play. Default: all */
+export async function measureGrowth(setup: CostSetup, only?: readonly string[]): Promise<Growth> {
   const figures: GrowthFigure[] = [];
   const missing: Partial<Record<GrowthName, string>> = {};
   for (const [key, condition] of Object.entries(conditions)) {
+    if (only?.includes(key) === false) continue;
     const found = await figuresOf(setup, condition);
     if (typeof found !== 'string') figures.push(...found);
     else for (const name of growthNames) if (name.split('.')[1] === key) missing[name] = found;
