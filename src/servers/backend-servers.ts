@@ -51,8 +51,11 @@ export interface BackendServers {
 export interface Peers {
   /** True if every connection must pass a proxy. False if a fault only needs to isolate a follower of ZooKeeper. */
   readonly hasZones: boolean;
-  /** Returns the address of a new proxy, through which the server `from` reaches the server `to` at `upstream`. */
-  relay(from: number, to: number, upstream: Endpoint): Promise<Endpoint>;
+  /**
+   * Returns the address of a new proxy, through which the server `from` reaches the server `to` at `upstream`.
+   * @param redials How often `from` would repeat a refused connection. The proxy must do that in its place.
+   */
+  relay(from: number, to: number, upstream: Endpoint, redials: number): Promise<Endpoint>;
   /**
    * Like `relay` for each pair, if a server tells its peers its own address. Returns `[from][to]`.
    * @param encode Returns an address as it appears in the first message, in which the proxy replaces it by its own.

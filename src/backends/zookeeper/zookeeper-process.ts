@@ -34,6 +34,9 @@ export interface Membership {
   readonly clientPort: number;
 }
 
+/** A follower can know the winner of an election before the winner listens. It then tries five times in all. */
+const followerRedials = 4;
+
 /** A server begins a connection for elections with its own address, to which the other server may call back. */
 function inFirstMessage({ host: ip, port }: Endpoint): string {
   const address = `${ip}:${port}`;
@@ -52,7 +55,8 @@ export async function membershipsOf(nodes: number, peers?: Peers): Promise<reado
   // The highest number wins an election between equal servers.
   const numberOf = (server: number): number => (peers?.hasZones ? nodes - server : server + 1);
   const lineFor = async (from: number, to: number): Promise<string> => {
-    const { port } = from === to || !peers ? forFollowers[to] : await peers.relay(from, to, forFollowers[to]);
+    const { port } =
+      from === to || !peers ? forFollowers[to] : await peers.relay(from, to, forFollowers[to], followerRedials);
     return `server.${numberOf(to)}=${host}:${port}:${(elections?.[from] ?? forElections)[to].port}`;
   };
   return Promise.all(

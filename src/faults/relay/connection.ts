@@ -2,9 +2,8 @@
  * Forwards data between a client and a server. As in a real network, the server receives requests even if the client
  * has already disconnected. So the server can grant a lock to a client that is gone.
  */
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { after } from '../../base/clock.js';
-import type { Endpoint } from '../../contract/index.js';
 import { Pipe, type StreamItem } from './pipe.js';
 import type { RelayDirection } from './state.js';
 
@@ -30,11 +29,10 @@ export class Connection {
 
   constructor(
     private readonly client: Socket,
-    upstream: Endpoint,
+    server: Socket,
     private readonly directions: Directions,
     onClosed: (connection: Connection) => void,
   ) {
-    const server = connect({ host: upstream.host, port: upstream.port, noDelay: true });
     this.#server = server;
     this.#requests = new Pipe(directions.requests, {
       deliver: (item) => forward(item, client, server),

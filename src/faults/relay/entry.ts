@@ -75,10 +75,11 @@ async function open(routes: readonly RelayRoute[], seed: number): Promise<Answer
  * Starts a TCP proxy (relay) to one server. Each proxy has its own random generator, so that traffic on one proxy does
  * not change the random delays of another.
  */
-async function openRoute({ name, upstream, initial }: RelayRoute, seed: number): Promise<Relay> {
+async function openRoute({ name, upstream, initial, redials }: RelayRoute, seed: number): Promise<Relay> {
   const { delayMs = 0, jitterMs = 0, ...others } = initial;
   const relay = await startRelay(upstream, {
     permanent: { delayMs, jitterMs },
+    redials,
     random: seededRandom(seed, `relay, ${name}`),
     ...(delayMs > 0 ? { timer: exactlyAfter } : {}),
   });

@@ -2,7 +2,8 @@
  * A TCP proxy (relay) between clients and one server. It simulates network faults by delaying, holding or dropping
  * data.
  */
-import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { after } from '../../base/clock.js';
 import { seededRandom, type Random } from '../../base/random.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint } from '../../contract/index.js';
@@ -15,7 +16,14 @@ import { clearState, repliesOf, requestsOf, type RelayState, RelayDirection, typ
  */
 const maxConnections = 4096;
 
+const redialMs = 100;
+
 export interface RelaySettings {
+  /**
+   * How often to connect again if the server refuses. A proxy accepts every connection, so a caller that would repeat a
+   * refused one cannot do that itself. Default: 0
+   */
+  readonly redials?: number;
   /** Latency that always applies. The delays of faults are added to this latency. */
   readonly permanent?: Partial<Latency>;
   /** Random numbers for the jitter, which is a random delay. Default: the same numbers in every run. */
@@ -33,14 +41,18 @@ export class Relay {
   #state: RelayState = clearState;
   #upstream: Endpoint;
   #ended = 0;
+  readonly #redials: number;
+  /** Callers whose server has not accepted yet. */
+  readonly #dialling = new Set<Socket>();
 
   constructor(
     private readonly server: Server,
     upstream: NodeEndpoint,
-    { permanent = {}, random = seededRandom(0, 'relay'), timer }: RelaySettings,
+    { permanent = {}, random = seededRandom(0, 'relay'), timer, redials = 0 }: RelaySettings,
   ) {
     const { port } = server.address() as AddressInfo;
     this.endpoint = { ...upstream, host: '127.0.0.1', port };
+    this.#redials = redials;
     this.#upstream = upstream;
     const latency = { delayMs: 0, jitterMs: 0, ...permanent };
     this.#requests = new RelayDirection(latency, random, timer);
@@ -97,6 +109,7 @@ export class Relay {
 
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.server.close(resolve));
+    for (const client of this.#dialling) client.destroy();
     for (const connection of this.#connections) connection.cut();
     await closed;
   }
@@ -106,10 +119,21 @@ export class Relay {
       client.destroy();
       return;
     }
-    const directions = { requests: this.#requests, replies: this.#replies };
-    this.#connections.add(
-      new Connection(client, this.#upstream, directions, (connection) => this.#connections.delete(connection)),
-    );
+    this.#dial(client, this.#redials);
+  }
+
+  #dial(client: Socket, redials: number): void {
+    const server = connect({ host: this.#upstream.host, port: this.#upstream.port, noDelay: true });
+    const join = (): void => {
+      this.#dialling.delete(client);
+      const directions = { requests: this.#requests, replies: this.#replies };
+      if (client.destroyed) server.on('error', () => {}).destroy();
+      else this.#connections.add(new Connection(client, server, directions, (one) => this.#connections.delete(one)));
+    };
+    if (redials === 0) return join();
+    const again = (): void => void after(redialMs, () => this.#dial(client, client.destroyed ? 0 : redials - 1));
+    this.#dialling.add(client.on('error', () => {}));
+    server.once('error', again).once('connect', () => (server.off('error', again), join()));
   }
 }
 

@@ -7,9 +7,10 @@ import { fromErrorData } from '../../contract/errors.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint, type FaultLink, type LinkState, type ErrorData } from '../../contract/index.js';
 import { refuseTls } from './relay.js';
+import type { RelaySettings } from './relay.js';
 import type { SwitchRule } from './switch.js';
 
-export interface Route {
+export interface Route extends Pick<RelaySettings, 'redials'> {
   /** Unique name, such as "worker 0 to master 3". The name is also part of the seed for the random delays. */
   readonly name: string;
   readonly upstream: NodeEndpoint;
@@ -69,7 +70,12 @@ export class RelayThread {
     for (const { upstream } of routes) refuseTls(upstream);
     const answer = await this.#request({
       kind: 'open',
-      routes: routes.map(({ name, upstream, initial = {} }) => ({ name, upstream: addressOf(upstream), initial })),
+      routes: routes.map(({ name, upstream, initial = {}, redials = 0 }) => ({
+        name,
+        upstream: addressOf(upstream),
+        initial,
+        redials,
+      })),
       seed,
     });
     const links = answer.kind === 'opened' ? answer.links : [];
@@ -141,6 +147,7 @@ function addressOf({ host, port, tls }: Endpoint): Endpoint {
 }
 
 export interface RelayRoute {
+  readonly redials: number;
   readonly name: string;
   readonly upstream: Endpoint;
   /** Initial settings of the proxy. The initial delay applies even without a fault. */

@@ -30,8 +30,8 @@ export class PeerRelays implements Peers {
     this.hasZones = zonesMs.length > 0;
   }
 
-  async relay(from: number, to: number, upstream: Endpoint): Promise<Endpoint> {
-    return (await this.#open(from, to, upstream)).endpoint;
+  async relay(from: number, to: number, upstream: Endpoint, redials: number): Promise<Endpoint> {
+    return (await this.#open(from, to, upstream, redials)).endpoint;
   }
 
   async relayPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<Endpoint[][]> {
@@ -112,8 +112,10 @@ export class PeerRelays implements Peers {
     return (this.#thread ??= openRelayThread());
   }
 
-  async #open(from: Caller, to: number, upstream: Endpoint): Promise<RelayLink> {
-    const [link] = await (await this.#started()).open([{ name: `server ${from} to server ${to}`, upstream }], seed);
+  async #open(from: Caller, to: number, upstream: Endpoint, redials = 0): Promise<RelayLink> {
+    const [link] = await (
+      await this.#started()
+    ).open([{ name: `server ${from} to server ${to}`, upstream, redials }], seed);
     this.#links.push({ from, to, link });
     return link;
   }
