@@ -1,15 +1,20 @@
 /** The locks in `test-data/locks/scale/` are safe, but slow in production. Each is compared with a twin without its fault. */
-import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
 import type { Growth } from '../contract/growth.js';
 import { withRunner } from '../judge/virtual-time/simulate.js';
 import { newGrowths } from '../measure/compare/growth-changes.js';
 import { catalogueFor } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { growthText } from '../reports/shared/growth.js';
+import { makeTempFolder, removeTempFolders } from './testing.js';
+
+afterAll(removeTempFolders);
+const root = join(import.meta.dirname, '../../..');
 
 async function growthOf(side: string, name: string, condition: string): Promise<Growth> {
-  const strategy = join(import.meta.dirname, '../../../test-data/locks/scale', side, `${name}.mjs`);
+  const strategy = resolve(root, 'test-data/locks/scale', side, `${name}.mjs`);
   const raw = { strategy, env: 'REDIS_URL', ...(name.includes('for-all') && { nodes: 3 }) };
   const plan = resolvePlan(raw, await catalogueFor(raw), 0);
   let growth!: Growth;
@@ -43,4 +48,27 @@ it.each([
   expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);
   expect(before.missing).toEqual({});
   expect(before.figures.filter((one) => one.grows && !/aiters\./.test(one.name))).toEqual([]);
+});
+
+it('does not count waiting if a package keeps its subscriber for all processes', async () => {
+  const room = makeTempFolder();
+  mkdirSync(join(room, 'node_modules/notified'), { recursive: true });
+  symlinkSync(join(root, 'node_modules/ioredis'), join(room, 'node_modules/ioredis'));
+  writeFileSync(
+    join(room, 'node_modules/notified/index.js'),
+    `let subscriber;
+    exports.listen = (redis) => (subscriber ??= redis.duplicate().on('error', () => {}));`,
+  );
+  writeFileSync(
+    join(room, 'lock.mjs'),
+    `import Redis from 'ioredis';
+    import { listen } from 'notified';
+    const redis = new Redis(process.env.REDIS_URL).on('error', () => {});
+    export default {
+      acquire: async (key, ttlMs) => (listen(redis), (await redis.set(key, 1, 'PX', ttlMs, 'NX')) && key),
+      release: (key) => redis.del(key),
+    };`,
+  );
+  const { missing } = await growthOf(room, 'lock', 'localWaiters');
+  expect(missing['growth.localWaiters.idle']).toContain('a package of the lock keeps one connection');
 });

@@ -14,6 +14,8 @@ import { real } from '../virtual-globals.js';
 export interface CostSetup {
   readonly world: World;
   readonly facts: LockFacts;
+  /** True if a package keeps a connection of an earlier simulation, so that a waiter may listen on a dead one. */
+  readonly keepsConnection?: boolean;
   /** Loads the lock's module for a simulated process. */
   load(process: SimProcess, mayBeQuick: boolean): Promise<LockModule>;
   /**
@@ -100,6 +102,8 @@ export class CostStage {
   #lateAnswer: { readonly process: SimProcess; readonly forMs: number; readonly left: number[] } | null = null;
   #crash: string | null = null;
   #processes = 0;
+  #openJobs = 0;
+  #hasRivals = false;
 
   private constructor(
     readonly setup: CostSetup,
@@ -162,7 +166,7 @@ export class CostStage {
       if (!(error instanceof LockbenchError)) throw error;
       stage.#crash = error.message;
     }
-    const isShared = world.servers.some((server) => server.isShared);
+    const isShared = world.servers.some((server) => server.isShared) || (setup.keepsConnection && stage.#hasRivals);
     const outcome = (isShared ? sharesConnection : stage.#crash) ?? result ?? 'the jobs did not come to an end';
     await world.end().catch(() => {});
     setup.forget(typeof outcome !== 'string');
@@ -202,6 +206,8 @@ export class CostStage {
     const { name, jobMs, fails = false, ttlMs = usualTtlMs, retryMs: pauseMs = retryMs } = job;
     const times = { askedMs: this.nowMs, enteredMs: Infinity, leftMs: Infinity };
     const order = { name, ttlMs, waitMs, jobMs, fails, extendAfterMs: null, ends: job.ends };
+    this.#hasRivals ||= this.#openJobs > 0;
+    this.#openJobs += 1;
     for (;;) {
       await this.#inProcess(process, () =>
         runCall(lock, order, ({ kind }) => {
@@ -210,7 +216,7 @@ export class CostStage {
           if (kind === 'left') times.leftMs = this.nowMs;
         }),
       );
-      if (times.enteredMs < Infinity) return { ...times, returnedMs: this.nowMs };
+      if (times.enteredMs < Infinity) return ((this.#openJobs -= 1), { ...times, returnedMs: this.nowMs });
       // Some locks stay held long after the job ends. Use a longer retry delay for them, to avoid thousands of retries.
       await this.sleep((0.5 + random()) * Math.max(pauseMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
     }
@@ -261,6 +267,23 @@ export class CostStage {
       this.setup.world.time.schedule(0, process, () => void work().then(resolve, reject));
     });
   }
+}
+
+/**
+ * Plays the same jobs twice with fresh modules. If the second time needs fewer connections, a package has kept one.
+ * Call it before any other job has run in this process.
+ */
+export async function withKeptConnections(setup: CostSetup): Promise<CostSetup> {
+  const connections = async (): Promise<number> => {
+    const result = await CostStage.play(setup, { seed: 1, mostEvents: 10_000 }, async (stage) => {
+      const clients = [await stage.start(), await stage.start()];
+      await Promise.all(clients.map((client) => stage.job(client, { name: 'the-lock', jobMs: 20 })));
+      return stage.sent.filter(({ words }) => words === null);
+    });
+    setup.forget(false);
+    return typeof result === 'string' ? NaN : result.length;
+  };
+  return { ...setup, keepsConnection: (await connections()) > (await connections()) };
 }
 
 function originOf(error: Error): Origin | null {

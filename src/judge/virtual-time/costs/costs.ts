@@ -5,7 +5,15 @@
 import { median } from '../../../base/statistics.js';
 import type { CostName, Costs, JobCommand, Origin } from '../../../contract/index.js';
 import { request } from '../resp.js';
-import { CostStage, roundTripMs, usualOrigin, type CostSetup, type JobTimes, type Sent } from './cost-stage.js';
+import {
+  CostStage,
+  withKeptConnections,
+  roundTripMs,
+  usualOrigin,
+  type CostSetup,
+  type JobTimes,
+  type Sent,
+} from './cost-stage.js';
 import { findLeaks } from './leaks.js';
 
 type Values = Partial<Record<CostName, number>>;
@@ -20,7 +28,8 @@ const freeJobs = 10;
 const longWaitMs = 2_000;
 const name = 'the-lock';
 
-export async function measureCosts(setup: CostSetup): Promise<Costs> {
+export async function measureCosts(given: CostSetup): Promise<Costs> {
+  const setup = await withKeptConnections(given);
   const values: Partial<Record<CostName, number[]>> = {};
   let whyMissing: string | null = null;
   /**

@@ -11,7 +11,7 @@ import {
   type GrowthFigure,
   type GrowthName,
 } from '../../../contract/growth.js';
-import { CostStage, type CostSetup } from './cost-stage.js';
+import { CostStage, withKeptConnections, type CostSetup } from './cost-stage.js';
 import { lockNames, otherKeys, slowServer } from './growing-data.js';
 import { lateWaiter, quitters, waiters } from './growing-queues.js';
 import type { Readings } from './readings.js';
@@ -37,7 +37,8 @@ const conditions: Readonly<Record<string, Condition>> = {
 const mostEvents = 300_000;
 
 /** @param only The keys of the conditions to play. Default: all */
-export async function measureGrowth(setup: CostSetup, only?: readonly string[]): Promise<Growth> {
+export async function measureGrowth(given: CostSetup, only?: readonly string[]): Promise<Growth> {
+  const setup = await withKeptConnections(given);
   const figures: GrowthFigure[] = [];
   const missing: Partial<Record<GrowthName, string>> = {};
   for (const [key, condition] of Object.entries(conditions)) {
