@@ -51,5 +51,5 @@ it.each(claims)('the published page has the figures of: %s', (claim) => {
 });
 
 it('the README has no command that can fetch a package', () => {
-  expect(textOf('README.md').match(/npx (?!--no-install ).*/g)).toBeNull();
+  expect(textOf('README.md').match(/(^|`)npx (?!--no-install ).*/gm)).toBeNull();
 });

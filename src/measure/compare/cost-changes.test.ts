@@ -30,7 +30,7 @@ it.each([
 
 it('sees no change in costs that only vary a lot', () => {
   const random = seededRandom(1);
-  const waits = (): number[] => Array.from({ length: 8 }, () => -50e3 * Math.log(1 - random()));
+  const waits = (): number[] => Array.from({ length: 12 }, () => -50e3 * Math.log(1 - random()));
   expect(new Set(Array.from({ length: 2000 }, () => verdictOf('cost.wait', waits(), waits())))).toEqual(
     new Set(['same']),
   );

@@ -35,12 +35,11 @@ const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly
 
 /**
  * Returns whether the seeds of one version are above those of the other, by the Mann-Whitney U test. Ranks, because one
- * large value would hide a difference of the means. With 8 seeds each, chance puts all above once in 13,000 times.
- * @param isLarge The means differ ten times, so two of 64 pairs may be in the wrong order.
+ * large value would hide a difference of the means. With 12 seeds each, chance does this once in 200,000 times.
  */
-function isAbove(high: readonly number[], low: readonly number[], isLarge: boolean): boolean {
+function isAbove(high: readonly number[], low: readonly number[]): boolean {
   const exceptions = high.reduce((count, value) => count + low.filter((other) => other >= value).length, 0);
-  return exceptions <= (isLarge ? (high.length * low.length) / 32 : 0);
+  return exceptions <= (high.length * low.length) / 32;
 }
 
 export function costChanges(
@@ -59,9 +58,7 @@ export function costChanges(
     const [low, high] = [Math.min(before, now), Math.max(before, now)];
     const seeds = [baseline!.values[name]!, candidate.values[name]!];
     const counts =
-      high >= times * low &&
-      high - low >= by &&
-      isAbove(seeds[Number(now > before)], seeds[Number(now <= before)], high >= 10 * low);
+      high >= times * low && high - low >= by && isAbove(seeds[Number(now > before)], seeds[Number(now <= before)]);
     return { ...change, verdict: !counts ? 'same' : now > before ? 'worse' : 'better' };
   });
 }

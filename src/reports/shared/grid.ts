@@ -1,8 +1,8 @@
 /** Formats a table as text. If the table is too wide, some columns are left out. */
-import stringWidth from 'string-width';
 import type { TextStyle, Paint } from '../../base/terminal-text.js';
 import type { Cell, Column, Level, Table } from './page.js';
 import { wrap } from './text.js';
+import { stringWidth } from './width.js';
 
 const gap = 2;
 /**

@@ -1,6 +1,6 @@
-import stringWidth from 'string-width';
 import { printable } from '../../base/terminal-text.js';
 import { splitAtCommand } from '../../base/command-line.js';
+import { stringWidth } from './width.js';
 
 /**
  * Wraps text to `width` characters. A shell command at the end of the text gets its own line and is never wrapped.

@@ -18,6 +18,9 @@ import { findLeaks } from './leaks.js';
 
 type Values = Partial<Record<CostName, number>>;
 
+/** Waiting times vary most, so a test by ranks needs more seeds for them. */
+const contendedSeeds = 12;
+
 /** The workload for measuring a contended lock. `thinkMs` is a client's mean pause between two jobs. */
 export const contention = { clients: 8, holdMs: 10, thinkMs: 120, jobsOfClient: 25 } as const;
 const seeds = 8;
@@ -41,7 +44,7 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
     script: (stage: CostStage) => Promise<T>,
   ): Promise<T | null> => {
     const results: T[] = [];
-    for (let seed = 1; seed <= seeds; seed += 1) {
+    for (let seed = 1; seed <= (jitterMs === 0 ? seeds : contendedSeeds); seed += 1) {
       const result = await CostStage.play(setup, { seed, jitterMs, mostEvents }, (stage) => {
         stage.isTraced = seed === 1 && jitterMs === 0;
         return script(stage);
