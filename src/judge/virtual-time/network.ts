@@ -104,8 +104,6 @@ export class Network implements SocketNetwork {
   onCommand: (command: SentCommand) => void = nothing;
   /** Hook that is called if a request must wait for a blocking command on its connection. */
   onHeld: (process: SimProcess) => void = nothing;
-  /** True if a process has written to the connection of another one, which real processes cannot do. */
-  isShared = false;
   /**
    * Hook that returns which client and which source line sent the current command. The lookup is slow, so the default
    * hook skips it.

@@ -14,7 +14,6 @@ export interface SocketNetwork {
   readonly sockets: Set<SimSocket>;
   readonly refused: ReadonlySet<SimProcess>;
   readonly downUntilMs: number;
-  isShared: boolean;
   readonly silentUntilMs: number;
   accepts(process: SimProcess): boolean;
   delayMs(): number;
@@ -255,7 +254,6 @@ export class SimSocket extends Duplex {
     const { time } = network;
     const sender = network.senderOf();
     this.#touch();
-    network.isShared ||= (time.current ?? this.owner) !== this.owner;
     this.#sentMs = Math.max(this.#sentMs, time.nowMs + network.delayMs());
     // Schedule the delivery without an owner (null), so that the request arrives even if the sender is killed.
     if (this.isSilent) network.swallow(this, bytes);

@@ -166,7 +166,7 @@ export class CostStage {
       if (!(error instanceof LockbenchError)) throw error;
       stage.#crash = error.message;
     }
-    const isShared = world.servers.some((server) => server.isShared) || (setup.keepsConnection && stage.#hasRivals);
+    const isShared = setup.keepsConnection === true && stage.#hasRivals;
     const outcome = (isShared ? sharesConnection : stage.#crash) ?? result ?? 'the jobs did not come to an end';
     await world.end().catch(() => {});
     setup.forget(typeof outcome !== 'string');

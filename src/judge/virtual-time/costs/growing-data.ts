@@ -7,7 +7,8 @@ import { commandsIn, usualCause, type Reading, type Readings } from './readings.
 
 /** Time for commands that are still on their way, because a lock need not await its release. */
 const settleMs = 20;
-const measuredJobs = 4;
+const [measuredJobs, mostMeasuredJobs] = [4, 100];
+const [fastUs, mostMeasuredUs] = [700, 1e6];
 /** The count of one job stops here. A SCAN in steps of ten needs 10,000 commands. */
 const mostCommands = 2000;
 const mostCommandsForNames = 40_000;
@@ -38,7 +39,13 @@ export async function otherKeys(stage: CostStage, size: number): Promise<Reading
   for (const { server } of stage.servers) server.pauseExpiry();
   for (const server of stage.servers) server.evaluate(fill, String(size));
   const jobs: (readonly Sent[])[] = [];
-  for (let at = 0; at < measuredJobs; at += 1) {
+  const serverUs = (sent: readonly Sent[]): number => sent.reduce((us, one) => us + (one.serverUs ?? 0), 0);
+  // On a busy machine, several jobs in a row can wait for a core. So slow jobs are repeated, within a limit.
+  const isOpen = (): boolean =>
+    jobs.length < mostMeasuredJobs &&
+    serverUs(jobs.flat()) < mostMeasuredUs &&
+    jobs.every((sent) => serverUs(sent) > fastUs * stage.servers.length);
+  for (let at = 0; at < measuredJobs || isOpen(); at += 1) {
     const from = stage.sent.length;
     const isWhole = await stage.within(mostCommands, job(stage, client, `job-${at}`));
     const sent = commandsIn(stage.sent.slice(from));
@@ -46,12 +53,14 @@ export async function otherKeys(stage: CostStage, size: number): Promise<Reading
       return { 'growth.keys.commands': { value: mostCommands, isAtLeast: true, cause: usualCause('sends', sent) } };
     jobs.push(sent);
   }
-  const serverUs = (sent: readonly Sent[]): number => sent.reduce((us, one) => us + (one.serverUs ?? 0), 0);
   // Other programs can only add time, so the fastest job is the most exact one.
   const [fastest] = jobs.toSorted((a, b) => serverUs(a) - serverUs(b));
   const slowest = fastest.toSorted((a, b) => serverUs([b]) - serverUs([a])).slice(0, 1);
   return {
-    'growth.keys.commands': { value: jobs.flat().length / measuredJobs, cause: usualCause('sends', jobs.flat()) },
+    'growth.keys.commands': {
+      value: jobs.slice(0, measuredJobs).flat().length / measuredJobs,
+      cause: usualCause('sends', jobs.flat()),
+    },
     'growth.keys.serverTime': { value: serverUs(fastest) / stage.servers.length, cause: usualCause('sends', slowest) },
   };
 }
