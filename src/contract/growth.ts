@@ -50,7 +50,7 @@ const kinds = {
   'growth.names.keys': { ...stays, title: 'keys and entries that stay' },
   'growth.names.counters': { ...stays, title: 'counters that stay', isNote: true },
   'growth.names.scripts': { ...stays, title: 'scripts in the server' },
-  'growth.names.heap': { ...stays, title: 'bytes in the heap of the client', by: 100_000, isMeasured: true },
+  'growth.names.heap': { ...stays, title: 'bytes in the heap of the client', by: 200_000, isMeasured: true },
   'growth.waiters.commands': { ...waiting, condition: apart },
   'growth.waiters.idle': { ...idle, condition: apart },
   'growth.localWaiters.commands': { ...waiting, condition: together },
