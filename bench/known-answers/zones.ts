@@ -2,7 +2,7 @@
 import type { Result, RunResult } from '../../src/contract/index.js';
 import { zonesAnswer, zonesTable } from '../../src/reports/benchmark/zones.js';
 import { publish } from '../publish.js';
-import { atMost, freeKeys, lockbench, type Part, type Row, type Tolerance } from './part.js';
+import { atMost, lockbench, type Part, type Row, type Tolerance } from './part.js';
 
 type Zones = readonly [number, number, number];
 /** Returns the time of a free lock, and that after the loss of zone 1. Null if the design cannot recover. */
@@ -64,7 +64,7 @@ function section({ runs }: Result, zones: Zones): string {
 }
 
 function zoneRows(): readonly Row[] {
-  const own = lockbench(`${designs} ${freeKeys} -c 1 --think 5ms --duration 1s --warmup 1s`).runs;
+  const own = lockbench(`${designs} --key-choice own --hold 0 -c 1 --think 5ms --duration 1s --warmup 1s`).runs;
   const results = settings.map((zones) => lockbench(commandFor(zones)));
   const head =
     '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';

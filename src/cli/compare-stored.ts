@@ -110,8 +110,10 @@ function loadOf(run: RunResult): RawOptions {
 }
 
 /** The number of servers belongs to the load, because the same lock sends more commands to more servers. */
-function serversOf({ topology: { kind, nodes, replicas } }: RunResult): RawOptions {
+function serversOf({ file, topology: { kind, nodes, replicas } }: RunResult): RawOptions {
+  const wasChosen = kind === 'redis-cluster' || (file !== undefined && replicas > 0);
   return {
+    ...(wasChosen && { topology: kind }),
     ...(topologiesByOption.nodes.includes(kind) && { nodes }),
     ...(topologiesByOption.replicas.includes(kind) && { replicas: replicas / nodes }),
   };
