@@ -64,7 +64,7 @@ function section({ runs }: Result, zones: Zones): string {
 }
 
 function zoneRows(): readonly Row[] {
-  const own = lockbench(`${designs} --key-choice own --hold 0 -c 1 --think 5ms --duration 1s --warmup 1s`).runs;
+  const own = lockbench(`${designs} --key-choice own --hold 0 --think 100ms --duration 1500ms --warmup 300ms`).runs;
   const results = settings.map((zones) => lockbench(commandFor(zones)));
   const head =
     '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
@@ -82,7 +82,7 @@ export const zoneParts: Readonly<Record<string, Part>> = {
   zones: {
     title: 'Zones against the protocols',
     method:
-      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of one client without them. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
+      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that under the same light load without them. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
     rows: zoneRows,
   },
 };

@@ -1,7 +1,9 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { Result } from '../contract/index.js';
+import { historyAnswer } from '../reports/benchmark/history.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -13,6 +15,13 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
     expect(ended.code, ended.err).toBe(code);
     return JSON.parse(ended.out) as Result;
   };
+  const git = (words: string): string => execFileSync('git', words.split(' '), { cwd: room, encoding: 'utf8' }).trim();
+  const commit = (): string => {
+    git('-c user.name=test -c user.email=test@example.com commit -q --allow-empty -m change');
+    return git('rev-parse HEAD').slice(0, 7);
+  };
+  git('init -q');
+  const first = commit();
   const stored = await json('--strategy redlock --nodes 3 --duration 1s --warmup 100ms -c 2 --hold 3ms', 0);
   const planFile = join(stored.folder!.startsWith('/') ? '' : room, stored.folder!, 'plan.json');
   const plan = JSON.parse(readFileSync(planFile, 'utf8')) as { strategies: object[] };
@@ -25,6 +34,12 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
   expect(same.runs[0]).toMatchObject({ nodes: 3, contenders: 2, holdMs: 3 });
 
   writeFileSync(join(room, 'night.json'), JSON.stringify(stored));
+  const second = commit();
   const worse = await json('compare --baseline night.json --candidate redlock@fanout=sequential', 4);
   expect(worse.baseline!.counts[0]).toMatchObject({ baseline: 1, verdict: 'worse' });
+
+  const renamed = { ...worse, runs: [{ ...worse.runs[0], strategy: 'redlock' }] };
+  expect(historyAnswer([renamed, stored, same])).toEqual([
+    expect.stringMatching(`^redlock: at ${second}.* round trips to lock instead of 1.* before was at ${first}`),
+  ]);
 });

@@ -70,12 +70,20 @@ export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
 
 /** The shortest measurement of a free lock with zones, in ms and in round trips. A median needs 20 locks. */
 const [freeInZonesMs, freeInZonesTrips] = [1500, 30];
+/** Without a pause, the clients would queue for the cores of this machine, and that would hide short distances. */
+const zonesThinkMs = 100;
 
 /** With zones, every closed loop begins with a free lock. The short TTL of late releases does not fit the distances. */
 function inZones(plan: Plan, farthestMs: number): Plan {
   const windowMs = Math.max(freeInZonesMs, freeInZonesTrips * farthestMs);
   const { generations, rateHz, operations } = plan;
-  const free: Measurement = { name: 'free', windows: 1, generations, windowMs, settings: freeKeySettings(plan) };
+  const free: Measurement = {
+    name: 'free',
+    windows: 1,
+    generations,
+    windowMs,
+    settings: { ...freeKeySettings(plan), thinkMs: zonesThinkMs },
+  };
   const usual = plan.measurements.find(({ name }) => name === 'free');
   const others = plan.measurements.filter(({ name }) => name === 'hot' || name === 'chosen');
   // Compared locks need three windows for an interval.

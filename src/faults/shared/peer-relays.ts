@@ -94,8 +94,8 @@ export class PeerRelays implements Peers {
     const each = async <T>(step: (link: FaultLink) => Promise<T>): Promise<T[]> => Promise.all(links.map(step));
     return {
       name: links[0].name,
-      set: async (state) => void (await each((link) => link.set(state))),
-      reset: async (midReply) => void (await each((link) => link.reset(midReply))),
+      set: (state) => each((link) => link.set(state)).then(() => {}),
+      reset: (midReply) => each((link) => link.reset(midReply)).then(() => {}),
       touched: async () => (await each((link) => link.touched())).reduce((sum, count) => sum + count, 0),
     };
   }

@@ -68,6 +68,8 @@ function damageCell(run: RunResult): Cell {
 /** Returns the throughput without contention. Null if it was not measured, or if the measurement is unreliable. */
 function freeRateHz(run: RunResult): number | null {
   const { freeKey } = run;
+  // With zones, the clients pause between two free locks, so that rate is not the lock's.
+  if (run.zones !== undefined) return null;
   return freeKey === null || hasNoFreeRate(run) || freeKey.standstillMs !== undefined ? null : freeKey.throughputHz;
 }
 

@@ -244,7 +244,9 @@ export class CostStage {
   within(most: number, work: Promise<unknown>): Promise<boolean> {
     const limit = this.sent.length + most;
     return new Promise((resolve, reject) => {
-      this.#onSent = () => void (this.sent.length > limit && resolve(false));
+      this.#onSent = () => {
+        if (this.sent.length > limit) resolve(false);
+      };
       work.then(() => resolve(true), reject);
     });
   }

@@ -124,7 +124,7 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
       : {
           'growth.names.heap': {
             value: size < 100 ? 0 : Math.max(0, (8 / 3) * Math.min(...steps)),
-            cause: await heap.cause(),
+            cause: heap.cause(),
           },
         };
   // A counter differs from other data that stays, because a second job with the same name raises it.
