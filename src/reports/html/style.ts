@@ -34,6 +34,7 @@ h2{font-size:19px;margin:44px 0 4px}
 .card{background:var(--card);border:1px solid var(--line);border-radius:12px;padding:14px 18px;margin:12px 0;overflow-x:auto}
 table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}
 th,td{padding:8px 10px;text-align:right;border-bottom:1px solid var(--line);white-space:nowrap}
+@media(min-width:900px){thead th{white-space:normal;vertical-align:bottom}}
 tbody tr:last-child>*{border-bottom:0}
 th:first-child{text-align:left}
 thead th{color:var(--soft);font-size:14px;font-weight:500;vertical-align:bottom}

@@ -21,7 +21,7 @@ export function zonesChart(map: ZoneMap, labels: readonly string[]): Markup {
 function drawZones(map: ZoneMap, labels: readonly string[], { name, width }: Layout): Drawing {
   const { roundTripsMs, betweenMs, lostZone, designs } = map;
   // A phone has no room for names on the left, so each name gets a line above its servers.
-  const [left, nameHeight] = name === 'wide' ? [250, 0] : [0, labelHeight];
+  const [left, nameHeight] = name === 'wide' ? [280, 0] : [0, labelHeight];
   const step = (width - left + boxGap - 1) / roundTripsMs.length;
   const middle = (zone: number): number => left + zone * step + (step - boxGap) / 2;
   const centre = (left + width) / 2;
