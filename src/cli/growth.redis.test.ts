@@ -44,7 +44,10 @@ it.each([
     : (plain[condition] ??= growthOf('twin', '03-scan', condition)));
   const now = await growthOf('fault', name, condition);
   const found = newGrowths(before, now, []).map(({ candidate }) => candidate);
-  expect(found.map((one) => one.name)).toContain(`growth.${figure}`);
+  expect(
+    found.map((one) => one.name),
+    JSON.stringify([before, now]),
+  ).toContain(`growth.${figure}`);
   expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);
   expect(before.missing).toEqual({});
   expect(before.figures.filter((one) => one.grows && !/aiters\./.test(one.name))).toEqual([]);

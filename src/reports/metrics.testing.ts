@@ -8,9 +8,9 @@ import { result } from './benchmark/testing.js';
 export const commandMetrics = ['commandsPerGrant', 'roundTripsPerGrant'] as const;
 
 /** Event counters, which may be 0. For a working lock, every other measured metric must be positive. */
-const mayBeZero = /^(violations|starved|unknown|errors|handoffs|refused\..*|.*\.count)$/;
+const mayBeZero = /^(violations|starved|unknown|errors|handoffs|growth\..*|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
-const mayBeMissing = /^(trialsViolated|overruns|(cost|hold|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
+const mayBeMissing = /^(trialsViolated|overruns|(cost|growth|hold|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
 /**
  * Asserts that threshold checks and the CSV report see the same value for each metric.
