@@ -31,7 +31,8 @@ export function serverAt(url: string, variable: string) {
     const broken = new AbortController();
     const fail = (error: Error) => broken.abort(errorOf(error));
     const client = connect(url, fail);
-    client.ready.catch(fail);
+    let isReady = false;
+    client.ready.then(() => (isReady = true), fail);
     broken.signal.addEventListener('abort', client.destroy);
     // A silent connection can stay open for many minutes, so a timeout ends it. The timeout counts ten ticks, because
     // one timer would also fire if only this process was busy, before it has read the answer.
@@ -45,42 +46,41 @@ export function serverAt(url: string, variable: string) {
       clearTimeout(timer);
       for (const { reject } of waiting) reject(broken.signal.reason);
     });
-    const send = (command: Command) =>
-      new Promise((resolve, reject) => {
+    const send = (command: Command, yes: unknown) =>
+      new Promise<boolean>((resolve, reject) => {
         broken.signal.throwIfAborted();
+        const answer = isReady ? command(client) : client.ready.then(() => command(client));
         const entry = { reject, ticks: 0 };
         waiting.add(entry);
         timer ??= setTimeout(tick, timeoutMs / 10);
-        client.ready
-          .then(() => command(client))
-          .then(
-            (answer) => {
-              waiting.delete(entry);
-              resolve(answer);
-            },
-            (error: Error) => {
-              // The server has become a replica. A new connection can reach the new primary.
-              if (error.message.includes('READONLY')) fail(error);
-              waiting.delete(entry);
-              reject(errorOf(error));
-            },
-          );
+        answer.then(
+          (value) => {
+            waiting.delete(entry);
+            resolve(value === yes);
+          },
+          (error: Error) => {
+            // The server has become a replica. A new connection can reach the new primary.
+            if (error.message.includes('READONLY')) fail(error);
+            waiting.delete(entry);
+            reject(errorOf(error));
+          },
+        );
       });
     return { send, fail, broken: broken.signal, openedAt: performance.now() };
   };
   let current: ReturnType<typeof open> | undefined;
-  const send = (command: Command) => {
+  /** Resolves with whether the server answers `yes`. */
+  const send = (command: Command, yes: unknown) => {
     if (!current || (current.broken.aborted && performance.now() - current.openedAt > reconnectMs)) current = open();
-    return current.send(command);
+    return current.send(command, yes);
   };
   return {
     address,
-    take: async (name: string, owner: string, ttlMs: number) =>
-      (await send((client) => client.setIfFree(keyPrefix + name, owner, ttlMs))) === 'OK',
-    extend: async (name: string, owner: string, ttlMs: number) =>
-      (await send((client) => client.run(extendScript, keyPrefix + name, owner, String(ttlMs)))) === 1,
-    release: async (name: string, owner: string) =>
-      send((client) => client.run(releaseScript, keyPrefix + name, owner)),
+    take: (name: string, owner: string, ttlMs: number) =>
+      send((client) => client.setIfFree(keyPrefix + name, owner, ttlMs), 'OK'),
+    extend: (name: string, owner: string, ttlMs: number) =>
+      send((client) => client.run(extendScript, keyPrefix + name, owner, String(ttlMs)), 1),
+    release: (name: string, owner: string) => send((client) => client.run(releaseScript, keyPrefix + name, owner), 1),
     close: () => current?.fail(new Error('close() was called')),
   };
 }
