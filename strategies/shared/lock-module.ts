@@ -181,7 +181,7 @@ export class ModuleSession implements LockSession {
           // Calls the holder's `onLost` listeners if the new end of the lease is in the past.
           grant.isOver(this.env.nowMs());
         });
-      void this.leases?.follow(grant, request.ttlMs);
+      this.leases?.follow(grant, request.ttlMs);
       this.#held.add(grant);
       return { kind: 'granted', grant, decidedMs };
     });
@@ -193,6 +193,7 @@ export class ModuleSession implements LockSession {
     const isOver = lease.hasEnded(this.env.nowMs());
     letGo(grant);
     this.#held.delete(lease);
+    this.leases?.forget(lease);
     try {
       const answer = await this.#call(this.lock.release(lease.lock));
       const isLost = isProgram(this.lock) ? (answer as { lost: boolean }).lost : isOver;

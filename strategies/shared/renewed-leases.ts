@@ -10,6 +10,9 @@ import type { Lease } from './lease.js';
 const readsPerTtl = 5;
 
 export class RenewedLeases {
+  /** Leases that were not polled yet, by their TTL. They share a timer, so that a short job costs none of its own. */
+  readonly #fresh = new Map<number, Set<Lease>>();
+
   /**
    * @param expiresInMs Returns the remaining TTL of a Redis key on each server, as PTTL does: in ms, or negative if the
    *   key is missing or has no expiry.
@@ -20,14 +23,33 @@ export class RenewedLeases {
   ) {}
 
   /** Polls the expiry of the lock's key and updates `lease.validUntilMs`, until the lock is released or lost. */
-  async follow(lease: Lease, ttlMs: number): Promise<void> {
+  follow(lease: Lease, ttlMs: number): void {
+    const group = this.#fresh.get(ttlMs) ?? this.#newGroup(ttlMs);
+    group.add(lease);
+  }
+
+  forget(lease: Lease): void {
+    for (const group of this.#fresh.values()) group.delete(lease);
+  }
+
+  #newGroup(ttlMs: number): Set<Lease> {
+    const group = new Set<Lease>();
+    this.#fresh.set(ttlMs, group);
+    void this.env.sleep(ttlMs / readsPerTtl, noCancel).then(() => {
+      this.#fresh.delete(ttlMs);
+      for (const lease of group) void this.#poll(lease, ttlMs);
+    });
+    return group;
+  }
+
+  async #poll(lease: Lease, ttlMs: number): Promise<void> {
     for (;;) {
-      await this.env.sleep(ttlMs / readsPerTtl, noCancel);
       // Stops if the lease has ended, for example while this process was paused. The key may have a new owner by now.
       if (lease.isReleased || lease.isOver(this.env.nowMs())) return;
       const startMs = this.env.nowMs();
       const leftMs = await this.#leftMs(lease.key, ttlMs);
       if (leftMs > 0 && !lease.hasEnded(this.env.nowMs())) lease.validUntilMs = startMs + leftMs;
+      await this.env.sleep(ttlMs / readsPerTtl, noCancel);
     }
   }
 
