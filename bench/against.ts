@@ -1,10 +1,10 @@
 /**
  * `npm run bench:against`: checks the verdicts of `lockbench compare --against` for known changes to a small app. Each
  * change is tested on an idle and on a busy machine. Also compares simulated and real waiting times.
- * Writes results/published/against.md. Exits with 1 if a verdict is wrong.
+ * Prints the tables in Markdown. Exits with 1 if a verdict is wrong.
  */
 import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { median } from '../src/base/statistics.js';
@@ -149,7 +149,7 @@ ${waits.join('\n')}
 A real round trip also has the time of client, relay and server, and a real timer ends a job late. The lock is busy most of the time, so both make its queue much longer.
 The last columns play the load again in virtual time, with the measured lengths. \`compare\` uses virtual time to compare two versions, and not to predict your waiting time.
 `;
-  writeFileSync(join(root, 'results', 'published', 'against.md'), text);
+  process.stdout.write(text);
   process.exitCode = rows.every(({ isRight }) => isRight) ? 0 : 1;
 } finally {
   rmSync(folder, { recursive: true, force: true });

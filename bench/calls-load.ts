@@ -5,8 +5,8 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { privateServers } from '../src/servers/private.testing.js';
@@ -19,6 +19,7 @@ import type { Result } from '../src/contract/index.js';
 import { CallsSession } from '../src/measure/calls/session.js';
 import { learnLocks } from '../src/measure/calls/quiet-run.js';
 import { GuardFolder } from '../src/base/user-code/guard/guard-folder.js';
+import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const calls = { redis: ['REDIS_URL'], postgres: ['DATABASE_URL'] };
@@ -120,11 +121,9 @@ const rows = Object.entries(short.result.runs[0]!.calls!.calls[0]!.partsUs).map(
   return `| \`${part}\` | ${(us / 1000).toFixed(2)} | ${ownMs.toFixed(2)} |`;
 });
 const [plain, watched, ratio] = await cpuUs();
-writeFileSync(
-  join(root, 'results', 'published', 'calls-load.md'),
+publish(
+  'calls-load',
   `# How exact and how costly a load test of calls is
-
-Made by \`npm run bench:calls-load\` on ${availableParallelism()} cores, with Node ${process.versions.node}.
 
 \`test-data/calls/timed.mjs\` measures its own times. These are the averages of ${own.length} calls, in ms:
 

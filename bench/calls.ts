@@ -8,13 +8,13 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { every, nowMs } from '../src/base/clock.js';
 import type { Simulation } from '../src/contract/index.js';
 import { appsFolder as folder, installPackages } from '../src/cli/apps.testing.js';
+import { publish } from './publish.js';
 
 const isQuick = process.argv.includes('--quick');
 const root = join(import.meta.dirname, '..', '..');
@@ -101,11 +101,11 @@ for (const [kind, label, path, accept] of [
   rows.push(`| ${cells.join(' | ')} |`);
   console.log(rows.at(-1));
 }
-writeFileSync(
-  join(root, 'results', 'published', 'calls.md'),
+publish(
+  'calls',
   `# Apps and the verdicts about their calls
 
-${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one. Made by \`npm run bench:calls${isQuick ? ' -- --quick' : ''}\` on ${availableParallelism()} cores.
+${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one.
 
 The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
 made with them in view, so expect misses with other apps.
@@ -121,5 +121,6 @@ Of apps that were rebuilt from unseen public reports, the search at 28177a54 fou
 | --- | --- | --: | --: | --: | --: |${isQuick ? '' : ' --- |'}
 ${rows.join('\n')}
 `,
+  `bench:calls${isQuick ? ' -- --quick' : ''}`,
 );
 process.exitCode = Number(right < rows.length);

@@ -5,7 +5,6 @@
  */
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { PoolClient } from 'pg';
@@ -17,6 +16,7 @@ import { seededRandom } from '../src/base/random.js';
 import { newProcessFolder } from '../src/base/temp-folder.js';
 import { formatCount, formatMs, parseDurationMs } from '../src/base/units.js';
 import { importFile } from '../src/base/user-code/import-file.js';
+import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const [rateHz, keys, processes, shortMs, longMs, longShare] = [300, 100, 2, 30, 800, 0.02];
@@ -259,7 +259,7 @@ ${results.map(({ row }) => row).join('\n')}
 
 ## Method
 
-Made by \`npm run bench:code\` with seed ${seed}, Node ${process.versions.node} and ${[...new Set(results.map(({ version }) => version))].join(' and ')}. Clients and servers shared ${availableParallelism()} cores, and the servers did not wait for the disk.
+The seed is ${seed}, and the servers are ${[...new Set(results.map(({ version }) => version))].join(' and ')}. Clients and servers shared the cores, and the servers did not wait for the disk.
 
 ${processes} processes use the file as \`lockbench init\` writes it. Together they start ${rateHz} jobs per second on ${keys} random keys for ${durationMs / 1000} s, with a TTL of ${ttlMs / 1000} s. A job takes ${shortMs} ms, but ${longShare * 100} % take ${longMs} ms. Failed calls are not repeated. After a quarter of the time, all processes of the server are frozen for ${freezeMs / 1000} s. For Redlock, this is one of three servers.
 
@@ -275,7 +275,7 @@ Both processes call ${duplicateShare * 100} % of the jobs at the same moment. An
 - **Latest start**: the longest delay of a call behind its intended start. A high value shows that the machine was too busy.
 `;
   const isWhole = process.argv.length === 2;
-  if (isWhole) fs.writeFileSync(join(root, 'results', 'published', 'code.md'), page);
+  if (isWhole) publish('code', page);
   process.stdout.write(isWhole ? page : page.slice(0, page.indexOf('\n## Method')));
   process.exitCode = wrong.length === 0 ? 0 : 1;
 }

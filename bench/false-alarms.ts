@@ -1,23 +1,23 @@
 /**
  * `npm run bench:false-alarms`: measures how often the command `bench compare` gives a wrong answer. It compares a lock
- * with itself, and with copies that are 5 % and 10 % slower. Each result is appended to results/false-alarms.jsonl, so
- * that an interrupted measurement can continue later.
+ * with itself, and with copies that are 5 % and 10 % slower. Writes results/published/false-alarms.md.
+ * An interrupted run resumes at the same commit.
  */
 import { spawn } from 'node:child_process';
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { cpus, tmpdir } from 'node:os';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../src/base/random.js';
 import type { CompareDocument, OverallVerdict } from '../src/measure/compare/document.js';
 import { median, proportionText } from '../src/base/statistics.js';
+import { publish, unfinished } from './publish.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const program = join(root, 'dist', 'src', 'cli', 'main.js');
 const single = new URL('../strategies/single.js', import.meta.url).href;
-const dataFile = join(root, 'results', 'false-alarms.jsonl');
-const reportFile = join(root, 'results', 'published', 'false-alarms.md');
+const dataFile = unfinished('false-alarms.jsonl');
 
 /** The slowdown of the second lock in each experiment. 0.05 means 5 % more CPU time. */
 const studies = { 'A/A': 0, 'A/B 5 %': 0.05, 'A/B 10 %': 0.1 } as const;
@@ -38,7 +38,6 @@ interface Trial {
    * operating system does not report this value.
    */
   readonly pressureRatio: number | null;
-  readonly commit: string | null;
 }
 
 const { values } = parseArgs({
@@ -116,7 +115,6 @@ async function trial(study: Study, folder: string, cycleUs: number): Promise<Tri
     throughput: change('throughput'),
     p50: change('acquireP50'),
     pressureRatio: document.noise.pressureRatio,
-    commit: document.environment.commit,
   };
 }
 
@@ -155,18 +153,13 @@ function row({ study, budget, all }: Cell): string {
 }
 
 function report(trials: readonly Trial[]): string {
-  const budgets = [...new Set(trials.map(({ budget }) => budget))];
-  const cells = (Object.keys(studies) as Study[])
-    .flatMap((study) =>
-      budgets.map((budget) => ({
-        study,
-        budget,
-        all: trials.filter((one) => one.study === study && one.budget === budget),
-      })),
-    )
-    .filter(({ all }) => all.length > 0);
-  const commits = [...new Set(trials.map(({ commit }) => commit ?? 'unknown'))];
-  return `# How often \`bench compare\` is wrong
+  const { budget } = values;
+  const cells = chosen.map((study) => ({
+    study,
+    budget,
+    all: trials.filter((one) => one.study === study && one.budget === budget),
+  }));
+  return `# How often \`lockbench compare\` is wrong
 
 The lock \`single\` was compared with itself (A/A), and with a copy that is slower by a share of a lock cycle (A/B). In an A/A
 comparison, every regression is a false alarm. In an A/B comparison, a regression is the right verdict. The 95 % interval of each share
@@ -176,18 +169,11 @@ The machine was not calibrated, so changes from 5 % on counted.
 | study | budget | comparisons | invalid | regression | improvement | equivalent | inconclusive | change of p50, median | time waiting for a core, median |
 |${' --- |'.repeat(10)}
 ${cells.map(row).join('\n')}
-
-Made on ${cpus().length} cores (${cpus()[0]?.model.trim() ?? 'unknown'}), Node ${process.version}, commit ${commits.join(', ')}, with:
-
-\`\`\`sh
-${cells.map(({ study, budget, all }) => `npm run bench:false-alarms -- --study '${study}' --trials ${all.length} --budget ${budget}`).join('\n')}
-\`\`\`
 `;
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'bench-false-alarms-'));
 try {
-  mkdirSync(join(root, 'results', 'published'), { recursive: true });
   const left = (study: Study): number =>
     wanted - stored().filter((one) => one.study === study && one.budget === values.budget).length;
   const cycleUs = chosen.some((study) => left(study) > 0) ? await cycleUsOf(folder, stored()) : 0;
@@ -199,7 +185,8 @@ try {
       process.stderr.write(`${study}: ${one.verdict}; ${left(study)} left\n`);
     }
   }
-  writeFileSync(reportFile, report(stored()));
+  const script = `bench:false-alarms -- --study '${values.study}' --trials ${wanted} --budget ${values.budget}`;
+  publish('false-alarms', report(stored()), script);
   process.stdout.write(report(stored()));
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -2,7 +2,7 @@
  * `npm run bench:mistakes`: runs lockbench on locks that are known to be correct or broken. Exits with 1 if a verdict
  * is wrong, or if two lockbench commands disagree. Writes results/published/mistakes.md.
  *
- * Takes about 45 minutes on two cores. An interrupted run resumes from results/mistakes.jsonl.
+ * Takes about 45 minutes on two cores. An interrupted run resumes at the same commit.
  *
  * Arguments:
  * - a word such as `renewal`: tests only the locks with this word in their name, and prints the results
@@ -16,6 +16,7 @@ import { findNewestServers } from '../src/servers/install/newest-servers.js';
 import { lockFiles, type LockFile } from '../src/cli/locks.testing.js';
 import { isMistakeName } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
+import { publish, unfinished } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const isQuick = process.argv.includes('--quick');
@@ -24,7 +25,7 @@ const folder = mkdtempSync(join(tmpdir(), 'lockbench-mistakes-'));
 /** The result table omits these warnings, because they apply to nearly every lock. */
 const usualNotes: readonly LockFindingName[] = ['kept-after-death', 'no-renewal'];
 
-const keptRows = join(root, 'results', `mistakes${isQuick ? '-quick' : ''}.jsonl`);
+const keptRows = unfinished(`mistakes${isQuick ? '-quick' : ''}.jsonl`);
 /** The latest Redis and Valkey servers that `doctor --install` has downloaded. The fallback is the default Redis. */
 const [redis, valkey] = ['Redis', 'Valkey'].map((name) => findNewestServers().find((one) => one.name === name));
 /** Each lock gets one extra test, chosen round-robin from these commands. The slow `scorecard` is listed only once. */
@@ -150,7 +151,7 @@ The search finds a mistake in ${blamed(broken)} of ${broken.length} broken locks
 their mistake needs a failover, a cluster or \`--fault\`.
 
 ${right} of ${locks.length} locks get the expected verdict from \`simulate\`${isQuick ? '. The servers take turns, and the other commands were not run.' : agreement}
-Made by \`npm run bench:mistakes${isQuick ? ' -- --quick' : ''}\`, with the default search. The only options for a lock are \`--env\` and \`--nodes\`.
+Each lock gets the default search, and its only options are \`--env\` and \`--nodes\`.
 
 The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels
 were written by a model. The rules of the judge were fitted to these locks, so expect misses and wrong explanations with other locks.
@@ -161,7 +162,7 @@ ${availableParallelism()} locks at a time on ${availableParallelism()} cores.
 | --- | --- | --: | --- | --- | --: | --: | --- |
 ${locks.map((lock) => rows.get(lock.name)!.row).join('\n')}
 `;
-if (parts.length === 0) writeFileSync(join(root, 'results', 'published', 'mistakes.md'), text);
+if (parts.length === 0) publish('mistakes', text, `bench:mistakes${isQuick ? ' -- --quick' : ''}`);
 else process.stdout.write(text);
 if (parts.length === 0 && right === locks.length) rmSync(keptRows);
 process.exitCode = right === locks.length ? 0 : 1;

@@ -41,7 +41,7 @@ function measure(): string {
 function bench(...args: readonly string[]): string {
   const { status, stdout } = spawnSync(process.execPath, [program, ...args], {
     encoding: 'utf8',
-    env: { ...process.env, LOCKBENCH_COMMAND: 'npx bench' },
+    env: { ...process.env, LOCKBENCH_COMMAND: 'npx --no-install bench' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   if (status !== 0) throw new Error(`bench ${args.join(' ')} ended with exit code ${status}`);

@@ -10,6 +10,9 @@ const commit = `${git('rev-parse', '--short=8', 'HEAD')}${isChanged ? ' with cha
 
 const pathOf = (page: string): string => join(root, 'results', 'published', `${page}.md`);
 
+/** Returns a path in `results/` for the parts of an interrupted measurement. Each commit has its own. */
+export const unfinished = (name: string): string => join(root, 'results', `${commit.replaceAll(' ', '-')}-${name}`);
+
 /** Returns the text of a page of `results/published/`. Empty if there is none. */
 export const published = (page: string): string => (existsSync(pathOf(page)) ? readFileSync(pathOf(page), 'utf8') : '');
 

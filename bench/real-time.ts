@@ -1,21 +1,22 @@
 /**
  * `npm run bench:real-time`: runs `simulate --real-time` on locks that are known to be correct or broken. Writes
- * results/published/real-time.md. An interrupted run resumes from results/real-time.jsonl.
+ * results/published/real-time.md. An interrupted run resumes at the same commit.
  *
  * Exits with 1 if a verdict is wrong. A missed bug is tolerated if the lock can also be tested with a simulated clock.
  *
  * An argument such as `postgres` tests only the locks with this word in their name, and prints the results.
  */
 import { execFile } from 'node:child_process';
-import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { lockFiles, locksFolder, realTimeLocks } from '../src/cli/locks.testing.js';
 import { isMistakeName, mistakeRules } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
+import { publish, unfinished } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
-const keptRows = join(root, 'results', 'real-time.jsonl');
+const keptRows = unfinished('real-time.jsonl');
 const parts = process.argv.slice(2);
 /** Number of locks that are tested in parallel. Two per core, because a test spends most of its time waiting. */
 const atOnce = 2 * availableParallelism();
@@ -111,7 +112,7 @@ else {
   const undecided = correct.filter((lock) => !rowOf(lock).isDecided);
   const text = `# What the search finds in real time
 
-Made by \`npm run bench:real-time\`, with ${atOnce} searches at once on ${availableParallelism()} cores, so the machine was busy. The locks are in
+${atOnce} searches ran at once, so the machine was busy. The locks are in
 \`test-data/locks/\` of the repository. The files and their labels were written by a model.
 
 ## PostgreSQL and other languages
@@ -127,7 +128,7 @@ same rule as in virtual time. **Only virtual time found the first ${missed.lengt
 
 ${table([...missed, ...caught], 'found in virtual time')}
 `;
-  writeFileSync(join(root, 'results', 'published', 'real-time.md'), text);
+  publish('real-time', text);
   if (wrong.length === 0) rmSync(keptRows);
 }
 process.exitCode = wrong.length === 0 ? 0 : 1;

@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import { freshSeed } from '../../src/base/random.js';
 import { judgeApp, verdicts, type Judged } from './judge-app.js';
 import { appsFolder, installPackages } from '../../src/cli/apps.testing.js';
+import { publish } from '../publish.js';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -58,7 +59,7 @@ The search finds ${share('broken', 'mistake')} broken apps, and asks a question 
 | --- | --: | --: | --: | --: | --: |
 ${rows.join('\n')}
 
-Made by \`npm run bench:generated -- ${seed}${hasTime ? ' --time' : ''}${stories === undefined ? '`, with the default search' : ` --stories ${stories}\`, so each search has at most ${stories} orders`}.
+${stories === undefined ? 'Each app gets the default search' : `Each search has at most ${stories} orders`}.
 
 Each app has one or two calls that lock, read, check, write and cause an effect, in a sound order or with a slip. A model plays all their orders in memory, and shares no code with the judge.
 **Broken** apps fail with two calls and two switches. **Correct** ones hold also with three calls, from any first value. The rest needs more than the search tries.
@@ -66,5 +67,6 @@ Each app has one or two calls that lock, read, check, write and cause an effect,
 Each app is written out with choices that must not matter: misleading names, ten ways to store the state, three kinds of lock, six ways to refuse, an unrelated query, an audit row or counter, \`updated_at\` and UUIDs.
 The rules were made with this generator in view, and its apps change only one number, so expect more misses with real apps.
 `;
-if (count === undefined) writeFileSync(join(results, 'published', `${basename(folder)}.md`), page);
+const script = `bench:generated -- ${seed}${hasTime ? ' --time' : ''}${stories === undefined ? '' : ` --stories ${stories}`}`;
+if (count === undefined) publish(basename(folder), page, script);
 console.log(page);
