@@ -141,7 +141,7 @@ const right = [...rows.values()].filter(({ isRight }) => isRight).length;
 const usual = [...rows.values()][0]?.version;
 const on = (server: typeof redis): string => (server === undefined ? `${usual}` : `${server.name} ${server.version}`);
 const agreement = ` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
-${on(valkey)}. For that one, \`conform\`, \`ci\` and \`scorecard\` take turns.`;
+${on(valkey)}. That one is \`conform\`, \`ci\` or \`scorecard\`.`;
 const [broken, correct] = [lockFiles('broken'), lockFiles('correct')];
 const blamed = (some: readonly LockFile[]): number =>
   some.filter(({ name }) => Number(rows.get(name)?.row.split(' | ')[2]) > 0).length;
@@ -150,7 +150,7 @@ const text = `# Test locks and their verdicts
 The search finds a mistake in ${blamed(broken)} of ${broken.length} broken locks, and blames ${blamed(correct) || 'none'} of ${correct.length} correct ones. For the other broken locks, we expect only a note, or
 their mistake needs a failover, a cluster or \`--fault\`.
 
-${right} of ${locks.length} locks get the expected verdict from \`simulate\`${isQuick ? '. The servers take turns, and the other commands were not run.' : agreement}
+${right} of ${locks.length} locks get the expected verdict from \`simulate\`${isQuick ? '. Each lock ran on one of three servers, and the other commands were not run.' : agreement}
 Each lock gets the default search, and its only options are \`--env\` and \`--nodes\`.
 
 The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels

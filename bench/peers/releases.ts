@@ -17,7 +17,7 @@ const clients = 32;
 const ttlMs = 10_000;
 const limitMs = 1_000;
 
-export const releaseMethod = `Both ways take turns on the same server for ${turnMs} ms each, ${rounds} times. The ratio is the median of these pairs, with the range in which 80 % of them are.`;
+export const releaseMethod = `Both ways are interleaved on the same server, in ${rounds} windows of ${turnMs} ms each. The ratio is the median of these pairs, with the range in which 80 % of them are.`;
 
 interface Turn {
   readonly releaseUs: number;
