@@ -229,7 +229,8 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
     const { code, out } = await running.ended;
     expect(code).toBe(130);
     const output = JSON.parse(out) as CompareDocument;
-    expect(output).toMatchObject({ partial: true, verdict: 'invalid' });
+    // Which of the two depends on how many parts have ended.
+    expect(output).toMatchObject({ partial: true, verdict: expect.stringMatching(/^(invalid|inconclusive)$/) });
     expect(output.generations.length).toBeGreaterThan(0);
     expect(await processesLeftIn(running.room)).toEqual([]);
     const [stored] = runFolders(running.room);

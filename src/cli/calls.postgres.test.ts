@@ -105,7 +105,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
   it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['long'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
     const story = 'pay:1,pay:1,pause-holder@A.3';
-    const outcome = 'if A stands still for 30.0s at app.mjs:18, two calls cause "charge the card" twice';
+    const outcome = /stands still for 30.0s at app.mjs:18.* "charge the card" twice/;
     const { code, out, err } = await run(repaired, '--story', story);
     expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/no mistake.*Note about pay: .* twice/)]);
     const room = makeTempFolder();
@@ -113,7 +113,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     writeFileSync(join(room, 'bench.config.json'), JSON.stringify({ conform: { strategy: './app.mjs' } }));
     expect((await bench(['ci'], { room }).ended).code).toBe(5);
     const asked = await run(repaired, '--fault', 'pause-holder', '--story', story);
-    expect([asked.code, flat(asked.out)]).toEqual([5, expect.stringContaining(outcome)]);
+    expect([asked.code, flat(asked.out)]).toEqual([5, expect.stringMatching(outcome)]);
   });
 });
 

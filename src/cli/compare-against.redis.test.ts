@@ -6,6 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';
 import { App, changes, checksums, firstSentence, type ChangeName } from '../plan/revisions/app.testing.js';
+import { growthKinds, type GrowthFigure } from '../contract/growth.js';
 import type { AgainstDocument } from '../measure/compare/against-document.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
 
@@ -134,7 +135,12 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(document.realTime.map(({ keys }) => keys)).toEqual(['free', 'contended']);
     const second = await compare(app, '--format', 'json', '--threshold', 'cost.roundTrips<1');
     const { exact } = JSON.parse(second.out) as AgainstDocument;
-    expect({ ...exact, thresholds: [] }).toEqual(document.exact);
+    // The time of the server and the size of the heap are measured, so only their verdict repeats.
+    const counted = (part: object): string =>
+      JSON.stringify(part, (_, value: Partial<GrowthFigure> | null) =>
+        value?.grows !== undefined && growthKinds[value.name!].isMeasured ? value.grows : value,
+      );
+    expect(JSON.parse(counted({ ...exact, thresholds: [] }))).toEqual(JSON.parse(counted(document.exact)));
     expect([second.code, exact.thresholds]).toMatchObject([4, [{ observed: 1, ok: false }]]);
   });
 

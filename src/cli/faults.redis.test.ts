@@ -69,7 +69,7 @@ describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
 
 describe('a run whose main process was paused', { timeout: 180_000 }, () => {
   it('is not valid if all processes stood still while free locks were measured', { tags: ['long'] }, async () => {
-    const running = bench(['--strategy', 'single', '--duration', '20s', '--format', 'json']);
+    const running = bench(['--strategy', 'single', '--warmup', '0', '--duration', '30s', '--format', 'json']);
     await running.says('measuring');
     // On a busy machine, it can take three seconds until the measurement begins. It lasts for six seconds.
     await delay(4000);
