@@ -1,6 +1,6 @@
 /**
- * `npm run bench:real-time`: runs `simulate --real-time` on locks that are known to be correct or broken. Writes
- * results/published/real-time.md. An interrupted run resumes at the same commit.
+ * `npm run bench:real-time`: runs `simulate --real-time` on locks that are known to be correct or broken. Prints
+ * the results in Markdown. An interrupted run resumes at the same commit.
  *
  * Exits with 1 if a verdict is wrong. A missed bug is tolerated if the lock can also be tested with a simulated clock.
  *
@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { lockFiles, locksFolder, realTimeLocks } from '../src/cli/locks.testing.js';
 import { isMistakeName, mistakeRules } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
-import { publish, unfinished } from './publish.js';
+import { unfinished } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const keptRows = unfinished('real-time.jsonl');
@@ -128,7 +128,7 @@ same rule as in virtual time. **Only virtual time found the first ${missed.lengt
 
 ${table([...missed, ...caught], 'found in virtual time')}
 `;
-  publish('real-time', text);
+  process.stdout.write(text);
   if (wrong.length === 0) rmSync(keptRows);
 }
 process.exitCode = wrong.length === 0 ? 0 : 1;

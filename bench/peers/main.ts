@@ -123,6 +123,8 @@ async function releaseParts(): Promise<readonly string[]> {
 }
 
 async function main(): Promise<number> {
+  // The search for mistakes in the files of `init --like` is not the subject here.
+  process.env['BENCH_STORIES'] ??= '22';
   const style = terminalStyle(process.stderr, process.env);
   const progress = createProgress(process.stderr, { ...style, quiet: false });
   const interruption = listenForInterruption(progress);
