@@ -171,7 +171,8 @@ export interface AffectedContender {
   letGo(): void;
   /**
    * Resolves when the contender has released the lock or failed to get it. `stoodStillMs` is the time for which the
-   * contender was paused. `outcome` is a word such as "released" or "busy".
+   * contender was paused. `outcome` is a word such as "released" or "busy". It is "answered" if a pause at
+   * `acquire-sent` began only after the contender had read its answer.
    */
   readonly over: Promise<{ readonly stoodStillMs: number; readonly outcome: string }>;
 }

@@ -83,8 +83,11 @@ export default {
       );
       const granted = await isGranted(lab, caught);
       const { outcome } = await caught.over;
-      const result = `after the pause, ${resultTexts[outcome] ?? `the client got the result "${outcome}"`}`;
-      if (granted)
+      const result =
+        outcome === 'answered'
+          ? 'the client had read the answer before the pause'
+          : `after the pause, ${resultTexts[outcome] ?? `the client got the result "${outcome}"`}`;
+      if (granted && outcome !== 'answered')
         return { ...strike, what: `${strike.what}; the servers granted the lock during the pause; ${result}` };
       const what = `${strike.what}; ${result}`;
       const why = `lockbench paused clients ${tries} times, but the servers granted the lock to none of them during its pause`;

@@ -87,7 +87,11 @@ export class Triggers {
       const fired = this.#addFired(armed.id, subject, event === 'acquire-sent' ? 'acquire' : 'grant', null);
       // Read the lock token now, before another client sends a command and replaces it.
       const asked = this.recorder?.latestToken(String(subject.key)) ?? null;
-      const fire = (): void => this.#fire(armed, { ...subject, asked }, fired);
+      const fire = (): void => {
+        // On a busy machine, the answer can arrive within this turn of the event loop.
+        if (event === 'acquire-sent' && fired.outcome !== null) fired.outcome = 'answered';
+        this.#fire(armed, { ...subject, asked }, fired);
+      };
       if (sendsAtOnce(this.worker.strategy)) queueMicrotask(() => process.nextTick(fire));
       else afterTurnEnd(fire);
     }
