@@ -183,6 +183,6 @@ it('says which lock the last step has rejected, and which one it has not confirm
 
 it.each(libraries)('names only faults of $name that its published test has found', ({ name, fails }) => {
   const published = readFileSync(new URL('../../../../results/published/libraries.md', import.meta.url), 'utf8');
-  const section = published.split('\n### ').find((text) => text.startsWith(`\`${name}\` `));
+  const section = published.split('\n### ').find((text) => text.startsWith(`${name} `));
   for (const test of fails) expect(section).toContain(`\`${test}\``);
 });
