@@ -1,6 +1,6 @@
 /**
  * `npm run bench:generated -- SEED [COUNT] [--time] [--stories N]`: compares the verdicts about generated apps with the labels of their model.
- * Keeps the apps in results/generated/. Without COUNT, judges 200 and writes results/published/generated.md.
+ * Keeps the apps in results/generated/. Judges 200 by default, and writes results/published/generated.md from 50 on.
  * With `--time`, the apps also sleep, have leases, and queue jobs. That judges 100, and writes generated-time.md.
  */
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -67,6 +67,6 @@ Each app has one or two calls that lock, read, check, write and cause an effect,
 Each app is written out with choices that must not matter: misleading names, ten ways to store the state, three kinds of lock, six ways to refuse, an unrelated query, an audit row or counter, \`updated_at\` and UUIDs.
 The rules were made with this generator in view, and its apps change only one number, so expect more misses with real apps.
 `;
-const script = `bench:generated -- ${seed}${hasTime ? ' --time' : ''}${stories === undefined ? '' : ` --stories ${stories}`}`;
-if (count === undefined) publish(basename(folder), page, script);
+const script = `bench:generated -- ${seed} ${all.length}${hasTime ? ' --time' : ''}${stories === undefined ? '' : ` --stories ${stories}`}`;
+if (all.length >= 50) publish(basename(folder), page, script);
 console.log(page);
