@@ -41,6 +41,14 @@ const neededVariables = [
  */
 export const semiSpaceMb = 64;
 
+/** A child cannot ask the system for its parent, which may have ended before the child has started. */
+const parentVariable = 'LOCKBENCH_PARENT_PID';
+const parentPid = Number(process.env[parentVariable] ?? process.ppid);
+delete process.env[parentVariable];
+
+/** The real process ID. It is read at startup, because simulations replace `process.pid`. */
+const ownPid = process.pid;
+
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const directPipeFd = 4;
 const lengthBytes = 4;
@@ -118,7 +126,11 @@ export class Child<Sent, Received extends Message> {
         ...flags,
         ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : []),
       ],
-      env: { ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))), ...extraEnv },
+      env: {
+        ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))),
+        ...extraEnv,
+        [parentVariable]: String(ownPid),
+      },
       stdio: ['ignore', ...(quiet ? ([isApp ? 'pipe' : 'ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
     });
     checkPipes(child);
@@ -293,11 +305,8 @@ export function exitWithParent(
   process.on('disconnect', end);
   if (!process.connected) end();
   // Also watches the parent from a separate thread, because the tested lock may block the main thread.
-  if (save === undefined) new Worker(parentWatch, { eval: true, workerData: [process.ppid, progress] }).unref();
+  if (save === undefined) new Worker(parentWatch, { eval: true, workerData: [parentPid, progress] }).unref();
 }
-
-/** The real process ID. It is read at startup, because simulations replace `process.pid`. */
-const ownPid = process.pid;
 
 /** Kills the process group that a process leads. */
 function killGroup(pid: number): void {
