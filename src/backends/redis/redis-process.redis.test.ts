@@ -1,5 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, statSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -156,7 +156,7 @@ describe.skipIf(user === null)('as root (skipped for an ordinary user)', () => {
     const closed = mkdtempSync(join(tmpdir(), 'closed-'));
     const path = join(closed, 'bin', 'redis-server');
     mkdirSync(join(closed, 'bin'));
-    cpSync('/bin/sh', path, { dereference: true });
+    copyFileSync('/bin/sh', path);
     writeFileSync(join(closed, 'library'), '', { mode: 0o755 });
     for (const tree of [null, closed]) {
       const program = { path, libraryPath: null, tree, origin: 'PATH' };
