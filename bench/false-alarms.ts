@@ -1,6 +1,6 @@
 /**
  * `npm run bench:false-alarms`: measures how often the command `bench compare` gives a wrong answer. It compares a lock
- * with itself, and with copies that are 5 % and 10 % slower. Writes results/published/false-alarms.md.
+ * with itself, and with copies that are 5 % and 10 % slower. Prints the results in Markdown.
  * An interrupted run resumes at the same commit.
  */
 import { spawn } from 'node:child_process';
@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util';
 import { freshSeed } from '../src/base/random.js';
 import type { CompareDocument, OverallVerdict } from '../src/measure/compare/document.js';
 import { median, proportionText } from '../src/base/statistics.js';
-import { publish, unfinished } from './publish.js';
+import { unfinished } from './publish.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const program = join(root, 'dist', 'src', 'cli', 'main.js');
@@ -185,8 +185,6 @@ try {
       process.stderr.write(`${study}: ${one.verdict}; ${left(study)} left\n`);
     }
   }
-  const script = `bench:false-alarms -- --study '${values.study}' --trials ${wanted} --budget ${values.budget}`;
-  publish('false-alarms', report(stored()), script);
   process.stdout.write(report(stored()));
 } finally {
   rmSync(folder, { recursive: true, force: true });
