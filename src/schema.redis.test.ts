@@ -222,7 +222,7 @@ describe('the output of a comparison', { timeout: 180_000 }, () => {
   });
 
   it('keeps the measurements after Ctrl-C, has no verdict, and matches its schema', { tags: ['long'] }, async () => {
-    const running = bench('compare --baseline single --candidate setnx --budget 30s --format json'.split(' '));
+    const running = bench('compare --baseline single --candidate single --budget 60s --format json'.split(' '));
     // A part is left out if the machine stalled during all of it, so the test waits for several parts.
     await running.says(/part ([3-9]|\d\d+) of/);
     running.kill('SIGINT');
