@@ -65,6 +65,8 @@ class LongestFirst extends BaseSequencer {
 if (process.env['BENCH_POSTGRES_TEMPLATES'] === undefined) {
   const folder = (process.env['BENCH_POSTGRES_TEMPLATES'] = mkdtempSync(join(tmpdir(), 'postgres-templates-')));
   chmodSync(folder, 0o755);
+  // Keeps the backups of the tests apart from those of the user.
+  process.env['XDG_STATE_HOME'] = join(folder, 'state');
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 }
 

@@ -12,6 +12,7 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { addressesInFirstVersion, addressesOf, withEarlierNames, withEngine } from '../base/earlier-names.js';
+import { withBackups } from '../base/user-code/backups/backup-run.js';
 import { omit } from '../base/omit.js';
 import { missingLibrary } from '../base/packages.js';
 import { loadPluginFile } from '../base/plugins.js';
@@ -58,11 +59,12 @@ export interface BenchmarkOptions extends CurrentOptions {
  */
 export async function openCatalogue(given: RawOptions | readonly string[] = {}): Promise<Catalogue> {
   const paths = isList(given) ? (given as readonly string[]) : [];
-  const catalogue = await openCurrentCatalogue(isList(given) ? {} : given);
+  const catalogue = await withBackups(() => openCurrentCatalogue(isList(given) ? {} : given));
   const files = new Map(catalogue.files);
   for (const path of paths) {
     const file = resolve(path);
-    files.set(path, { file, strategy: checkStrategy(path, await loadPluginFile<LockStrategy>('strategy', file)) });
+    const strategy = await withBackups(() => loadPluginFile<LockStrategy>('strategy', file));
+    files.set(path, { file, strategy: checkStrategy(path, strategy) });
   }
   const missing = new Map<string, LockbenchError>();
   for (const strategy of catalogue.strategies) {
@@ -95,7 +97,9 @@ export async function runBenchmark(
 ): Promise<Result> {
   const hasAddresses = endpoints !== undefined || addresses !== undefined;
   const external = hasAddresses ? { external: addressesOf(endpoints ?? [], addresses) } : {};
-  const result = await runCurrentBenchmark(await toCurrentPlan(plan), { ...options, ...external });
+  const result = await withBackups(async () =>
+    runCurrentBenchmark(await toCurrentPlan(plan), { ...options, ...external }),
+  );
   if (!isEarlierPlan(plan)) return withEarlierNames(result);
   const { firstVersionOf } = await import('../reports/benchmark/first-version.js');
   return firstVersionOf(result) as Result;

@@ -1,6 +1,7 @@
 /** Implements the exported function `simulate()`, with which users check their lock from their own test suite. */
 import { fileURLToPath } from 'node:url';
 import { Child } from '../base/child-process.js';
+import { finishBackups, startBackups } from '../base/user-code/backups/backup-run.js';
 import { fromErrorData } from '../contract/errors.js';
 import { LockbenchError, type ErrorData, type Simulation } from '../contract/index.js';
 
@@ -81,7 +82,8 @@ export async function simulateWith(
   const request = { lock: pathOf(lock), options: plainOptions(options) };
   let onAnswer: (answer: SimulateAnswer) => void = () => {};
   const main = new URL('./simulate-main.js', import.meta.url);
-  const child = new Child<SimulateRequest, SimulateAnswer>(main, (answer) => onAnswer(answer), { env });
+  const backups = startBackups();
+  const child = new Child<SimulateRequest, SimulateAnswer>(main, (answer) => onAnswer(answer), { env, backups });
   try {
     const answer = await new Promise<SimulateAnswer>((resolve, reject) => {
       onAnswer = resolve;
@@ -92,6 +94,7 @@ export async function simulateWith(
     return answer.result;
   } finally {
     await child.kill();
+    finishBackups(backups);
   }
 }
 

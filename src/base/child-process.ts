@@ -13,7 +13,9 @@ import { commandVariable } from './command-line.js';
 import { after } from './clock.js';
 import { errorData, fromErrorData } from '../contract/errors.js';
 import { loopWatchSource, progress, watchEndlessLoops } from './user-code/endless-loops.js';
+import { backupVariable, currentBackupRun, type BackupRun } from './user-code/backups/backup-run.js';
 import { loadLimitVariable } from './user-code/load-limit.js';
+import { loaderFlags } from './user-code/loader-flags.js';
 import { hideSecrets } from './passwords.js';
 import { foundVariable } from './python-packages.js';
 import { checkPipes } from './system-errors.js';
@@ -91,14 +93,8 @@ export interface ChildOptions {
    * If it is `quiet`, `output` also has its standard output. Default: false
    */
   readonly isApp?: boolean;
-}
-
-/** Returns the Node.js flags that preload modules, such as `--import tsx`. The user's code may need them. */
-function loaderFlags(flags: readonly string[]): readonly string[] {
-  return flags.flatMap((flag, at) => {
-    const [, hasValue] = /^(?:--import|--require|-r|--loader|--experimental-loader)(=|$)/.exec(flag) ?? [];
-    return hasValue === undefined ? [] : hasValue === '=' ? [flag] : [flag, flags[at + 1]!];
-  });
+  /** The run that gets the backups of the user's files. Default: the run of this process */
+  readonly backups?: BackupRun;
 }
 
 export class Child<Sent, Received extends Message> {
@@ -116,19 +112,16 @@ export class Child<Sent, Received extends Message> {
   constructor(
     module: URL,
     onMessage: (message: Received) => void,
-    { env, extraEnv, quiet = false, isBusy = false, flags = [], isApp = false }: ChildOptions = {},
+    { env, extraEnv, quiet = false, isBusy = false, flags = [], isApp = false, backups }: ChildOptions = {},
   ) {
     const child = fork(fileURLToPath(module), [], {
       detached: isApp,
       serialization: 'advanced',
-      execArgv: [
-        ...loaderFlags(process.execArgv),
-        ...flags,
-        ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : []),
-      ],
+      execArgv: [...loaderFlags(), ...flags, ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : [])],
       env: {
         ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))),
         ...extraEnv,
+        [backupVariable]: JSON.stringify(backups ?? currentBackupRun()),
         [parentVariable]: String(ownPid),
       },
       stdio: ['ignore', ...(quiet ? ([isApp ? 'pipe' : 'ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],

@@ -33,26 +33,43 @@ export function newTempFolder(prefix: string): string {
 /** A folder counts as abandoned at this age if its process cannot be looked up, for example in another container. */
 const abandonedAfterMs = 7 * 86_400_000;
 
+/** Containers can share a folder, but a process ID is valid only in one of them. */
+function hostTag(): string {
+  const namespace = existsSync('/proc/self/ns/pid') ? readlinkSync('/proc/self/ns/pid') : '';
+  return createHash('sha256').update(`${hostname()} ${namespace}`).digest('hex').slice(0, 8);
+}
+
+/** Returns the part of a folder's name that identifies this process. */
+export function processTag(): string {
+  return `${hostTag()}-${process.pid}`;
+}
+
+/**
+ * Returns whether a folder belongs to this user, and to a process that has ended.
+ * @param tag The end of the folder's name: a `processTag` and six random characters.
+ */
+export function isAbandoned(path: string, tag: string): boolean {
+  const match = /^(?:(\w{8})-(\d+)-)?\w{6}$/.exec(tag);
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (match === null || stats?.isDirectory() !== true || stats.uid !== process.getuid?.()) return false;
+  if (match[1] === hostTag()) return hasEnded(Number(match[2]));
+  return wallClock().getTime() - stats.mtimeMs > abandonedAfterMs;
+}
+
 /**
  * Creates a temporary folder whose name identifies this process. First removes the folders with the same prefix whose
  * process has ended, because a process cannot clean up after `kill -9`.
  */
 export function newProcessFolder(prefix: string): string {
-  // Containers can share a temporary folder, but a process ID is valid only in one of them.
-  const namespace = existsSync('/proc/self/ns/pid') ? readlinkSync('/proc/self/ns/pid') : '';
-  const host = createHash('sha256').update(`${hostname()} ${namespace}`).digest('hex').slice(0, 8);
   const parent = systemTempFolder();
   for (const name of readdirSync(parent).filter((one) => one.startsWith(prefix)))
     try {
-      const match = /^(?:(\w{8})-(\d+)-)?\w{6}$/.exec(name.slice(prefix.length));
-      const stats = lstatSync(join(parent, name));
-      if (match === null || !stats.isDirectory() || stats.uid !== process.getuid?.()) continue;
-      const isOld = wallClock().getTime() - stats.mtimeMs > abandonedAfterMs;
-      if (match[1] === host ? hasEnded(Number(match[2])) : isOld) rmSync(join(parent, name), { recursive: true });
+      const path = join(parent, name);
+      if (isAbandoned(path, name.slice(prefix.length))) rmSync(path, { recursive: true });
     } catch {
       // Another run may be removing the same folder.
     }
-  return newTempFolder(`${prefix}${host}-${process.pid}-`);
+  return newTempFolder(`${prefix}${processTag()}-`);
 }
 
 function hasEnded(pid: number): boolean {

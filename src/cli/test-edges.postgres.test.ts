@@ -52,7 +52,8 @@ async function expectEnd(words: readonly string[], variables: string, exitCode: 
   const { code, out, err } = await bench(words, { room, env }).ended;
   expect(`exit ${code}: ${out}${err}`.replace(/\s+/g, ' ')).toContain(text);
   expect(code, out + err).toBe(exitCode);
-  expect(readdirSync(join(room, 'uploads'))).toEqual(/named|awaited/.test(variables) ? [] : ['a']);
+  expect(readdirSync(join(room, 'uploads'))).toEqual(['a']);
+  expect(err.includes('uploads/a was removed, and is put back')).toBe(/named|awaited/.test(variables));
 }
 
 const fileOf = (app: string): string => join(appsFolder, 'edges', `${app}.calls.mjs`);

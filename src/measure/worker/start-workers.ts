@@ -3,6 +3,7 @@
  * tasks later.
  */
 import { Worker } from 'node:worker_threads';
+import { withBackupsInThread } from '../../base/user-code/backups/backup-run.js';
 import { hideSecrets } from '../../base/passwords.js';
 import type { Plan } from '../../contract/index.js';
 import { Child, semiSpaceMb } from '../../base/child-process.js';
@@ -44,13 +45,14 @@ export async function killWorkers(startedWorkers: readonly StartedWorker[]): Pro
 }
 
 function startThread(plugins: WorkerPlugins): StartedWorker {
-  const worker = new Worker(new URL('./thread-entry.js', import.meta.url), {
+  const options = {
     workerData: plugins,
     // In V8, the memory for new objects consists of three semi-spaces. The limit is therefore three times the size of a
     // semi-space.
     resourceLimits: { maxYoungGenerationSizeMb: 3 * semiSpaceMb },
     stdout: true,
-  });
+  };
+  const worker = withBackupsInThread(() => new Worker(new URL('./thread-entry.js', import.meta.url), options));
   // Write the output of workers to standard error, because standard output is for the report. `pipe()` is not used,
   // because it would add listeners to process.stderr for each worker.
   worker.stdout.on('data', (bytes: Buffer) => process.stderr.write(bytes));

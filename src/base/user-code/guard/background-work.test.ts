@@ -53,12 +53,18 @@ it('stops a timer before each kind of harm, and lets the named work do it', () =
     const app = await importFile(process.cwd() + '/app.mjs', false);
     await runAs('setup', async () => void (await app.ready));
     await runAs('call', app.call);
+    console.log(process.getBuiltinModule('fs').readdirSync('data').join());
     console.log((await app.results).map(({ reason }) => reason?.code ?? reason ?? 'ok').join());`;
   const out = execFileSync(process.execPath, ['--input-type=module', '-e', program], {
     cwd,
     encoding: 'utf8',
     stdio: 'pipe',
   });
-  expect(out.trim().split(',')).toEqual([...harmful.map(() => 'EROFS'), ...harmless.map(() => 'ok')]);
-  expect([readdirSync(join(cwd, 'data')), readFileSync(join(cwd, 'data/old'), 'utf8')]).toEqual([['old'], 'text+']);
+  const [leftInRun, results] = out.split('\n');
+  expect(leftInRun).toBe('old');
+  expect(results.split(',')).toEqual([...harmful.map(() => 'EROFS'), ...harmless.map(() => 'ok')]);
+  expect([readdirSync(join(cwd, 'data')), readFileSync(join(cwd, 'data/old'), 'utf8')]).toEqual([
+    ['of-load', 'of-start', 'old'],
+    'text+',
+  ]);
 });

@@ -7,10 +7,12 @@ import { AsyncResource, createHook, executionAsyncResource } from 'node:async_ho
 import childProcesses from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import { syncBuiltinESMExports } from 'node:module';
-import { basename } from 'node:path';
-import threads from 'node:worker_threads';
+import { basename, join } from 'node:path';
+import threads, { type WorkerOptions } from 'node:worker_threads';
 import { nowMs } from '../../clock.js';
 import { wholeMessageOf } from '../app-errors.js';
+import { isStartedByLockbench, withBackupsInThread } from '../backups/backup-run.js';
+import { loaderFlags } from '../loader-flags.js';
 import { isCompiling } from '../connections.js';
 import { packagesIn, placeIn, placeText, stackHere } from '../user-code.js';
 import { warnUser } from '../warnings.js';
@@ -49,6 +51,8 @@ const reason = 'lockbench does not let work in the background';
 /** The timers of these packages keep connections and pools alive. */
 const clients =
   /^(io(redis|valkey)|redis|@redis\/.*|pg|pg-pool|postgres|tarn|knex|sequelize(-pool)?|generic-pool|@prisma\/.*|undici|tsx)$/;
+/** These packages change only their own caches. */
+const compilers = /^(tsx|jiti|ts-node|@babel\/register|@swc-node\/register|v8-compile-cache(-lib)?)$/;
 const realTimeout = setTimeout;
 const mark = Symbol('lockbench work');
 const background: Origin = { kind: 'background', endedMs: -Infinity };
@@ -157,11 +161,32 @@ function guardStarts(target: object, name: string, describe: (first: never) => s
   });
 }
 
+function wouldSkip(): boolean {
+  const work = currentWork();
+  return work !== undefined && isStarting(work);
+}
+
+const isTestedCode = (): boolean => isStartedByLockbench || currentWork() !== undefined;
+const isCompiler = (): boolean => isCompiling() || compilers.test(packagesIn(stackHere())[0] ?? '');
+
+function backUpInThreads(): void {
+  const preload = join(import.meta.dirname, '../backups/thread-preload.js');
+  around(threads, 'Worker', (args, go) => {
+    const here = stackHere();
+    const isOfLockbench = placeIn(here) === null && packagesIn(here).length === 0;
+    if (isOfLockbench || !isTestedCode() || isCompiler()) return go(args);
+    const [file, options = {}] = args as [unknown, WorkerOptions?];
+    const execArgv = ['--require', preload, ...(options.execArgv ?? loaderFlags())];
+    return withBackupsInThread(() => go([file, { ...options, execArgv }]));
+  });
+}
+
 /** Call it before the user's code loads. Only the first call counts. */
 export function guardBackgroundWork(given?: BackgroundRules): void {
   if (isInstalled) return;
   [isInstalled, rules, hasTimers] = [true, given ?? usualRules, given !== undefined];
-  guardFiles({ isFree, refuse, unguarded: (run) => runIn(undefined, run) });
+  guardFiles({ isFree, refuse, wouldSkip, isTestedCode, isCompiler, unguarded: (run) => runIn(undefined, run) });
+  backUpInThreads();
   guardStarts(
     childProcesses.ChildProcess.prototype,
     'spawn',
