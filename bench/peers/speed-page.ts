@@ -83,7 +83,7 @@ export function speedMethod({ environment }: Result, contenders: string): string
 - **one lock for all**: how often per second the lock went to the next client, when ${contenders} clients want the same lock. Each holds it for 2 ms and then pauses for 10 ms.
 - **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks are [interleaved](../../docs/method.md#interleaving-and-intervals) on the same servers.
 - \`profile=default\` is a library with the defaults of its Redis client. With \`pipelined\`, the client sends several commands in one write. \`raw\` and \`raw-fanout\` are a few lines of code without a library.
-- \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It is compiled beforehand, like the libraries, and also sets up the renewal of each lock. This job does not read its \`signal\`, which is made on first use.
+- \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It is compiled beforehand, like the libraries, and also sets up the renewal of each lock.
 - Measured on ${servers[0]?.version ?? 'Redis'}, Node ${node} and ${cores} cores (${cpu}). Clients and servers share them, so only the ratios are useful on other machines.
 `;
 }

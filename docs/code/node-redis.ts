@@ -9,8 +9,7 @@ export function connect(url: string, onError: (error: Error) => void) {
   const end = new AbortController();
   const socket = { reconnectStrategy: false, signal: end.signal } as const;
   // With maintenance notifications, the client would open a second connection, whose failure nobody can catch.
-  // The lock has its own timeout, which needs no timer for each command.
-  const options = { url, socket, maintNotifications: 'disabled', commandOptions: { timeout: 0 } } as const;
+  const options = { url, socket, maintNotifications: 'disabled' } as const;
   const redis = template.duplicate(options);
   const disconnect = async () => redis.disconnect();
   return {

@@ -25,32 +25,30 @@ function readServers(): Server[] {
 function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     if (isClosed) throw new PermanentError('the lock was used after close()');
-    const all = (servers ??= readServers());
-    const majority = Math.floor(all.length / 2) + 1;
-    const minority = all.length - majority;
-    const answered: Server[] = [];
+    const pending = new Set((servers ??= readServers()));
+    const majority = Math.floor(pending.size / 2) + 1;
+    const minority = pending.size - majority;
     const errors: Error[] = [];
     let [yes, no] = [0, 0];
-    const count = (server: Server, answer: boolean | Error) => {
-      answered.push(server);
-      if (answer === true) yes += 1;
-      else if (answer === false) no += 1;
-      else errors.push(answer);
-      if (typeof answer === 'boolean') failing.delete(server);
-      else failing.add(server);
+    const count = async (server: Server) => {
+      try {
+        if (await ask(server)) yes += 1;
+        else no += 1;
+        failing.delete(server);
+      } catch (error) {
+        errors.push(error as Error);
+        failing.add(server);
+      }
+      pending.delete(server);
       if (yes >= majority || no > minority) return resolve(yes >= majority);
-      if (yes + no < majority && errors.length <= minority) return;
       // Clients that split the votes block each other, so they must not wait for a server that is probably down.
-      const pending = all.filter((other) => !answered.includes(other));
-      if (errors.length <= minority && !pending.every((other) => failing.has(other))) return;
+      const isSplit = yes + no >= majority && [...pending].every((other) => failing.has(other));
+      if (!isSplit && errors.length <= minority) return;
       const Failure = errors.filter(store.isPermanent).length > minority ? PermanentError : Error;
-      const silent = pending.map(({ address }) => `no answer yet from ${address}`);
+      const silent = [...pending].map(({ address }) => `no answer yet from ${address}`);
       reject(new Failure([`no majority: ${yes} yes, ${no} no`, ...errors.map((e) => e.message), ...silent].join('; ')));
     };
-    for (const server of all) {
-      const onAnswer = (answer: boolean | Error) => count(server, answer);
-      ask(server).then(onAnswer, onAnswer);
-    }
+    for (const server of servers) void count(server);
   });
 }
 

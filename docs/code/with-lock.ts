@@ -16,17 +16,6 @@ export class LockTimeout extends Error {
 /** `signal` is aborted if the lock is lost, or after `maxHoldMs`. A job must then stop. */
 export type Lease = NonNullable<Awaited<ReturnType<typeof store.take>>> & { signal: AbortSignal };
 
-// After a pause, a job goes on before any timer fires. So each look at its signal first calls `readClock`.
-const readClock = Symbol('readClock');
-const clockedSignal = Object.create(AbortSignal.prototype) as object;
-for (const key of ['aborted', 'reason', 'throwIfAborted'])
-  Object.defineProperty(clockedSignal, key, {
-    get(this: { [readClock](): void }): unknown {
-      this[readClock]();
-      return Reflect.get(AbortSignal.prototype, key, this);
-    },
-  });
-
 /** Never rejects. Waits for one attempt, and makes three more in the background. If all fail, the lease expires. */
 async function release(name: string, owner: string, retries = 3): Promise<void> {
   try {
@@ -93,37 +82,34 @@ export async function withLock<T>(
   let endsAt = Infinity;
   const expire = () =>
     lose(endsAt < holdUntil ? 'it was not renewed in time' : `the job took more than ${maxHoldMs} ms`);
-  // A signal costs as much CPU time as a command, so it is made when it is first read.
-  let signal: AbortSignal | undefined;
-  const getSignal = () =>
-    (signal ??= Object.assign(Object.setPrototypeOf(lost.signal, clockedSignal) as AbortSignal, {
-      [readClock]: () => isWorking && performance.now() >= endsAt && expire(),
-    }));
+  // After a pause, the job goes on before any timer fires. So each look at the signal reads the clock.
+  for (const key of ['aborted', 'reason', 'throwIfAborted'])
+    Object.defineProperty(lost.signal, key, {
+      get(): unknown {
+        if (isWorking && performance.now() >= endsAt) expire();
+        return Reflect.get(AbortSignal.prototype, key, lost.signal);
+      },
+    });
   const startLease = (from: number) => {
     endsAt = Math.min(from + trusted * ttlMs, holdUntil);
     cause = undefined;
     clearTimeout(expiry);
-    expiry = undefined;
-    renewal = setTimeout(() => void renew(), Math.max(0, Math.min(from + ttlMs / 3, endsAt) - performance.now()));
+    // The expiry needs its own timer. A timer can fire early, so a shared one would renew the lease at `maxHoldMs`.
+    expiry = setTimeout(expire, Math.max(0, endsAt - performance.now()));
+    renewal = setTimeout(() => void renew(), Math.max(0, from + ttlMs / 3 - performance.now()));
   };
   const renew = async () => {
-    if (getSignal().aborted) return;
+    if (lost.signal.aborted) return;
     const from = performance.now();
-    expiry ??= setTimeout(expire, Math.max(0, endsAt - from));
     const isExtended = await store.extend(name, owner, ttlMs).catch((error: unknown) => void (cause = error));
-    if (!isWorking || getSignal().aborted) return;
+    if (!isWorking || lost.signal.aborted) return;
     if (isExtended === undefined) renewal = setTimeout(() => void renew(), Math.min(backoffMs, ttlMs / 20));
     else if (isExtended) startLease(from);
     else lose('the server no longer has it');
   };
   startLease(askedAt);
   try {
-    return await job({
-      ...grant,
-      get signal() {
-        return getSignal();
-      },
-    });
+    return await job({ ...grant, signal: lost.signal });
   } finally {
     isWorking = false;
     clearTimeout(expiry);
