@@ -33,7 +33,7 @@ const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: fal
 /** Returns whether the value of `--baseline` is meant as a stored run, and not as a lock. */
 export function isStoredRun(value: unknown): boolean {
   if (typeof value !== 'string' || value.startsWith('exec:')) return false;
-  const isMissingRun = /^(\.\/)?results\//.test(value) && !existsSync(value) && !/\.[cm]?[jt]s(@|$)/.test(value);
+  const isMissingRun = /^(\.\/)?results\//.test(value) && !existsSync(value) && !/\.[cm]?[jt]s(@|$)/i.test(value);
   return (
     /\.json$/i.test(value) ||
     isMissingRun ||

@@ -30,9 +30,10 @@ async function expectExit(node: string, words: string, files: Record<string, str
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
   for (const [name, text] of Object.entries({ 'sizes/index.ts': 'export enum Size { None }', ...files }))
     writeFileSync(join(cwd, name), text);
+  const entry = Object.keys(files).find((name) => name.startsWith('our.'));
   const env = { ...process.env, BENCH_STORIES: '11' };
   const [code, output] = await new Promise<[unknown, string]>((resolve) =>
-    execFile(node, [program, ...words.split(' '), './our.ts'], { cwd, env }, (error, out, err) =>
+    execFile(node, [program, ...words.split(' '), `./${entry}`], { cwd, env }, (error, out, err) =>
       resolve([error?.code ?? 0, out + err]),
     ),
   );
@@ -55,6 +56,14 @@ describe.each([
 it.skipIf(other === '')('leaves to a newer Node what tsx cannot load', () => {
   const code = `import { Redis as Client } from 'ioredis'; const settings: object = await {}; ${calls}`;
   return expectExit(other, search, { 'package.json': '{}', 'our.ts': code }, 5);
+});
+
+it.skipIf(other === '')('a lock file in JavaScript imports TypeScript when it opens the lock', () => {
+  const files = {
+    'our.mjs': "export default async (servers) => (await import('./impl.mts')).default(servers);",
+    'impl.mts': `type Key = string;\n${kinds[1][2]}`,
+  };
+  return expectExit(other, measure, files, 0);
 });
 
 it('gives a lock file decorator metadata, and follows the imports of package.json', () => {

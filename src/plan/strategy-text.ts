@@ -17,7 +17,7 @@ export function isCommand(name: string): boolean {
 }
 
 export function isPath(name: string): boolean {
-  return isCommand(name) || /[/\\]|\.[cm]?[jt]s$/.test(name);
+  return isCommand(name) || /[/\\]|\.[cm]?[jt]s$/i.test(name);
 }
 
 /** Returns a lock as the user writes it, such as `redlock@quorum=all,client=node-redis`. */

@@ -16,8 +16,8 @@ const exportsLock = /(\bexport\s+default|\bmodule\.exports\s*=)\s*\{[^{}]*\b(wit
 
 /** Returns whether a file exports `calls` instead of a lock. Only reads it, because an import would start the app. */
 export function isCallsFile(path: string): boolean {
-  if (/\.calls\.[cm]?[jt]s$/.test(path)) return true;
-  if (!/\.[cm]?[jt]s$/.test(path)) return false;
+  if (/\.calls\.[cm]?[jt]s$/i.test(path)) return true;
+  if (!/\.[cm]?[jt]s$/i.test(path)) return false;
   try {
     const code = readTextFile(path).replace(/^\s*\/\*[^]*?\*\/|(^|\s)\/\/.*$/gm, '');
     return exportsCalls.some((pattern) => pattern.test(code)) && !exportsLock.test(code);

@@ -25,8 +25,10 @@ const latestUrls = new Map<string, string>();
 const standIns = new SharedArrayBuffer(1024);
 let copies = 0;
 let isHookRegistered = false;
-/** 1 once a loader for TypeScript is chosen. Until then, the module hook refuses TypeScript, as Node 20 does. */
-const hasLoader = new Int32Array(new SharedArrayBuffer(4));
+/** True once a loader for TypeScript is chosen. */
+let hasLoader = false;
+/** The module hook sets this to 1 when it sees a TypeScript file. */
+const sawTypeScript = new Int32Array(new SharedArrayBuffer(4));
 /** The loaders that were not tried yet. */
 let loaders: Loader[] | undefined;
 let removeLoader = (): unknown => null;
@@ -37,7 +39,7 @@ let importing: Promise<unknown> = Promise.resolve();
  * Imports a file. For a file from a git revision, also changes the working directory, so call it in a child process.
  * @param isNew If true, bypasses the module cache for the file and for the user's other modules. Their top-level code
  *   runs again, and can open new Redis connections.
- * @param needsLoader True to choose a loader for TypeScript at once. Default: if the file is TypeScript, or fails without one
+ * @param needsLoader True to choose a loader for TypeScript at once. Default: if the file is or imports TypeScript
  */
 export function importFile(
   file: string,
@@ -47,21 +49,41 @@ export function importFile(
   const imported = importing.then(async () => {
     registerHook();
     enterRevision(file);
-    if (needsLoader && hasLoader[0] === 0) await nextLoader(file);
+    const isFirst = !latestUrls.has(file);
+    const isMixed = isFirst && !needsLoader && !hasLoader && (await importsTypeScript(file));
+    if ((needsLoader || isMixed) && !hasLoader) await nextLoader(file);
     guardBackgroundWork();
-    if (!latestUrls.has(file)) watchNewFile();
-    return importWithLoaders(file, isNew);
+    if (isFirst) watchNewFile();
+    // Node has cached the modules that it has read without the loader, so they need new URLs.
+    if (isMixed) latestUrls.set(file, pathToFileURL(file).href);
+    const module = await importWithLoaders(file, isNew || isMixed);
+    // The file has called `import()` for TypeScript. Its later imports can need more than type stripping.
+    if (isFirst && !hasLoader && sawTypeScript[0] === 1) await nextLoader(file);
+    return module;
   });
   if (!latestUrls.has(file)) importing = imported.catch(() => {});
   return imported;
 }
 
+const dataUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
+
+/**
+ * Returns whether Node would strip types from the static imports of a file. The project's loader is better for them,
+ * because it follows tsconfig.json. No code of the user runs: Node reads all modules first, and the first one throws.
+ */
+async function importsTypeScript(file: string): Promise<boolean> {
+  if (!Reflect.get(process.features, 'typescript')) return false;
+  const urls = [dataUrl(`throw new Error(${JSON.stringify(file)})`), pathToFileURL(file).href];
+  const code = urls.map((url) => `import ${JSON.stringify(url)};`).join('');
+  await import(dataUrl(code)).catch(() => {});
+  return sawTypeScript[0] === 1;
+}
+
 /** Returns false if no further loader is left. */
 async function nextLoader(file: string): Promise<boolean> {
   const loader = (loaders ??= await loadersFor(file)).shift();
-  const isFirst = Atomics.exchange(hasLoader, 0, 1) === 0;
-  // The first retry can also succeed through a loader that was preloaded with `--import`.
-  if (loader === undefined) return isFirst;
+  hasLoader = true;
+  if (loader === undefined) return false;
   await removeLoader();
   removeLoader = await loader();
   return true;
@@ -72,7 +94,7 @@ async function importWithLoaders(file: string, isNew: boolean): Promise<UserModu
   try {
     return (await runAs('load', () => import(urlOf(file, isNew)))) as UserModule;
   } catch (error) {
-    const isTelling = hasLoader[0] === 1 || error instanceof SyntaxError;
+    const isTelling = hasLoader || error instanceof SyntaxError;
     if (!isLoaderError(error) || !(await nextLoader(file))) throw error;
     return importWithLoaders(file, true).catch((next: unknown) => {
       throw isTelling && isLoaderError(next) ? error : next;
@@ -98,7 +120,8 @@ function urlOf(file: string, isNew: boolean): string {
 }
 
 /**
- * Registers a module resolution hook with three tasks:
+ * Registers a module resolution hook with four tasks:
+ * - It notes whether any module is TypeScript.
  * - `import 'lockbench'` works in any folder.
  * - A package that the user's project lacks, such as ioredis, is taken from lockbench's installation.
  * - If a file is reloaded, the user's modules that it imports are reloaded too.
@@ -108,12 +131,8 @@ function registerHook(): void {
   isHookRegistered = true;
   const index = new URL('../../index.js', import.meta.url).href;
   // The hook restores `context.parentURL`, because Node.js shares one context object between all hooks.
-  const hook = `let names, hasLoader;
-  export const initialize = (data) => void ([names, hasLoader] = data);
-  export function load(url, context, next) {
-    if (hasLoader[0] === 1 || !/^file:[^?]*[.][cm]?ts([?]|$)/.test(url)) return next(url, context);
-    throw Object.assign(new Error('no loader for ' + url), { code: 'ERR_UNKNOWN_FILE_EXTENSION' });
-  }
+  const hook = `let names, sawTypeScript;
+  export const initialize = (data) => void ([names, sawTypeScript] = data);
   const find = async (name, context, next) => {
     try {
       return await next(name, context);
@@ -131,11 +150,12 @@ function registerHook(): void {
   export async function resolve(name, context, next) {
     if (name === 'lockbench') return { url: ${JSON.stringify(index)}, shortCircuit: true };
     const found = await find(name, context, next);
+    if (/^file:[^?]*[.][cm]?ts([?]|$)/.test(found.url)) sawTypeScript[0] = 1;
     const [copy] = /[?]copy=[0-9]+$/.exec(context.parentURL) ?? [];
     const isOwn = /^file:[^?]*$/.test(found.url) && !found.url.includes('/node_modules/');
     return copy !== undefined && isOwn ? { ...found, url: found.url + copy } : found;
   }`;
-  register(`data:text/javascript,${encodeURIComponent(hook)}`, { data: [standIns, hasLoader] });
+  register(dataUrl(hook), { data: [standIns, sawTypeScript] });
   // A loader turns the imports of a CommonJS project into `require`, which does not ask the hook.
   around(Module, '_resolveFilename', (args, go) =>
     args[0] === 'lockbench' ? resolveHere('../../index.js') : go(args),
@@ -164,6 +184,20 @@ async function metadataHint(file: string): Promise<string | null> {
   return 'tsconfig.json asks for decorator metadata, which only the compiler of TypeScript writes. Install it: npm install --save-dev typescript';
 }
 
+/** Returns a hint for a file whose extension or TypeScript syntax Node has refused with this message. */
+async function fileTypeHint(file: string, message: string): Promise<string> {
+  const [, extension = '.ts'] = /^Unknown file extension "(.*?)"/.exec(message) ?? [];
+  if (!/^\.([cm]?[jt]s|[jt]sx|json)$/i.test(extension))
+    return 'Node can import only JavaScript and TypeScript, with an extension such as .mjs, .js or .ts.';
+  const lowerCase = extension.toLowerCase();
+  if (extension !== lowerCase)
+    return `Node knows file extensions only in lower case. Rename the file from ${extension} to ${lowerCase}.`;
+  return (
+    (await metadataHint(file)) ??
+    `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`
+  );
+}
+
 /** Returns the reason why a file could not be imported, and a hint on how to fix it. */
 export async function explainImportError(file: string, error: unknown): Promise<Explained> {
   if (!existsSync(file)) return { reason: 'the file does not exist', hint: 'Check the path.' };
@@ -174,12 +208,7 @@ export async function explainImportError(file: string, error: unknown): Promise<
     return { reason: message.split('\n')[0]!, hint: `Install the package: npm install ${packageName}` };
   }
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
-    return {
-      reason: message,
-      hint:
-        (await metadataHint(file)) ??
-        `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`,
-    };
+    return { reason: message, hint: await fileTypeHint(file, message) };
   // tsx reports syntax errors as TransformError.
   const encoding = ['SyntaxError', 'TransformError'].includes(name) ? encodingOf(readFileSync(file)) : 'utf-8';
   if (encoding !== 'utf-8')
@@ -197,7 +226,7 @@ export async function explainImportError(file: string, error: unknown): Promise<
     hint:
       isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code))
         ? 'The file must be a JavaScript module that Node can import.'
-        : ((hasLoader[0] === 1 ? await metadataHint(file) : null) ?? thrownHint),
+        : ((hasLoader ? await metadataHint(file) : null) ?? thrownHint),
   };
 }
 
