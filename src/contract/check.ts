@@ -174,6 +174,8 @@ export interface History {
    */
   readonly hasWaiters?: boolean;
   readonly silentServers: number;
+  /** Periods in which a cluster had no working leader, or Sentinel no primary. Sorted by time. Default: none */
+  readonly leaderless?: readonly { readonly fromNs: number; readonly toNs: number }[];
   readonly unreachable: readonly string[];
   /** Events outside of lockbench that can break any lock, such as "primary was restarted". */
   readonly disturbances: readonly string[];

@@ -131,6 +131,7 @@ export type CountName =
   | 'outage-ms'
   | 'servers-down'
   | 'servers-silent'
+  | 'leaderless-ms'
   | 'locks-lost-with-data'
   | 'reads-with-old-token'
   | 'arrivals-per-second'

@@ -45,6 +45,8 @@ export interface AdminCommands {
   leaseRules?(admin: Admin): Promise<LeaseRules>;
   /** Returns whether this server is the leader of its cluster. Only etcd and ZooKeeper have a leader. */
   leads?(admin: Admin): Promise<boolean>;
+  /** Sends a request that succeeds only if a leader reaches a majority of the cluster. It may read `key`. */
+  askQuorum?(key: string, admin: Admin): Promise<unknown>;
   /**
    * Starts to watch a server, in order to detect restarts and deleted data.
    * @param key Name of a test key. If this key disappears, the server has lost data. Not used for PostgreSQL.

@@ -136,6 +136,23 @@ export class Fleet {
     return masters.filter((_, at) => isSilent(answers[at]!)).map(({ name }) => name);
   }
 
+  /** Returns whether any server completes a request that needs a majority. The role that a server reports can be old. */
+  hasQuorum(limitMs: number): Promise<boolean> {
+    const [prefix] = [this.keyPrefix].flat();
+    const answers = this.members.map(async ({ endpoint }) => {
+      const admin = await this.adminCommands.openAdmin(endpoint, limitMs);
+      try {
+        await this.adminCommands.askQuorum?.(`${prefix}quorum`, admin);
+      } catch (error) {
+        if (!isForbidden(error)) throw error;
+      } finally {
+        admin.close();
+      }
+      return true;
+    });
+    return Promise.any(answers).catch(() => false);
+  }
+
   /** Returns the index of the server that leads the cluster, or null if there is no leader. */
   async leader(): Promise<number | null> {
     const { leads } = this.adminCommands;

@@ -72,6 +72,8 @@ export interface RunningServers {
   silent(): Promise<readonly string[]>;
   /** Returns the index of the server that leads the cluster. Null if there is no leader, or if no server answers. */
   leader(): Promise<number | null>;
+  /** Returns whether a leader and a majority of the cluster answer within the time limit. */
+  hasQuorum(limitMs: number): Promise<boolean>;
   removeKeys(): Promise<void>;
   /**
    * Stops the servers that lockbench has started. On external servers, only deletes the keys of this run. May be called
@@ -123,6 +125,7 @@ export async function runningServersOf(
     unreachable: () => fleet.unreachable(),
     silent: () => fleet.silent(),
     leader: () => fleet.leader(),
+    hasQuorum: (limitMs) => fleet.hasQuorum(limitMs),
     async removeKeys() {
       await fleet.removeKeys();
     },

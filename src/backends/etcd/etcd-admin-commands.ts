@@ -41,6 +41,7 @@ export function etcdAdminCommands(durability: string): AdminCommands {
       const { leader, memberId } = await asEtcd(admin).status();
       return leader === memberId;
     },
+    askQuorum: (key, admin) => asEtcd(admin).revisionOf(key),
     async leaseRules(admin) {
       // Finds etcd's minimum lease TTL: if 1 s is too short, etcd grants its minimum instead.
       const { lease, ttlSeconds } = await asEtcd(admin).grant(1);

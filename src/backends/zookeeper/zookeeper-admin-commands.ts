@@ -38,6 +38,8 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
     },
     cpuMs: () => Promise.resolve(NaN),
     leads: async (admin) => ['leader', 'standalone'].includes(String(await admin.call('ROLE'))),
+    // This command opens a session, which a majority must store.
+    askQuorum: (_, admin) => admin.call('TIMEOUT', 1000),
     leaseRules,
     async openChangeDetector(key, admin) {
       const path = `/${encodeURIComponent(key)}-`;

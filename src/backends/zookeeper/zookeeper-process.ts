@@ -157,6 +157,9 @@ export function zookeeperSettings(persistence: Persistence, timerMs: number = fa
     maxSessionTimeout: maxSessionMs,
     maxClientCnxns: 0,
     forceSync: persistence === 'none' ? 'no' : 'yes',
+    // A follower that catches up write by write can confirm a write before it confirms its new leader. ZooKeeper 3.8.0
+    // then has no leader until `initLimit` is over. A follower that gets a snapshot has no such writes to confirm.
+    forceSnapshotSync: true,
     'admin.enableServer': false,
     '4lw.commands.whitelist': '*',
   } as const;

@@ -3,7 +3,7 @@
  * than the lock design can tolerate.
  */
 import type { Check, CheckContext, Evidence } from '../../contract/index.js';
-import { excuseForStall, stallEvidence, stallLimitMs } from './deadlock-freedom.js';
+import { excuseForStall, slowElection, stallEvidence, stallLimitMs } from './deadlock-freedom.js';
 import { GapFinder } from './shared/gaps.js';
 import { serversDown, type ServersDown as Outage } from './shared/servers-down.js';
 import { judged, undecided } from './shared/verdict.js';
@@ -26,10 +26,16 @@ export default {
     return {
       rows: (block) => watches.forEach((watch) => watch.rows(block)),
       close: () => {
+        const elections: Evidence[] = [];
         const stalls = watches.flatMap((watch, at) => {
           watch.close();
-          return watch.longest === null ? [] : stallEvidence(history, context, watch.longest, checked[at].servers);
+          if (watch.longest === null) return [];
+          const election = slowElection(watch.longest, history, context);
+          if (election === null) return stallEvidence(history, context, watch.longest, checked[at].servers);
+          elections.push(election);
+          return [];
         });
+        if (stalls.length === 0 && elections.length > 0) return undecided(this.name, true, elections[0]);
         const excuse = excuseForStall(history);
         if (stalls.length > 0 && excuse !== null) return undecided(this.name, true, excuse);
         return judged(this.name, true, stalls.length, checked.length, stalls);

@@ -40,7 +40,7 @@ export default {
             expected: claims.toleratesDown,
             key: null,
           });
-        const excuse = excuseForStall(history);
+        const excuse = excuseForStall(history) ?? slowElection(watch.longest, history, context);
         if (excuse !== null) return undecidedBy(excuse);
         return judged(name, claims.expires, 1, rows.count, [stallEvidence(history, context, watch.longest)]);
       },
@@ -63,9 +63,31 @@ function downDuring(gap: Gap, history: History, context: CheckContext): number {
  * Returns how long a lock may stay free while contenders wait for it. The limit is lease + longest retry delay +
  * failover time + 1 s of tolerance. The failover time counts only in runs with faults.
  */
-export function stallLimitMs({ ttlMs, retryMaxMs, claims }: CheckContext, history: History): number {
-  const failoverMs = history.faults.length > 0 ? (claims.recoversMs ?? 0) : 0;
-  return leaseMs(history, ttlMs) + retryMaxMs + failoverMs + busyMachineMs;
+export function stallLimitMs(context: CheckContext, history: History): number {
+  const failoverMs = history.faults.length > 0 ? (context.claims.recoversMs ?? 0) : 0;
+  return healthyLimitMs(context, history) + failoverMs;
+}
+
+function healthyLimitMs({ ttlMs, retryMaxMs }: CheckContext, history: History): number {
+  return leaseMs(history, ttlMs) + retryMaxMs + busyMachineMs;
+}
+
+/**
+ * Returns evidence if the servers never had a leader for long enough during a gap, otherwise null. The lock's time
+ * starts again after each election, because a new leader renews all leases.
+ */
+export function slowElection(gap: Gap, history: History, context: CheckContext): Evidence | null {
+  const periods = (history.leaderless ?? []).filter(({ fromNs, toNs }) => toNs > gap.fromNs && fromNs < gap.toNs);
+  const limitMs = healthyLimitMs(context, history);
+  let electedNs = gap.fromNs;
+  let leaderlessNs = 0;
+  for (const { fromNs, toNs } of periods) {
+    if (fromNs - electedNs >= limitMs * 1e6) return null;
+    leaderlessNs += toNs - fromNs;
+    electedNs = toNs;
+  }
+  if (gap.toNs - electedNs >= limitMs * 1e6) return null;
+  return { kind: 'count', what: 'leaderless-ms', seen: leaderlessNs / 1e6, expected: limitMs, key: null };
 }
 
 function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {

@@ -49,6 +49,7 @@ export function collect(
         new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
         new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
       ),
+      leaderless: measured.leaderless,
       ...left,
       disturbances: [...measured.disturbances, ...left.disturbances],
       doubts: [...left.doubts, ...missingCommands(spec, nodeFailures)],

@@ -1,6 +1,6 @@
 import { delay, nowNs } from '../../base/clock.js';
 import { standstillLimitMs, StandstillWatch } from '../../base/standstill.js';
-import type { Plan } from '../../contract/index.js';
+import type { History, Plan } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -9,6 +9,7 @@ import type { WorkerPool } from '../worker/worker-pool.js';
 import type { FaultSchedule } from '../../faults/shared/fault-schedule.js';
 import type { RoundSpec } from './round-spec.js';
 import { busiestServerMs, sampleUsage, type UsageSample } from './usage.js';
+import { watchLeader } from './live/leader-watch.js';
 import type { Watcher } from './live/watcher.js';
 import { isUnanswered } from '../record/counters.js';
 
@@ -37,6 +38,7 @@ export interface Measured {
   readonly reports: readonly WorkerReport[];
   readonly lost: readonly string[];
   readonly standstillMs: number;
+  readonly leaderless: NonNullable<History['leaderless']>;
   readonly disturbances: readonly string[];
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
   /** True if `--abort-on-fail` ended the measurement early. */
@@ -72,6 +74,9 @@ export async function measure(
   schedule.start(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6);
   let begin: UsageSample | null = null;
   const clock = new ClockWatch();
+  const leader = watchLeader(spec);
+  const columns = shared.workers.map(workerColumns);
+  const total = (index: number): number => columns.reduce((sum, { live }) => sum + live[index], 0);
   let ended = false;
   let reachedLimit = false;
   while (nowNs() < window[windowIndex.closeNs] && !workerPool.allWorkersEnded) {
@@ -80,12 +85,14 @@ export async function measure(
     clock.look();
     if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
     watcher.look();
+    leader?.look(nowNs(), total(liveIndex.grantsInWindow), total(liveIndex.pending) > 0);
     if (ended) continue;
     reachedLimit = hasReachedLimit(spec, watcher, window);
     if (!reachedLimit && !signal.aborted && !allGranted(plan, shared)) continue;
     ended = true;
     closeWindow(plan, window, workerPool);
   }
+  const leaderless = leader?.end() ?? [];
   const inWindowMs = standstill.look();
   window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], nowNs());
   window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
@@ -116,6 +123,7 @@ export async function measure(
     reports,
     lost: whyLost(answers),
     standstillMs: Math.max(standstillMs, ...stoppedMs),
+    leaderless,
     disturbances: clock.disturbances,
     faults,
     reachedLimit,

@@ -180,6 +180,7 @@ export const noServers: RunningServers = {
   unreachable: () => Promise.resolve([]),
   silent: () => Promise.resolve([]),
   leader: () => Promise.resolve(null),
+  hasQuorum: () => Promise.resolve(true),
   removeKeys: () => Promise.resolve(),
   stop: () => Promise.resolve(),
 };

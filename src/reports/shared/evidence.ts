@@ -212,6 +212,8 @@ const counts: Readonly<Record<CountName, (seen: number, expected: number) => str
     `${seen} ${plural(seen, 'server was', 'servers were')} down at the same time. ${toleranceText(expected)}`,
   'servers-silent': (seen, expected) =>
     `for some time, no client could get the lock, because ${seen} ${plural(seen, 'server')} did not answer. ${toleranceText(expected)}`,
+  'leaderless-ms': (seen, expected) =>
+    `the servers had no working leader for ${formatSeconds(seen)}, so no client could get the lock. It takes ${formatSeconds(expected)} with a leader to see whether a lock is stuck`,
   'locks-lost-with-data': (seen, expected) =>
     `${formatCount(seen)} ${plural(seen, 'lock')} disappeared before the lease ended. This is no proof of an error, because a fault removed locks from a server, and this lock tolerates that on ${expected} ${plural(expected, 'server')}`,
   'reads-with-old-token': (seen) =>
