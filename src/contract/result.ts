@@ -197,6 +197,8 @@ export interface RunResult extends Hold {
     readonly achievedHz: number | null;
     /** The final request rate, if the rate rises during the run (`--rate 50..2000`). Missing otherwise. */
     readonly rampToHz?: number;
+    /** A value for `--clients` that is enough for this load. Missing unless the run had too few clients. */
+    readonly suggestedClients?: number;
   };
   readonly workload: string;
   readonly resource: ResourcePath;
@@ -320,6 +322,11 @@ export interface RunResult extends Hold {
   readonly repeats: readonly RepeatResult[];
   /** Throughput and latency without contention. Null if they were not measured. */
   readonly freeKey: FreeKey | null;
+  /**
+   * Median time to get a free lock under a light load, in microseconds. Unlike `freeKey`, it has no wait behind other
+   * clients. Null if it was not measured. Missing in results of older versions.
+   */
+  readonly freeLockUs?: number | null;
   /**
    * Result of the test in which some holders release their lock after the lease has expired. Null if it was not run.
    */

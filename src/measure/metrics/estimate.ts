@@ -10,17 +10,23 @@ export function serversWaitForEachOther({ topology, options }: Pick<RunResult, '
     : topology.replicas > 0 && String(options['waitReplicas']) !== '0';
 }
 
+/** Returns the median time to get a free lock. Results of older versions have it only at full load. */
+export function freeLockUsOf({ freeLockUs, freeKey }: Pick<RunResult, 'freeLockUs' | 'freeKey'>): number | null {
+  return freeLockUs === undefined ? (freeKey?.acquireUs.p50 ?? null) : freeLockUs;
+}
+
 /** Returns null if the run has a network already, or if the distance between the servers matters too. */
 export function estimateUs(run: RunResult): number | null {
-  const { acquireRoundTrips, isLocal, acquireUs } = run.freeKey ?? {};
+  const { acquireRoundTrips, isLocal } = run.freeKey ?? {};
+  const hereUs = freeLockUsOf(run);
   if (
     !acquireRoundTrips ||
     !isLocal ||
-    acquireUs?.p50 == null ||
+    hereUs === null ||
     run.latencyMs.length > 0 ||
     run.zones !== undefined ||
     serversWaitForEachOther(run)
   )
     return null;
-  return acquireRoundTrips * networkUs + acquireUs.p50;
+  return acquireRoundTrips * networkUs + hereUs;
 }

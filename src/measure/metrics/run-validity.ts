@@ -11,6 +11,7 @@ const fewOperations = 2;
 
 /** Calls pile up if less than this share of them ends during the run, after an allowance for chance. */
 const endedShare = 0.98;
+const endedTooFew = (ended: number, asked: number): boolean => ended < endedShare * asked - 1.5 * Math.sqrt(asked);
 
 /**
  * Judges a result of an older version, which has no backlog. Long calls also end after the run, so the calls must have
@@ -26,7 +27,7 @@ function piledUpEarlier({ calls: seen, series, attempts }: RunResult): boolean {
     waitUs += timeUs.count * ((lockWait ?? 0) + (poolWait ?? 0) + blockedShare * (database ?? 0));
     allUs += timeUs.count * (timeUs.mean ?? 0);
   }
-  return ended < endedShare * attempts - 1.5 * Math.sqrt(attempts) && waitUs > allUs / 2;
+  return endedTooFew(ended, attempts) && waitUs > allUs / 2;
 }
 
 /** Returns true if requests begin faster than they end. They can still begin on time, because many run at once. */
@@ -62,6 +63,21 @@ export function startedOnTime(run: RunResult): boolean {
   if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;
   return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
+}
+
+/** Returns true if the run has missed its rate, and was already behind before its first fault began. */
+export function missedRateBeforeFault(run: RunResult): boolean {
+  const { load, faults, series } = run;
+  if (load.targetHz === null || faults.length === 0 || rateReached(run)) return false;
+  if (load.targetHz >= keyLimitOf(run)) return true;
+  const faultMs = Math.min(...faults.map(({ startedMs }) => startedMs ?? Infinity));
+  // The last burst before the fault has had no time to end.
+  const untilMs =
+    load.shape === 'bursts' && run.thinkMs > 0 ? run.thinkMs * Math.floor(faultMs / run.thinkMs) : faultMs;
+  const before = series.filter(({ tMs }) => tMs <= untilMs);
+  const asked = before.reduce((sum, { planned }) => sum + (planned?.asked ?? 0), 0);
+  const ended = before.reduce((sum, { grants, failed = 0 }) => sum + grants + failed, 0);
+  return endedTooFew(ended, asked) || (load.shape !== 'bursts' && backlogGrows(before));
 }
 
 export function hasLostTooManyServers({ unreachable, claims }: RunResult): boolean {
