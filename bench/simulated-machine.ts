@@ -41,6 +41,7 @@ const report: WorkerReport = {
   roundTrips: 0,
   expectedUpdates: [],
   waits: [],
+  failures: [],
   eventLoopUtilisation: 0,
   eventLoopDelayUsP99: null,
   eventLoopDelayMsMax: null,

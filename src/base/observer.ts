@@ -20,6 +20,8 @@ export interface Tick {
   readonly p90Us?: number | null;
   readonly p99Us: number | null;
   readonly errors?: number;
+  /** The length so far of the current outage. Missing if there is none. */
+  readonly outageMs?: number;
   /** Recent throughput, one value per second, the oldest first. */
   readonly recentHz?: readonly number[];
   /**

@@ -221,7 +221,9 @@ function seconds(ms: number): string {
 }
 
 /** Returns the rate, the median, and the highest percentile that has enough samples. */
-function rateText({ rateHz, wantedHz, p50Us, p90Us = null, p99Us }: Tick): string {
+function rateText({ rateHz, wantedHz, p50Us, p90Us = null, p99Us, outageMs }: Tick): string {
+  // The latencies of the last seconds would be those from before the outage.
+  if (outageMs !== undefined) return `outage for ${seconds(outageMs)}`;
   const rate = `${formatRate(rateHz)}${wantedHz === undefined ? '' : ` of ${formatCount(wantedHz)}`}`;
   const high = p99Us === null && p90Us !== null ? `p90 ${formatUs(p90Us)}` : `p99 ${formatUs(p99Us)}`;
   return `${rate}, ${p50Us === undefined ? '' : `p50 ${formatUs(p50Us)}, `}${high}`;

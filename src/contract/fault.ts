@@ -386,8 +386,8 @@ export interface FaultRecord {
   /** The client that had to keep its lock longer because of the fault. Null if there was none. */
   readonly keptInside: { readonly name: string; readonly fromMs: number; readonly untilMs: number } | null;
   /**
-   * The longest outage after the fault began. An outage is a period in which no lock was granted. `untilMs` is null if
-   * the outage lasted until the end of the measurement.
+   * The longest time without a grant after the fault began, even if no client asked. `untilMs` is null if
+   * it lasted until the end of the measurement.
    */
   readonly longestGap: { readonly ms: number; readonly untilMs: number | null } | null;
   /**
@@ -406,6 +406,10 @@ export interface FaultRecord {
   readonly gapBeforeMs?: number;
   /** The median wait of the requests, by their planned start. Null with too few requests. Missing in older results. */
   readonly medianUs?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
+  /** The share of the finished requests that did not get the lock. Null if none has finished. Missing in older results. */
+  readonly failedShare?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
+  /** The share of all requests that have not finished. Null without requests. Missing in older results. */
+  readonly openShare?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
   readonly round: number;
 }
 

@@ -12,6 +12,27 @@ export interface Requests {
   readonly open: number;
 }
 
+/** The requests that a closed loop would have sent in the outages of a fault, at its earlier pace. */
+export interface UnsentRequests {
+  readonly count: number;
+  /** Number of these requests that would have failed, as the real ones did. */
+  readonly failed: number;
+  /** Number of these requests that would still have waited at the end. */
+  readonly open: number;
+  /** Number of real failures beyond the earlier pace. A client that fails at once asks more often than before. */
+  readonly surplus: number;
+}
+
+/** A time in which requests waited or failed, none succeeded, and no live holder explains it. */
+export interface MeasuredOutage {
+  readonly round: number;
+  /** Time in ms since the start of the round. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** False if the lock had not recovered at the end of the round. */
+  readonly hasEnded: boolean;
+}
+
 /** The requests whose planned start was in one time interval. Their times count from that start. */
 export interface PlannedRequests extends Requests {
   /** The shortest, the average and the longest time. Null if no request was planned. */

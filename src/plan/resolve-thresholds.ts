@@ -20,7 +20,7 @@ export interface MeasuredPlan {
   readonly extendEveryMs: number | null;
 }
 
-const ofOneCall = /^(response|wait|throughput|attempts|grants|errors)\b/;
+const ofOneCall = /^(response|wait|throughput|attempts|grants|errors|failed)\b/;
 const option = '--threshold';
 
 export function resolveThresholds(
@@ -111,7 +111,7 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
     problems.refuse(
       option,
       text,
-      'one call has only the metrics response, wait, throughput, attempts, grants and errors',
+      'one call has only the metrics response, wait, throughput, attempts, grants, errors and failed',
     );
   // The name is checked when the app has loaded.
   return {

@@ -12,6 +12,7 @@ import {
 import { median } from '../base/statistics.js';
 import { explainSystemError } from '../base/system-errors.js';
 import { heldTwice } from '../judge/checks/shared/run-checks.js';
+import { longestOutage } from '../measure/metrics/outage.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import type { LockTests } from '../measure/run/own-locks.js';
 import type { Test } from './tests.js';
@@ -228,9 +229,9 @@ function isStuck(
   return longestGap.untilMs === null || (!isInstant && longestGap.ms >= stuckShare * faultMs);
 }
 
-function outageOf({ faults }: RunResult): number | null {
-  const gaps = faults.flatMap(({ longestGap }) => longestGap?.ms ?? []);
-  return gaps.length === 0 ? null : Math.max(...gaps);
+function outageOf(run: RunResult): number | null {
+  const hasStruck = run.faults.some(({ startedMs }) => startedMs !== null);
+  return hasStruck ? (longestOutage(run, run.faults)?.ms ?? 0) : null;
 }
 
 function storyOf({ faults, harm }: RunResult): readonly string[] {

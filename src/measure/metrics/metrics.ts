@@ -22,6 +22,8 @@ import { sentPerGrant } from '../record/counters.js';
 import { minSamplesAbove } from '../record/histogram.js';
 import { windowMs, type Round } from '../record/round.js';
 import { violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import { failedShare } from './failed.js';
+import { longestOutage } from './outage.js';
 import { hasNoRate } from './run-validity.js';
 import { growthKinds, growthNames, type GrowthName } from '../../contract/growth.js';
 
@@ -159,6 +161,20 @@ const allMetrics: readonly Metric[] = [
   refused('busy', 'because the lock was busy until the client gave up'),
   refused('tooLate', 'because the servers answered too late'),
   refused('unreachable', 'because too few servers answered'),
+  {
+    name: 'failed',
+    help: 'share of the finished requests that did not get the lock',
+    unit: 'ratio',
+    field: 'failedShare',
+    of: (run) => failedShare(run) ?? 'no request has finished',
+  },
+  {
+    name: 'outage',
+    help: 'longest time in which requests waited or failed, none succeeded, and no live holder explains it',
+    unit: 'us',
+    field: 'outageUs',
+    of: (run) => Math.round(1000 * (longestOutage(run)?.ms ?? 0)),
+  },
   {
     name: 'overruns',
     help: 'for a file of calls: how often a call held a lock for longer than its TTL',

@@ -3,6 +3,9 @@
  * metric could not be measured.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
+import { omit } from '../../base/omit.js';
+import { formatMs } from '../../base/units.js';
+import { longestOutage } from './outage.js';
 import { metricNamed, valueOrReason, type Metric } from './metrics.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
@@ -23,7 +26,17 @@ function valueOfCall(metric: Metric, run: RunResult, call: string): number | str
   if (responseUs === undefined || !requests?.asked) return `no call of ${call} was measured`;
   const latencies = { waitUs: responseUs, latencyUs: { ...run.latencyUs, response: responseUs } };
   const counts = { attempts: requests.asked, grants: requests.succeeded, errors: { errors } };
-  return valueOrReason(metric, { ...run, ...latencies, ...counts, throughputHz });
+  return valueOrReason(metric, { ...omit(run, 'unsent'), ...latencies, ...counts, requests, throughputHz });
+}
+
+/** Returns why a figure meets no upper limit: the lock has not recovered, so the figure would have grown. Else null. */
+function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): string | null {
+  if (!['<', '<=', '=='].includes(operator)) return null;
+  const isCutShort = run.faults.length > 0 && run.waitUs.atLeast?.some((name) => metric === `wait.${name}`) === true;
+  if (!isCutShort && metric !== 'outage' && metric !== 'failed') return null;
+  const outage = longestOutage(run);
+  if (outage === null || outage.untilMs !== null) return null;
+  return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this figure has no upper limit`;
 }
 
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
@@ -35,6 +48,8 @@ export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): Thresh
         ? valueOrReason(metric, run)
         : valueOfCall(metric, run, threshold.call);
   const judged = judgeFigure(threshold, figure);
+  const why = judged.ok ? whyUnbounded(threshold, run) : null;
+  if (why !== null) return judgeFigure(threshold, why);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
@@ -55,7 +70,7 @@ export function judgeFigure(threshold: ThresholdPlan, figure: number | string): 
 
 /** Returns true if a count or a maximum has exceeded its limit. Such values never decrease, so the failure is final. */
 function isPermanentlyCrossed({ metric, unit, operator, limit }: ThresholdPlan, figure: number): boolean {
-  if (unit !== 'count' && !metric.endsWith('.max')) return false;
+  if (unit !== 'count' && metric !== 'outage' && !metric.endsWith('.max')) return false;
   if (operator === '<') return figure >= limit;
   return (operator === '<=' || operator === '==') && figure > limit;
 }

@@ -33,9 +33,10 @@ export function encodeHistogram(counts: Float64Array): EncodedHistogram {
   return { sumNs: exactSumNs(counts), maxNs: exactMaxNs(counts), hdr: encodeIntoCompressedBase64(toHdr(counts)) };
 }
 
-export function summariseLatency(counts: Float64Array): LatencySummary {
+/** @param added Number of samples that were calculated. They count neither in `count` nor for a percentile's minimum. */
+export function summariseLatency(counts: Float64Array, added = 0): LatencySummary {
   const hdr = toHdr(counts);
-  const count = hdr.totalCount;
+  const count = hdr.totalCount - added;
   const us = (ns: number): number => ns / 1000;
   const percentile = (percent: number): number | null =>
     count * (1 - percent / 100) >= minSamplesAbove - 1e-6
@@ -43,7 +44,7 @@ export function summariseLatency(counts: Float64Array): LatencySummary {
       : null;
   return {
     count,
-    mean: count === 0 ? null : us(exactSumNs(counts) / count),
+    mean: count === 0 ? null : us(exactSumNs(counts) / hdr.totalCount),
     p50: percentile(50),
     p90: percentile(90),
     p95: percentile(95),

@@ -37,6 +37,13 @@ export function recordNs(counts: Float64Array, ns: number): void {
   if (ns > counts[bucketCount + 1]) counts[bucketCount + 1] = ns;
 }
 
+/** Adds the same latency `count` times. `count` must be at least 1. */
+export function recordManyNs(counts: Float64Array, ns: number, count: number): void {
+  recordNs(counts, ns);
+  counts[bucketIndex(Math.min(highestNs, Math.round(ns)))] += count - 1;
+  counts[bucketCount] += (count - 1) * ns;
+}
+
 /** A percentile is reported only if at least this many values are above it. */
 export const minSamplesAbove = 10;
 

@@ -12,7 +12,11 @@ export type OutcomeIndex = (typeof outcomeIndex)[keyof typeof outcomeIndex];
 export interface Slot<Buckets = ReadonlyMap<number, number>> {
   /** Number of the requests that were planned in this slot, by `outcomeIndex`. */
   readonly outcomes: number[];
+  /** True if these requests were calculated, and never sent. */
+  readonly isAdded?: true;
   sumNs: number;
+  /** The part of `sumNs` that belongs to requests that gave up or failed. Default: 0 */
+  lostNs?: number;
   minNs: number;
   maxNs: number;
   /** A histogram of their times. See `nsOfBucket`. */
@@ -36,6 +40,7 @@ const mostSlots = 120;
 /** A slot joins 16 buckets of a full histogram into one, which leaves an error below 1 %. */
 const joinedBits = 4;
 
+export const bucketOfNs = (ns: number): number => bucketIndex(Math.min(highestNs, Math.round(ns))) >> joinedBits;
 export const nsOfBucket = (bucket: number): number => lowestInBucket((2 * bucket + 1) << (joinedBits - 1));
 
 export function slotMsOf({ machines, durationMs, faults }: Pick<Plan, 'machines' | 'durationMs' | 'faults'>): number {
@@ -62,7 +67,16 @@ export class RequestLog {
     const at = Math.floor((ns - this.window[windowIndex.openNs]) / 1e6 / this.slotMs);
     while (slots.length <= at) {
       const buckets = new Uint32Array((bucketCount >> joinedBits) + 1);
-      slots.push({ outcomes: [0, 0, 0, 0], sumNs: 0, minNs: Infinity, maxNs: 0, buckets, ended: 0, grants: 0 });
+      slots.push({
+        outcomes: [0, 0, 0, 0],
+        sumNs: 0,
+        lostNs: 0,
+        minNs: Infinity,
+        maxNs: 0,
+        buckets,
+        ended: 0,
+        grants: 0,
+      });
     }
     return slots[at];
   }
@@ -80,9 +94,10 @@ export class RequestLog {
     const ns = endNs - plannedNs;
     slot.outcomes[outcome] += 1;
     slot.sumNs += ns;
+    if (outcome === outcomeIndex.gaveUp || outcome === outcomeIndex.failed) slot.lostNs = (slot.lostNs ?? 0) + ns;
     slot.minNs = Math.min(slot.minNs, ns);
     slot.maxNs = Math.max(slot.maxNs, ns);
-    slot.buckets[bucketIndex(Math.min(highestNs, Math.round(ns))) >> joinedBits] += 1;
+    slot.buckets[bucketOfNs(ns)] += 1;
     const exact = this.#exact[call];
     if (exact !== null) recordNs(exact, ns);
   }

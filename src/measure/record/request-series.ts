@@ -39,7 +39,7 @@ export function quantilesOf(points: readonly (readonly Slot[])[], ratio: number)
   const ends: number[] = [];
   let count = 0;
   for (const [at, slots] of points.entries()) {
-    count += requestsIn(slots).asked;
+    count += requestsIn(slots.filter(({ isAdded }) => !isAdded)).asked;
     if (count < samplesFor(ratio)) continue;
     ends.push(at + 1);
     count = 0;
@@ -51,17 +51,44 @@ export function quantilesOf(points: readonly (readonly Slot[])[], ratio: number)
   });
 }
 
-/** Adds the median wait before, during and after a fault. A slot that the fault only touches counts as during it. */
+function failedShareOf(slots: readonly Slot[]): number | null {
+  const { asked, open, gaveUp, failed } = requestsIn(slots);
+  return asked === open ? null : (gaveUp + failed) / (asked - open);
+}
+
+function openShareOf(slots: readonly Slot[]): number | null {
+  const { asked, open } = requestsIn(slots);
+  return asked === 0 ? null : open / asked;
+}
+
+/** Adds figures about the requests before, during and after a fault. A slot that the fault only touches counts as during it. */
 export function withMedians(fault: FaultRecord, logs: readonly LoggedRequests[], slotMs: number): FaultRecord {
   const { startedMs, healedMs } = fault;
   if (startedMs === null) return fault;
-  const [first, last] = [Math.floor(startedMs / slotMs), Math.floor((healedMs ?? Infinity) / slotMs)];
-  const medianOf = (from: number, until: number): number | null =>
-    quantilesOf([logs.flatMap(({ slots }) => slots.slice(from, until))], 0.5)[0];
+  const first = Math.floor(startedMs / slotMs);
+  const end = Math.floor((healedMs ?? Infinity) / slotMs) + 1;
+  const between = (from: number, until: number): Slot[] => logs.flatMap(({ slots }) => slots.slice(from, until));
+  const inPhases = (figureOf: (slots: readonly Slot[]) => number | null): NonNullable<FaultRecord['medianUs']> => ({
+    before: figureOf(between(0, first)),
+    during: figureOf(between(first, end)),
+    after: figureOf(between(end, Infinity)),
+  });
   return {
     ...fault,
-    medianUs: { before: medianOf(0, first), during: medianOf(first, last + 1), after: medianOf(last + 1, Infinity) },
+    medianUs: inPhases((slots) => quantilesOf([slots], 0.5)[0]),
+    failedShare: inPhases(failedShareOf),
+    openShare: inPhases(openShareOf),
   };
+}
+
+export function withQuantiles(
+  points: readonly SeriesPoint[],
+  logs: readonly LoggedRequests[],
+  slotMs: number,
+): readonly SeriesPoint[] {
+  const all = slotsByPoint(points, logs, slotMs);
+  const [p50, p90, p99] = [0.5, 0.9, 0.99].map((ratio) => quantilesOf(all, ratio));
+  return points.map((point, at) => ({ ...point, p50Us: p50[at], p90Us: p90[at], p99Us: p99[at] }));
 }
 
 export function withRequests(
@@ -70,18 +97,15 @@ export function withRequests(
   slotMs: number,
 ): readonly SeriesPoint[] {
   const all = slotsByPoint(points, logs, slotMs);
-  const [p50, p90, p99] = [0.5, 0.9, 0.99].map((ratio) => quantilesOf(all, ratio));
   let backlog = 0;
-  return all.map((slots, at) => {
+  return withQuantiles(points, logs, slotMs).map((point, at) => {
+    const slots = all[at];
     const requests = requestsIn(slots);
     const known = (us: number): number | null => (requests.asked === 0 ? null : Math.round(us));
     backlog += requests.asked - sum(slots, ({ ended }) => ended);
     return {
-      ...points[at],
+      ...point,
       failed: requests.gaveUp + requests.failed,
-      p50Us: p50[at],
-      p90Us: p90[at],
-      p99Us: p99[at],
       planned: {
         ...requests,
         minUs: known(Math.min(...slots.map(({ minNs }) => minNs)) / 1000),

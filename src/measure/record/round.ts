@@ -9,6 +9,8 @@ import {
   type Course,
   type History,
   type LatencyName,
+  type MeasuredOutage,
+  type UnsentRequests,
   type Measurement,
   type NodeFailure,
   type ResourceHistory,
@@ -36,6 +38,9 @@ export interface Round {
   readonly measured: Readonly<Counters>;
   /** The requests of the workers that have sent their report. Missing in results of older versions. */
   readonly requests?: Requests;
+  readonly unsent?: UnsentRequests;
+  /** Missing in results of older versions. */
+  readonly outages?: readonly MeasuredOutage[];
   readonly grantsInWindow: number;
   /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */
   readonly startedInWindow: number;

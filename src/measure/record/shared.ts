@@ -81,8 +81,12 @@ export const liveIndex = {
   failedCommands: 4,
   /** Index of the total time in ms for which the worker's event loop was busy. It is updated ten times per second. */
   busyMs: 5,
+  /** Index of the number of clients that are inside a lock. */
+  holding: 6,
+  /** Index of the number of clients that wait for their release. */
+  releasing: 7,
 } as const;
-const liveLength = 6;
+const liveLength = 8;
 
 const doubleBytes = 8;
 const wordBytes = 4;

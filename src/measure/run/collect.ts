@@ -17,8 +17,9 @@ import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
 import { WorstKeyGaps } from '../../judge/checks/shared/gaps.js';
 import { resourcesUsed } from './usage.js';
-import { requestsIn, withMedians } from '../record/request-series.js';
-import { slotMsOf } from '../record/request-log.js';
+import { requestsIn } from '../record/request-series.js';
+import { withOutages } from './outages/account.js';
+import { GrantGaps } from './outages/grant-gaps.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -66,9 +67,11 @@ export function collect(
   const orphans = new OrphanedLocks(closeNs);
   const unheld = new WorstKeyGaps(read, { ttlMs: spec.plan.ttlMs, retryMaxMs: spec.strategy.retry.maxMs });
   const series = new ViolationSeries(read.rows.keys, otherFields.series, openNs);
-  readRows(read, [...recoveries, handoffs, orphans, unheld, series]);
+  const paused = measured.faults.flatMap(({ sleep }) => sleep ?? []);
+  const gaps = new GrantGaps(windowNs, paused);
+  readRows(read, [...recoveries, gaps, handoffs, orphans, unheld, series]);
   const logs = reports.flatMap(({ requests }) => requests);
-  const faults = recoveries.map((recovery) => withMedians(recovery.result(), logs, slotMsOf(spec.plan)));
+  const faults = recoveries.map((recovery) => recovery.result());
   const history: History = { ...read, faults };
   const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
   // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
@@ -115,13 +118,14 @@ export function collect(
     interrupted: spec.signal.aborted,
   };
   const kept = reports.flatMap((report) => report.kept);
+  const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
   return {
-    round,
+    round: withOutages(round, { spec, measured }, gaps, histograms),
     folder: basename(spec.historyFolder!),
     history,
     kept,
     calls: reports.flatMap(({ calls, requests }) => (calls === undefined ? [] : { ...calls, requests })),
-    histograms: mergeHistograms(columns.map((worker) => worker.histograms)),
+    histograms,
     machines: machineRounds(spec.plan, columns),
   };
 }

@@ -19,6 +19,7 @@ import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import type { UncontendedResults, WindowResult } from './window.js';
+import { accountOf } from './outages/account.js';
 import { planFor } from './round-spec.js';
 import type { Durability } from './durability.js';
 import { mergeHistograms, windowMs, type Histograms, type MachineRound, type Round } from '../record/round.js';
@@ -64,7 +65,7 @@ export function summarise(
     (typeof latencyNames)[number],
     ReturnType<typeof summariseLatency>
   >;
-  const { wait, ...latencyUs } = latency;
+  const { wait: _, ...latencyUs } = latency;
   const repeats = rounds.map(repeatResult);
   const durationMs = sum(rounds, ({ round }) => windowMs(round));
   const shown =
@@ -134,7 +135,10 @@ export function summarise(
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
     fairness: fairness(rounds),
-    waitUs: wait,
+    ...accountOf(
+      rounds.map(({ round }) => round),
+      histograms.wait,
+    ),
     latencyUs,
     backlog: {
       peak: Math.max(0, ...rounds.map(({ round }) => round.backlog.peak)),
@@ -326,7 +330,7 @@ function repeatResult(one: JudgedRound): RepeatResult {
     round: one.round.round,
     throughputHz: throughputHz!,
     handoffHz: handoffHz!,
-    waitUs: summariseLatency(one.histograms.wait),
+    waitUs: summariseLatency(one.histograms.wait, one.round.unsent?.count),
     acquireUs: summariseLatency(one.histograms.acquire),
     violations: violationsOf(one),
   };

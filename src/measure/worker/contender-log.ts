@@ -140,6 +140,9 @@ export class ContenderLog {
     row.leaveNs = this.guarded ? Math.max(row.enterNs, Math.min(leaveNs, untilMs * 1e6)) : leaveNs;
     this.#leftNs = leaveNs;
     this.#stage = 'releasing';
+    const { live } = this.targets.columns;
+    live[liveIndex.holding] -= 1;
+    live[liveIndex.releasing] += 1;
     return leaveNs;
   }
 
@@ -169,6 +172,7 @@ export class ContenderLog {
     const { row } = this;
     if (kind !== 'released') row.flags |= kind === 'lost' ? rowFlags.releaseLost : rowFlags.releaseUnknown;
     this.freeNs = nowNs();
+    columns.live[liveIndex.releasing] -= 1;
     row.releaseNs = this.freeNs - this.#leftNs;
     if (this.freeNs >= this.#leaseEndNs) row.flags |= rowFlags.releasedLate;
     if (this.measured) {
@@ -189,18 +193,20 @@ export class ContenderLog {
    * not answer.
    */
   abandon(): void {
-    const { tally, writer } = this.targets;
+    const { tally, writer, columns } = this.targets;
     const { row } = this;
     const endNs = nowNs();
     switch (this.#stage) {
       case 'outside':
         return;
       case 'acquiring':
+        if (this.measured) columns.live[liveIndex.pending] -= 1;
         row.acquireNs = endNs - this.#startNs;
         this.#recordAcquire(endNs, outcomeIndex.open);
         this.#recordUnknown(endNs);
         return;
       case 'inside':
+        columns.live[liveIndex.holding] -= 1;
         row.validUntilNs = this.#grant!.validUntilMs * 1e6;
         row.leaveNs = Math.max(row.enterNs, this.guarded ? Math.min(endNs, row.validUntilNs) : endNs);
         row.releaseNs = 0;
@@ -213,6 +219,7 @@ export class ContenderLog {
         writer.add(row);
         return;
       case 'releasing':
+        columns.live[liveIndex.releasing] -= 1;
         row.releaseNs = Math.max(0, endNs - row.leaveNs);
         row.flags |= rowFlags.releaseUnknown;
         tally.count(at.releaseUnknown, this.measured);
@@ -225,6 +232,7 @@ export class ContenderLog {
     const { call, hasGivenUp } = this.#request!;
     tally.requests.add(call, this.#intendedNs, endNs, hasGivenUp ? outcomeIndex.gaveUp : outcome, this.measured);
     tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
+    if (outcome !== outcomeIndex.succeeded) tally.notGranted(this.row.key, this.#startNs, endNs);
     waits.attempt(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);
   }
 
@@ -235,6 +243,7 @@ export class ContenderLog {
     this.#grant = grant;
     this.openNs = enterNs;
     this.#stage = 'inside';
+    this.targets.columns.live[liveIndex.holding] += 1;
     cells.enter(row.key, this.id, grant.validUntilMs * 1e6);
     tally.granted(this.id, enterNs, this.measured);
   }

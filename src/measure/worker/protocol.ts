@@ -14,6 +14,7 @@ import type { CallsTally } from '../calls/session.js';
 import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';
 import type { ResourceAddress } from '../workloads/resource/frames.js';
+import type { FailedSpan } from '../record/failure-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
@@ -120,6 +121,7 @@ export interface WorkerReport {
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
   readonly expectedUpdates: readonly number[];
   readonly waits: readonly Wait[];
+  readonly failures: readonly FailedSpan[];
   readonly eventLoopUtilisation: number;
   readonly eventLoopDelayUsP99: number | null;
   readonly eventLoopDelayMsMax: number | null;

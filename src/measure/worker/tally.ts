@@ -2,6 +2,7 @@ import { hideSecrets } from '../../base/passwords.js';
 import type { Plan, ReleaseOutcome } from '../../contract/index.js';
 import { nowNs } from '../../base/clock.js';
 import { at } from '../record/counters.js';
+import { FailureLog } from '../record/failure-log.js';
 import { recordNs } from '../record/histogram.js';
 import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
 import { outcomeIndex, RequestLog, slotMsOf } from '../record/request-log.js';
@@ -14,6 +15,7 @@ const lockRequest: CallRequest = { call: 0, hasGivenUp: false };
 
 export class Tally {
   readonly requests: RequestLog;
+  readonly failures = new FailureLog();
   readonly errors: Record<string, number> = {};
   readonly errorSamples = new Map<string, string>();
 
@@ -73,12 +75,18 @@ export class Tally {
   granted(contender: number, enterNs: number, measured: boolean): void {
     const { plan, columns, control } = this;
     this.count(at.grants, measured);
+    this.failures.granted((enterNs - control.window[windowIndex.openNs]) / 1e6);
     if (!this.inWindow(enterNs)) return;
     columns.live[liveIndex.grantsInWindow] += 1;
     columns.grantsOf[contender % plan.contenders] += 1;
     if (plan.operations !== null && Atomics.sub(control.words, controlIndex.grantsLeft, 1) === 1) {
       control.window[windowIndex.closeNs] = enterNs;
     }
+  }
+
+  notGranted(key: number, startNs: number, endNs: number): void {
+    const openNs = this.control.window[windowIndex.openNs];
+    this.failures.failed(key, (startNs - openNs) / 1e6, (endNs - openNs) / 1e6);
   }
 
   released(outcome: ReleaseOutcome, measured: boolean): ReleaseOutcome['kind'] {

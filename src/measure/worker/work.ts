@@ -200,6 +200,7 @@ export class WorkerRound {
       requests: context.tally.requests.list(),
       errors: context.tally.errors,
       expectedUpdates: context.expectedUpdates,
+      failures: context.tally.failures.list(),
       waits: context.waits.list(),
       errorSamples: [...context.tally.errorSamples.values()],
     };

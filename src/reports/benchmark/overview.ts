@@ -88,7 +88,7 @@ export function speedColumns(
   const known = latencies.filter((latency) => latency?.p90 != null);
   const high = (['p99', 'p95'] as const).find((which) => known.every((latency) => latency![which] != null)) ?? 'p90';
   const typical = name === 'lock' ? 'p50' : 'mean';
-  const percentile = (which: keyof LatencySummary, title: string): Column => ({
+  const percentile = (which: Exclude<keyof LatencySummary, 'atLeast'>, title: string): Column => ({
     title: `${name} ${which}`,
     group,
     head: ['', title],

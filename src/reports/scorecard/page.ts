@@ -135,7 +135,7 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
       {
         title: 'outage',
         rank: 3,
-        cells: rows.map((row) => numberCell(cellOf(row, situations[0])?.outageMs ?? null, formatMs)),
+        cells: rows.map((row) => numberCell(cellOf(row, situations[0])?.outageMs ?? null, formatOutage)),
       },
       { title: 'tokens', rank: 1, cells: rows.map(tokensCell) },
       {
@@ -160,6 +160,8 @@ function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
     ),
   };
 }
+
+const formatOutage = (ms: number | null): string => (ms === 0 ? 'none' : formatMs(ms));
 
 /** Names the timer on which each outage rests, because production usually has a longer one. */
 function timerRemarks(rows: readonly ScorecardRow[]): string[] {

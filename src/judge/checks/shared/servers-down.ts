@@ -2,7 +2,7 @@
 import { sentinelCount, type CheckContext, type History } from '../../../contract/index.js';
 
 /** Faults with an immediate restart are not in this list, because such outages are too short to measure. */
-const takesDown = new Set(['kill', 'freeze', 'blackhole', 'cut', 'cut-replies', 'delayed-restart']);
+export const takesDown = new Set(['kill', 'freeze', 'blackhole', 'cut', 'cut-replies', 'delayed-restart']);
 
 export interface ServersDown {
   readonly fromNs: number;

@@ -3,7 +3,7 @@ import { wantedHz } from '../../../base/ramp.js';
 import type { Plan } from '../../../contract/index.js';
 import { OutageWatch } from './outages.js';
 
-const plan = { rateHz: 300, durationMs: 10_000, holdMs: 2, thinkMs: 0, faults: [] } as unknown as Plan;
+const plan = { rateHz: 300, durationMs: 10_000, holdMs: 2, thinkMs: 0, faults: [], latencyMs: [] } as unknown as Plan;
 
 it('a ramp grows by the same factor in each second', () => {
   const ramp = { rateHz: 100, rampToHz: 10_000, durationMs: 10_000 };
@@ -12,18 +12,22 @@ it('a ramp grows by the same factor in each second', () => {
 });
 
 it.each([
-  ['a silent server', ['primary'], true, [{ fromMs: 1000, untilMs: 4000, silentServers: ['primary'] }]],
-  ['waiting clients', [], true, [{ fromMs: 1000, untilMs: 4000, silentServers: [] }]],
-  ['idle clients', [], false, []],
-])('three seconds without a grant, with %s', async (_, silent, isWaiting, outages) => {
+  ['a silent server', ['primary'], 1, 0, 1980, [{ fromMs: 1000, untilMs: 4000, silentServers: ['primary'] }]],
+  ['waiting clients', [], 1, 0, 1980, []],
+  ['a long job', [], 1, 1, null, []],
+  ['idle clients', [], 0, 0, null, []],
+])('three seconds without a grant, with %s', async (_, silent, waiting, holding, shownMs, outages) => {
   const watch = new OutageWatch(
     plan,
+    500,
     () => Promise.resolve(silent),
     () => {},
   );
   for (let ms = 0; ms <= 5000; ms += 20) {
-    watch.look(ms, ms < 4000 ? Math.min(ms, 1000) : ms, isWaiting);
+    watch.look(ms, { grants: ms < 4000 ? Math.min(ms, 1000) : ms, failed: 0, waiting, holding });
+    if (ms === 3000) expect(watch.currentMs()).toBe(shownMs);
     await Promise.resolve();
   }
+  expect(watch.currentMs()).toBeNull();
   expect(watch.end(5000)).toEqual(outages);
 });

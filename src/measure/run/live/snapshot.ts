@@ -22,16 +22,21 @@ export function liveTotal(workers: readonly WorkerColumns[], index: number): num
   return workers.reduce((sum, { live }) => sum + live[index], 0);
 }
 
+export function failedTotal(workers: readonly WorkerColumns[]): number {
+  const { busy, tooLate, unreachable, unknown, errors } = sumCounters(workers.map(({ all }) => all));
+  return busy + tooLate + unreachable + unknown + errors;
+}
+
 export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): Snapshot {
   const response = emptyHistogram();
   for (const { histograms } of workers) addHistogram(response, histograms.response);
   let responses = 0;
   for (let bucket = 0; bucket < bucketCount; bucket += 1) responses += response[bucket];
-  const { busy, tooLate, unreachable, unknown, errors, releaseErrors } = sumCounters(workers.map(({ all }) => all));
+  const { errors, releaseErrors } = sumCounters(workers.map(({ all }) => all));
   return {
     atMs,
     grants: liveTotal(workers, liveIndex.grantsInWindow),
-    failed: busy + tooLate + unreachable + unknown + errors,
+    failed: failedTotal(workers),
     errors: liveTotal(workers, liveIndex.failedCommands) + errors + releaseErrors,
     responses,
     response,

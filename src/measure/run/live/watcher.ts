@@ -22,7 +22,7 @@ import { limitBetween, sampleUsage, type UsageSample } from '../usage.js';
 import { OutageWatch } from './outages.js';
 import type { RampLimits } from './ramp-limits.js';
 import { writeSecond } from './seconds-files.js';
-import { liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './snapshot.js';
+import { failedTotal, liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './snapshot.js';
 
 const leastIntervalMs = 250;
 /** The progress display calculates latencies and errors from about this many recent seconds. */
@@ -63,7 +63,7 @@ export class Watcher {
     this.#control = controlOf(buffers);
     this.#intervalMs = slotMsOf(plan);
     const onEvent = (text: string): void => observer.event?.(`${strategy.label}: ${text}`);
-    this.#outages = new OutageWatch(plan, () => servers.silent(), onEvent);
+    this.#outages = new OutageWatch(plan, strategy.retry.maxMs, () => servers.silent(), onEvent);
   }
 
   get doubleGrants(): number {
@@ -87,7 +87,12 @@ export class Watcher {
     const atMs = (now - window[windowIndex.openNs]) / 1e6;
     const open = (this.#open ??= this.#begin(atMs));
     const total = (index: number): number => liveTotal(this.#workers, index);
-    this.#outages.look(atMs, total(liveIndex.grantsInWindow), total(liveIndex.pending) > 0);
+    this.#outages.look(atMs, {
+      grants: total(liveIndex.grantsInWindow),
+      failed: failedTotal(this.#workers),
+      waiting: total(liveIndex.pending) + total(liveIndex.releasing),
+      holding: total(liveIndex.holding),
+    });
     const secondOf = (ms: number): number => Math.floor((open.startedAt.getTime() + ms) / 1000);
     const isSecondDue = secondOf(atMs) > secondOf(open.seconds.at(-1)!.atMs);
     const isPointDue = atMs >= (Math.floor(open.last.atMs / this.#intervalMs) + 1) * this.#intervalMs;
@@ -175,7 +180,9 @@ export class Watcher {
     const wanted = wantedHz(plan, now.atMs, now.atMs);
     open.shownMs = now.atMs;
     if (machines !== null && now.grants === 0 && now.atMs < firstCountersMs) return;
+    const outageMs = this.#outages.currentMs();
     observer.tick({
+      ...(outageMs !== null && { outageMs }),
       label: strategy.label,
       elapsedMs: now.atMs,
       totalMs: operations === null ? durationMs : null,

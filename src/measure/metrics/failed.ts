@@ -1,0 +1,26 @@
+import type { LatencySummary, RunResult } from '../../contract/index.js';
+import { requestsOf } from './capacity.js';
+
+/**
+ * Returns the share of the finished requests that did not get the lock. In an outage, a closed loop counts at its
+ * earlier pace. Null if no request has finished.
+ */
+export function failedShare(run: RunResult): number | null {
+  const { succeeded, gaveUp, failed } = requestsOf(run);
+  const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
+  const lost = gaveUp + failed - unsent.surplus;
+  const finished = succeeded + lost + unsent.count - unsent.open;
+  return finished === 0 ? null : (lost + unsent.failed) / finished;
+}
+
+const sharesAbove = { mean: 0, p50: 0.5, p90: 0.1, p95: 0.05, p99: 0.01, p999: 0.001, max: 0 } as const;
+
+/**
+ * Marks the statistics that rest on unfinished waits: the mean, the maximum, and each percentile that lies among them.
+ * @param openShare The share of all waits that the end of the run has cut short.
+ */
+export function withLowerBounds(waits: LatencySummary, openShare: number): LatencySummary {
+  const names = Object.keys(sharesAbove) as (keyof typeof sharesAbove)[];
+  const atLeast = names.filter((name) => openShare > sharesAbove[name] && waits[name] !== null);
+  return atLeast.length === 0 ? waits : { ...waits, atLeast };
+}

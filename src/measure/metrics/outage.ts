@@ -1,0 +1,48 @@
+/** Reads the outages of a result. `src/base/outages.ts` defines them. */
+import { leastOutageMs, lengthOf, longestFirst, shortestOutageMs } from '../../base/outages.js';
+import type { FaultRecord, MeasuredOutage, RunResult } from '../../contract/index.js';
+
+export interface OutageOfRun {
+  readonly fromMs: number;
+  /** A lower bound if `untilMs` is null. */
+  readonly ms: number;
+  /** Null if the lock had not recovered at the end of the measurement. */
+  readonly untilMs: number | null;
+}
+
+/** An older result has only times without a grant. */
+function earlierOutages({ faults, course, seriesRound, series, retry }: RunResult): MeasuredOutage[] {
+  const endMs = series.at(-1)?.tMs ?? 0;
+  if (faults.length === 0)
+    return (course?.outages ?? []).map((one) => ({ ...one, round: seriesRound, hasEnded: one.untilMs < endMs }));
+  return faults.flatMap(({ round, effective, startedMs, longestGap: gap, gapBeforeMs = 0, keptInside }) => {
+    if (!effective || gap === null || startedMs === null) return [];
+    const untilMs = gap.untilMs ?? Math.max(endMs, startedMs + gap.ms);
+    const fromMs = untilMs - gap.ms;
+    const isAtFault = fromMs <= (keptInside?.untilMs ?? startedMs) + gapBeforeMs + shortestOutageMs;
+    if (gap.ms <= leastOutageMs(isAtFault || gap.untilMs === null, gapBeforeMs, retry.maxMs)) return [];
+    return { round, fromMs, untilMs, hasEnded: gap.untilMs !== null };
+  });
+}
+
+/** An outage follows a fault unless it began after the end of this fault, and a later one had begun. */
+function follows(outage: MeasuredOutage, fault: FaultRecord, all: readonly FaultRecord[]): boolean {
+  const { round, startedMs, healedMs } = fault;
+  if (round !== outage.round || startedMs === null || outage.untilMs <= startedMs) return false;
+  if (healedMs === null || outage.fromMs <= healedMs) return true;
+  const starts = all.filter((other) => other.round === round).flatMap((other) => other.startedMs ?? []);
+  return !starts.some((ms) => ms > startedMs && ms < outage.untilMs);
+}
+
+/**
+ * Returns the longest outage of a run. One without recovery counts as the longest. Null if there was none.
+ * @param faults Selects the outages that followed these faults. Default: all outages
+ */
+export function longestOutage(run: RunResult, faults?: readonly FaultRecord[]): OutageOfRun | null {
+  const all = run.outages ?? earlierOutages(run);
+  const chosen = all.filter((outage) => faults?.some((fault) => follows(outage, fault, run.faults)) ?? true);
+  const unended = chosen.filter(({ hasEnded }) => !hasEnded);
+  const longest = longestFirst(unended.length > 0 ? unended : chosen).at(0);
+  if (longest === undefined) return null;
+  return { fromMs: longest.fromMs, ms: lengthOf(longest), untilMs: longest.hasEnded ? longest.untilMs : null };
+}
