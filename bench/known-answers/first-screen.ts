@@ -26,7 +26,7 @@ function threeLockRows(): readonly Row[] {
   const { runs } = lockbench(three);
   const seconds = (nowMs() - startMs) / 1000;
   const away = lockbench(`${three} --latency 1ms`).runs;
-  const p50 = ({ freeKey }: RunResult): number => freeKey!.acquireUs.p50!;
+  const p50 = ({ freeLockUs }: RunResult): number => freeLockUs ?? NaN;
   return [
     ['free locks/s of Redlock, against a long warm run', long.throughputHz!, runs[2].freeKey!.throughputHz!, warm],
     ['seconds for the command, against our aim', 45, seconds, atMost],

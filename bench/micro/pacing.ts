@@ -19,7 +19,7 @@ const contenders = 16;
 const slices = 3;
 const sliceMs = 500;
 
-type WaitUntil = (ms: number) => Promise<void>;
+type WaitUntil = (ms: number) => Promise<unknown>;
 
 async function slice(rateHz: number, until: WaitUntil, lateNs: Float64Array): Promise<void> {
   const firstMs = nowMs() + 5;

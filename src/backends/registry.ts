@@ -1,5 +1,5 @@
 /** Looks up a backend (a kind of server, such as Redis or etcd) by its name, or by environment variable names. */
-import type { BackendName, StrategyPlan } from '../contract/index.js';
+import type { BackendName, Plan, StrategyPlan } from '../contract/index.js';
 import * as all from './all.js';
 import type { Backend, FailureTimer, ServerAddress } from './shared/backend.js';
 
@@ -25,4 +25,14 @@ export function backendOfVariables(names: readonly string[]): BackendName | null
 export function failureTimerOf({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): FailureTimer | null {
   const timer = backends[backend].failureTimer;
   return timer?.topology === topology.kind && topology.nodes + topology.replicas > 1 ? timer : null;
+}
+
+/** Returns the number of clients in each worker that the servers accept. The locks of a run can share their servers. */
+export function acceptedContenders({ strategies, workers }: Pick<Plan, 'strategies' | 'workers'>): number {
+  const limits = strategies.map(({ backend }) => {
+    const { inAll = Infinity, perWorker = Infinity } = backends[backend].clientLimits ?? {};
+    const locks = strategies.filter((one) => one.backend === backend).length;
+    return Math.min(perWorker, Math.floor(inAll / locks / workers));
+  });
+  return Math.min(...limits);
 }

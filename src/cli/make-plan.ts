@@ -19,6 +19,7 @@ import { missingUnits } from '../plan/missing-units.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
 import { parseStoredPlan, restorePlan, storedOptions } from '../plan/stored-plan.js';
+import { unusedOptions } from '../plan/unused-options.js';
 import { textOption, type Args } from './args.js';
 import { omit } from '../base/omit.js';
 
@@ -32,6 +33,10 @@ export interface PlannedRun {
   /** Addresses of the user's own servers, with passwords. Kept apart from `plan`, which is written to a file. */
   readonly external: Addresses<NodeEndpoint>;
   readonly warnings: readonly string[];
+  /** Warnings about options that have no effect on this run. */
+  readonly unused: readonly string[];
+  /** Returns the number of clients in each worker that the same options give at another rate. */
+  readonly contendersAt?: (rateHz: number) => number;
 }
 
 export async function createPlan(args: Args): Promise<PlannedRun> {
@@ -43,11 +48,19 @@ export async function createPlan(args: Args): Promise<PlannedRun> {
       : (await loadPlugin<Scenario>('scenario', textOption(given, 'scenario'))).options;
   const raw = { ...(given['clients'] === undefined ? scenario : omit(scenario, 'workers', 'contenders')), ...given };
   const { external, warnings } = externalServers(raw);
-  const plan = resolvePlan(raw, await catalogueFor(raw, true), freshSeed(), external);
+  const catalogue = await catalogueFor(raw, true);
+  const plan = resolvePlan(raw, catalogue, freshSeed(), external);
   refuseUnusedServers(plan);
   refuseUnusedVariables(plan, raw['env']);
   refuseLonelyMachines(plan, textOption(raw, 'join'));
-  return { plan, external, warnings: [...warnings, ...missingUnits(raw)] };
+  return {
+    plan,
+    external,
+    warnings: [...warnings, ...missingUnits(raw)],
+    // A comparison with a stored run sets all options of that run, also those that the user never typed.
+    unused: args['baseline'] === undefined ? unusedOptions(args, plan) : [],
+    contendersAt: (rate) => resolvePlan({ ...raw, rate }, catalogue, plan.seed, external).contenders,
+  };
 }
 
 /**
@@ -103,7 +116,7 @@ async function chooseStored(given: RawOptions, path: string): Promise<PlannedRun
       `the stored plan needs ${inWords(plan.external)}, but you have set ${inWords(external)}`,
       'Set the addresses of your servers on the command line. lockbench does not use the addresses in a stored plan.',
     );
-  return { plan, external, warnings };
+  return { plan, external, warnings, unused: unusedOptions(given, plan) };
 }
 
 function counts(addresses: Addresses): Readonly<Record<string, number>> {

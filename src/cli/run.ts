@@ -16,7 +16,9 @@ export const prepareRun: PrepareCommand = async (args) => {
 };
 
 export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['amend']): Promise<PreparedCommand> {
-  const { plan, external, warnings } = await createPlan(args);
+  const planned = await createPlan(args);
+  const { plan, external } = planned;
+  const warnings = [...planned.warnings, ...planned.unused];
   const reports = await chooseReports(args, true);
   return {
     plan: planWithEarlierNames(plan),

@@ -51,7 +51,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
   const { id, seed, unfinished } = identify(args, [planned.plan], 'rate max');
   const plan = { ...planned.plan, seed };
   return prepare(args, [planned], unfinished, {
-    study: rateSearch(id, plan),
+    study: rateSearch(id, plan, planned.contendersAt),
     description: `searches for the highest rate that ${thresholds.length === 0 ? 'is sustained' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
     plan: { id, seed, search: 'rate', firstRun: plan },
   });
@@ -86,7 +86,8 @@ async function prepare(
 ): Promise<PreparedCommand> {
   const reports = await chooseReports(args, false);
   const [{ external, plan: first }] = planned;
-  const warnings = [...new Set(planned.flatMap((one) => one.warnings))];
+  const unused = planned[0].unused.filter((text) => planned.every((one) => one.unused.includes(text)));
+  const warnings = [...new Set(planned.flatMap((one) => one.warnings)), ...unused];
   return {
     plan,
     locks: first.strategies,

@@ -73,10 +73,10 @@ const [freeInZonesMs, freeInZonesTrips] = [1500, 30];
 /** Without a pause, the clients would queue for the cores of this machine, and that would hide short distances. */
 const zonesThinkMs = 100;
 
-/** With zones, every closed loop begins with a free lock. The short TTL of late releases does not fit the distances. */
+/** With zones, every run begins with a free lock. The short TTL of late releases does not fit the distances. */
 function inZones(plan: Plan, farthestMs: number): Plan {
   const windowMs = Math.max(freeInZonesMs, freeInZonesTrips * farthestMs);
-  const { generations, rateHz, operations } = plan;
+  const { generations } = plan;
   const free: Measurement = {
     name: 'free',
     windows: 1,
@@ -88,7 +88,7 @@ function inZones(plan: Plan, farthestMs: number): Plan {
   const others = plan.measurements.filter(({ name }) => name === 'hot' || name === 'chosen');
   // Compared locks need three windows for an interval.
   const first = usual ? { ...free, windows: Math.min(usual.windows, contendedTurns) } : free;
-  return { ...plan, measurements: rateHz === null && operations === null ? [first, ...others] : others };
+  return { ...plan, measurements: [first, ...others] };
 }
 
 function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {

@@ -5,6 +5,7 @@
 import { availableParallelism } from 'node:os';
 import type { BackendName, OptionField, OptionValue } from '../contract/index.js';
 import { usualLoadLimitMs } from '../base/user-code/load-limit.js';
+import { mostClients } from '../base/needed-clients.js';
 import type { PluginKind } from '../base/plugins.js';
 import { allClients } from './resolve-client.js';
 import { backendNames, backends } from '../backends/registry.js';
@@ -290,9 +291,9 @@ const table = {
       kind: 'integer',
       default: 8,
       min: 1,
-      max: 2000,
+      max: mostClients,
       help: 'number of clients in all workers together. Also -c',
-      defaultText: '--contenders for each worker',
+      defaultText: '--contenders for each worker, or as many as --rate needs',
       commands: ['run', 'scorecard'],
       byCommand: {
         scorecard: {

@@ -1,10 +1,15 @@
 /** Reads the options that describe the load: the clients, their rate, and the length of their jobs. */
 import { parseHold } from '../base/hold.js';
+import { neededContenders } from '../base/needed-clients.js';
+import { isPythonPackage } from '../base/python-packages.js';
+import { acceptedContenders } from '../backends/registry.js';
 import type { Hold, Plan } from '../contract/index.js';
 import type { Catalogue } from './catalogue.js';
+import type { Settings } from './measurements.js';
 import type { RawOptions } from './options.js';
 import type { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
+import { isCommand } from './strategy-text.js';
 
 export interface TypedOptions {
   /** Has the first rate of a ramp, and no `hold`. */
@@ -76,4 +81,25 @@ export function resolveLoad(
       `--rate works only with --load rate, random or bursts, but --load ${load} is set`,
     );
   return { load, rateHz };
+}
+
+/** The values of these metrics depend on the number of clients. */
+const fairnessMetrics = ['jain', 'starved'];
+/** A lock in another language has one process for each client. */
+const mostProcesses = 32;
+
+/** Raises the default number of clients to what the rate needs. The user's own servers never get more clients unasked. */
+export function withEnoughClients(plan: Settings, given: GivenOptions): Settings {
+  const isFixed =
+    given.contenders !== undefined ||
+    plan.keyChoice === 'own' ||
+    Object.keys(plan.external).length > 0 ||
+    plan.thresholds.some(({ metric }) => fairnessMetrics.includes(metric));
+  if (isFixed) return plan;
+  const hasProcesses = plan.strategies.some(
+    ({ file, library }) => isCommand(file ?? '') || isPythonPackage(library ?? ''),
+  );
+  const processLimit = hasProcesses ? Math.floor(mostProcesses / plan.workers) : Infinity;
+  const enough = Math.min(neededContenders(plan), acceptedContenders(plan), processLimit);
+  return { ...plan, contenders: Math.max(plan.contenders, enough) };
 }

@@ -29,7 +29,7 @@ import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } fro
 import { serverVariables } from '../base/user-code/server-variables.js';
 import { growthNames } from '../contract/growth.js';
 
-const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
+export const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
 /** The server layouts on which the options `--nodes` and `--replicas` have an effect. */
 export const topologiesByOption: Readonly<Record<'nodes' | 'replicas', readonly TopologyKind[]>> = {

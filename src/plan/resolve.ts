@@ -24,7 +24,7 @@ import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { resolveThresholds } from './resolve-thresholds.js';
 import type { RawOptions, RunValues } from './options.js';
-import { readLoadOptions, resolveLoad } from './resolve-load.js';
+import { readLoadOptions, resolveLoad, withEnoughClients } from './resolve-load.js';
 import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
@@ -103,7 +103,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     faults: faults.map(({ plan }) => plan),
     thresholds,
   };
-  return deepFreeze(withMeasurements(settings, given));
+  return deepFreeze(withMeasurements(withEnoughClients(settings, given), given));
 }
 
 /** Returns the settings that follow from their options without a check. */

@@ -195,7 +195,7 @@ async function measureFreeLock(strategy: string, { resolve, out, signal }: Score
   const lockTest = runs[0]?.lockTest;
   return {
     strategy: plan.strategies[0].label,
-    freeLockUs: runs[0]?.freeKey?.acquireUs.p50 ?? null,
+    freeLockUs: runs[0]?.freeLockUs ?? null,
     ...(lockTest === undefined ? {} : { lockTest }),
   };
 }

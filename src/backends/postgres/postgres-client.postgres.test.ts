@@ -4,7 +4,7 @@ import { delay } from '../../base/clock.js';
 import { runsPostgres, postgres, skipped } from './postgres.testing.js';
 import { openBackend, type BackendClient } from '../open-client.js';
 import { applySettings, closeConnection, openConnection, query } from './postgres-connection.js';
-import { maxSessions } from './postgres-pool.js';
+import { maxSessions } from './connection-limits.js';
 
 const longMs = 5_000;
 type Opened = Extract<BackendClient, { name: 'postgres' }>;

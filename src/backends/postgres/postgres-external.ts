@@ -11,7 +11,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { postgresAdminCommands } from './postgres-admin-commands.js';
 import { closeConnection, openConnection, query, unreachable } from './postgres-connection.js';
 import { chooseLeaseTable } from './postgres-lease-table.js';
-import { maxSessions } from './postgres-pool.js';
+import { maxSessions } from './connection-limits.js';
 
 /** Timeout for connecting and for each query. Long, because PostgreSQL starts a process for each connection. */
 const limitMs = 5_000;

@@ -17,9 +17,8 @@ import { FailureCounts } from '../shared/failure-counts.js';
 import { leaseTableOf } from './postgres-lease-table.js';
 import { openSession, type PgSession, type SqlCounters } from './postgres-session.js';
 import { postgresOptions } from './postgres-options.js';
+import { maxSessions } from './connection-limits.js';
 
-/** Maximum number of open connections in one pool. */
-export const maxSessions = 64;
 const retryMs = 50;
 
 class PgPool implements SqlServer {

@@ -16,6 +16,7 @@ import type { ServerPlace, ServerProgram } from '../../servers/server-process.js
 import { giveToServerUser, type ServerUser } from '../../servers/server-user.js';
 import { connectionTo } from './postgres-replicas.js';
 import { isolatedProcess } from './foreign-servers.js';
+import { maxConnections } from './connection-limits.js';
 
 const run = promisify(execFile);
 
@@ -26,11 +27,6 @@ const toolTimeoutMs = 2_000;
 const hint =
   'Start PostgreSQL by hand to see the error. To use another version, set BENCH_POSTGRES_BIN to its folder, such as /usr/lib/postgresql/15/bin.';
 
-/**
- * Higher than PostgreSQL's default of 100, because each worker thread or process of lockbench can open up to 64
- * connections.
- */
-const maxConnections = 500;
 /**
  * Interval in ms at which PostgreSQL writes commits to disk if `synchronous_commit` is off. Each commit is on disk
  * after at most three intervals, which is one second.

@@ -1,4 +1,5 @@
 import type { Backend } from '../shared/backend.js';
+import { clientLimits } from './connection-limits.js';
 import { readPostgresUrl } from './postgres-url.js';
 
 export default {
@@ -8,6 +9,7 @@ export default {
   variableNames: /POSTGRES|(^|_)PG/i,
   generalVariableNames: /DATABASE|(^|_)DB_(URL|URI|DSN|HOST|CONNECTION)/i,
   ownLockTopologies: ['single', 'replicated'],
+  clientLimits,
   url({ tls, username = 'postgres', password, database = 'postgres', sslMode = 'require' }, hostAndPort) {
     const login = `${encodeURIComponent(username)}${password === undefined ? '' : `:${encodeURIComponent(password)}`}`;
     return `postgres://${login}@${hostAndPort}/${encodeURIComponent(database)}${tls ? `?sslmode=${sslMode}` : ''}`;

@@ -45,6 +45,8 @@ export interface Backend<Name extends PortName = PortName> {
   /** True if the servers write every change to disk, even with `--persistence none`. */
   readonly alwaysWritesToDisk?: true;
   readonly failureTimer?: FailureTimer;
+  /** Number of clients that can be connected at once. Default: no limit */
+  readonly clientLimits?: { readonly inAll: number; readonly perWorker: number };
   /**
    * Formats a server address as this product's client libraries expect it, such as `redis://127.0.0.1:6379`.
    * @param hostAndPort Host and port, with an IPv6 host already in brackets: `[::1]:6379`.

@@ -2,7 +2,7 @@
 import type { FaultServer, Reply, SeriesPoint, Zones } from '../../contract/index.js';
 import { fieldsOf } from '../../backends/redis/redis-facts.js';
 import { backgroundDelay } from '../../base/clock.js';
-import { planFor, type RoundSpec } from './round-spec.js';
+import { freeLoadOf, planFor, type RoundSpec } from './round-spec.js';
 import { runRound } from './run-round.js';
 import { windowOf } from './window.js';
 
@@ -31,6 +31,7 @@ async function measureAfter(
   if (!hasRecovered || !hasAllWorkers || signal.aborted) return { freeLockUs: null, leader: null, ...elections };
   const round = await runRound({
     ...spec,
+    ...freeLoadOf(plan),
     plan: {
       ...planFor(plan, 'free', strategy),
       keyPrefix: `${plan.keyPrefix}after:`,

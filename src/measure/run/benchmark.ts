@@ -244,6 +244,7 @@ class Benchmark {
               unsteady: unsteady + Number(!isSteady && !signal.aborted),
             });
           },
+          onLightLoad: ({ strategy }, histogram) => this.free.get(strategy.label)?.lightLoads.push(histogram),
           onRound: ({ strategy }, round) => {
             this.#reachedLimit ||= round.measured.reachedLimit;
             if (round.spec.historyFolder !== null) rounds.get(strategy.label)!.push(round);

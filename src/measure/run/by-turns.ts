@@ -5,7 +5,7 @@
 import type { Measurement, Plan, StrategyPlan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
 import { seededRandom, shuffled } from '../../base/random.js';
-import { planFor, type BenchmarkContext, type RoundSpec } from './round-spec.js';
+import { freeLoadOf, planFor, type BenchmarkContext, type RoundSpec } from './round-spec.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 import { killWorkers, endWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
@@ -18,6 +18,7 @@ import { freeKeySettings } from '../../base/keys.js';
 import { omit } from '../../base/omit.js';
 import { windowOf } from './window.js';
 import { withAfterFault } from './after-fault.js';
+import { measureLightLoad } from './light-load.js';
 
 export interface Contestant {
   readonly strategy: StrategyPlan;
@@ -41,6 +42,8 @@ export interface Turns extends BenchmarkContext {
    */
   doubleGrantLimit(strategy: StrategyPlan): number;
   onRound(contestant: Contestant, round: MeasuredRound): void;
+  /** Gets a histogram of the times to get a free lock under a light load. Default: they are not measured */
+  onLightLoad?(contestant: Contestant, histogram: Float64Array): void;
   /** Returns true to skip the remaining windows. */
   isOver?(): boolean;
   onWarmup?(contestant: Contestant, ms: number, isSteady: boolean): void;
@@ -48,6 +51,8 @@ export interface Turns extends BenchmarkContext {
 
 /** Maximum warm-up time in ms for workers that have already run a measurement. */
 const shortWarmupMs = 100;
+/** An open loop can have many clients that are mostly idle. At full speed, they would overload the servers. */
+const openWarmupContenders = 16;
 
 function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
   // Across zones, the clients need many round trips to fill a queue.
@@ -83,6 +88,7 @@ async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: read
       durationMs: sampleEveryMs,
     },
     shape: closed,
+    ...(turns.shape.open && { mostContenders: openWarmupContenders }),
     measurement: 'free',
     round: 0,
     startedWorkers,
@@ -103,6 +109,12 @@ async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: read
   }
   clock.finished('warmup', nowMs() - startMs);
   turns.onWarmup?.(contestant, nowMs() - startMs, isSteady(samples));
+}
+
+async function addLightLoad(turns: Turns, contestant: Contestant, round: MeasuredRound): Promise<void> {
+  if (turns.onLightLoad === undefined || round.spec.measurement !== 'free') return;
+  const histogram = await measureLightLoad(round);
+  if (histogram !== null) turns.onLightLoad(contestant, histogram);
 }
 
 export async function runGeneration(turns: Turns): Promise<void> {
@@ -126,6 +138,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
           const startMs = nowMs();
           const spec: RoundSpec = {
             ...turns,
+            ...(measurement.name === 'free' && freeLoadOf(plan)),
             observer: clock.observe(observer, measurement.name, plan.operations),
             plan: {
               ...own,
@@ -151,6 +164,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
           const measured = await runRound(withAfterFault(spec));
           clock.finished(measurement.name, nowMs() - startMs);
           turns.onRound(contestant, measured);
+          if (window === measurement.windows - 1) await addLightLoad(turns, contestant, measured);
         }
       }
     }

@@ -32,6 +32,7 @@ import { durabilityOf } from './durability.js';
 import { environment } from './environment.js';
 import { machineResults } from './machine-results.js';
 import { verdictOf, withTest, type LockTests } from './own-locks.js';
+import { loadWithSuggestion } from './suggested-clients.js';
 import { summarise, type JudgedRound } from './summarise.js';
 import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../../base/earlier-names.js';
 import { formatSettingMs } from '../../base/units.js';
@@ -121,6 +122,8 @@ export function resultOf(
   const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
   const result = {
     ...judgedRun,
+    load: loadWithSuggestion(plan, summary),
+    freeLockUs: freeKeys?.freeLockUs ?? null,
     thresholds,
     ...(warmups.has(strategy.label) && { warmup: warmups.get(strategy.label)! }),
     ...(plan.rampToHz !== undefined && { capacityHz: capacityOfRamp(summary)?.hz ?? null }),

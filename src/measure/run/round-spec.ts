@@ -3,6 +3,7 @@ import type { RunningServers } from '../../backends/open-servers.js';
 import type { Machines } from '../machines/machines.js';
 import type { StartedWorker } from '../worker/start-workers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
+import closed from '../worker/load/closed.js';
 import { omit } from '../../base/omit.js';
 import type { Observer } from '../../base/observer.js';
 import type { Round } from '../record/round.js';
@@ -15,6 +16,8 @@ export interface RoundSpec {
   readonly round: number;
   readonly workload: Workload;
   readonly shape: LoadShape;
+  /** Maximum number of clients in each worker that ask for locks. Default: all */
+  readonly mostContenders?: number;
   /** Folder for the recorded lock operations. Null if the operations are not recorded. */
   readonly historyFolder: string | null;
   /** File for the console output of the user's lock code. */
@@ -64,7 +67,17 @@ export function planFor(
   if (measurement === undefined) return plan;
   const base = measurement.settings.holdMs === undefined ? plan : omit(plan, 'holdSpread');
   const own = { ...base, ...measurement.settings, fencing, durationMs: measurement.windowMs };
-  return { ...own, ttlMs: Math.max(own.ttlMs, leastTtlMs), ...(name === 'free' && { faults: [] }) };
+  const ttlMs = Math.max(own.ttlMs, leastTtlMs);
+  if (name !== 'free') return { ...own, ttlMs };
+  return { ...omit(own, 'rampToHz'), ttlMs, faults: [], load: closed.name, rateHz: null, operations: null };
+}
+
+/** With zones, a free lock is measured with at most this many clients in each worker, so that the load stays light. */
+const contendersInZones = 4;
+
+/** Returns the load of the measurement `free`. It is a closed loop, also in a run with `--rate`. */
+export function freeLoadOf({ zonesMs }: Plan): Pick<RoundSpec, 'shape' | 'mostContenders'> {
+  return { shape: closed, ...(zonesMs !== undefined && { mostContenders: contendersInZones }) };
 }
 
 /** Splits the workers into one group for each machine. */

@@ -127,11 +127,9 @@ function attemptsOf(counters: Counters): { begun: number; underWay: number } {
   };
 }
 
-function tasksOf(
-  { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile, endsDuringFault }: RoundSpec,
-  shared: SharedBuffers,
-  resource: ResourceProcess | null,
-): WorkerTask[] {
+function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProcess | null): WorkerTask[] {
+  const { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile } = spec;
+  const { endsDuringFault, mostContenders } = spec;
   return Array.from({ length: plan.workers }, (_, index) => ({
     index,
     plan,
@@ -150,5 +148,6 @@ function tasksOf(
     round,
     isTracedLater: measurement === 'free' && faults.length > 0,
     ...(endsDuringFault && { endsDuringFault }),
+    ...(mostContenders !== undefined && { mostContenders }),
   }));
 }

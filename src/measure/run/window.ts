@@ -134,6 +134,12 @@ export class UncontendedResults {
   readonly costs: WindowCosts[] = [];
   /** Longest pause of lockbench in ms, if every measurement interval had a pause. Otherwise 0. */
   standstillMs = 0;
+  /** Histograms of the times to get a lock under a light load, one for each set of workers. */
+  readonly lightLoads: Float64Array[] = [];
+
+  get freeLockUs(): number | null {
+    return medianUs(mergedHistogram(this.lightLoads));
+  }
 
   add(
     generation: number,

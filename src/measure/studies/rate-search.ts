@@ -81,8 +81,9 @@ function runsLeft(range: RateRange): number | null {
 /**
  * Creates the search for the highest request rate that meets all thresholds.
  * @param plan Benchmark settings with the thresholds and all locks. Its request rate is ignored.
+ * @param contendersAt Returns the number of clients in each worker for a rate. Default: the number in `plan`
  */
-export function rateSearch(id: string, plan: Plan): PlannedStudy {
+export function rateSearch(id: string, plan: Plan, contendersAt?: (rateHz: number) => number): PlannedStudy {
   const labels = plan.strategies.map(({ label }) => label);
   return {
     id,
@@ -101,10 +102,16 @@ export function rateSearch(id: string, plan: Plan): PlannedStudy {
       const wanted = open
         .filter(({ range }) => rateHz > lowEnd(range) && rateHz < (range.missed?.rateHz ?? Infinity))
         .map(({ label }) => label);
+      const contenders = contendersAt?.(rateHz) ?? plan.contenders;
       const left = open.map(({ range }) => runsLeft(range));
       return {
         settings: { rate: String(rateHz) },
-        plan: { ...plan, rateHz, strategies: plan.strategies.filter(({ label }) => wanted.includes(label)) },
+        plan: {
+          ...plan,
+          rateHz,
+          contenders,
+          strategies: plan.strategies.filter(({ label }) => wanted.includes(label)),
+        },
         later: left.includes(null) ? null : left.reduce((sum: number, count) => sum + count!, 0) - 1,
       };
     },

@@ -25,8 +25,8 @@ interface Schedule {
   readonly arrivals: Arrivals;
   /** True for open-loop load: operations follow a fixed schedule, even if the lock cannot keep up. */
   readonly open: boolean;
-  /** Waits until a time on the monotonic clock, in ms. Resolves earlier if the run ends. */
-  until(ms: number): Promise<void>;
+  /** Waits until a time on the monotonic clock, in ms. Resolves earlier if the run ends or the schedule changes. */
+  until(ms: number): Promise<void | 'recalled'>;
 }
 
 interface Section extends Holding {
@@ -72,7 +72,7 @@ export class Contender {
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
       const intendedMs = schedule.arrivals.nextMs(freeMs);
-      if (intendedMs > freeMs) await schedule.until(intendedMs);
+      if (intendedMs > freeMs && (await schedule.until(intendedMs)) === 'recalled') continue;
       context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
       if (ending.cancelled) {
         if (schedule.open) this.#recordMissed(intendedMs * 1e6);

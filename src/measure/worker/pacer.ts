@@ -25,7 +25,7 @@ const gapStep = 1 / 32;
 
 interface Waiter {
   readonly dueNs: number;
-  readonly start: () => void;
+  readonly start: (outcome: void | 'recalled') => void;
 }
 
 export class Pacer {
@@ -60,7 +60,7 @@ export class Pacer {
   }
 
   /** Waits until a time on the monotonic clock, in ms. Resolves earlier if the run ends. */
-  until(ms: number): Promise<void> {
+  until(ms: number): Promise<void | 'recalled'> {
     const dueNs = ms * 1e6;
     const now = nowNs();
     if (dueNs > now && !this.ending.cancelled) return new Promise((start) => this.#put({ dueNs, start }));
@@ -68,6 +68,15 @@ export class Pacer {
     // them first.
     this.#startAll(now);
     return Promise.resolve();
+  }
+
+  /** Ends all waits with 'recalled', so that their operations do not start. Returns their start times in ms. */
+  recall(): readonly number[] {
+    const waiters = this.#waiters.splice(0);
+    Atomics.add(this.memory.words, wordAt.taken, waiters.length);
+    this.#alarm();
+    for (const { start } of waiters) start('recalled');
+    return waiters.map(({ dueNs }) => dueNs / 1e6);
   }
 
   async close(): Promise<void> {

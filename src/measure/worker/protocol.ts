@@ -16,6 +16,7 @@ import type { SharedBuffers } from '../record/shared.js';
 import type { ResourceAddress } from '../workloads/resource/frames.js';
 import type { FailedSpan } from '../record/failure-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
+import type { UnsentRequests } from './open-schedule.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -50,6 +51,8 @@ export interface WorkerTask {
   readonly isTracedLater?: boolean;
   /** See `RoundSpec.endsDuringFault`. */
   readonly endsDuringFault?: boolean;
+  /** See `RoundSpec.mostContenders`. */
+  readonly mostContenders?: number;
 }
 
 export type ProcessTask = Omit<WorkerTask, 'shared'>;
@@ -68,6 +71,8 @@ export type ToWorker<Task = WorkerTask> =
   | { readonly kind: 'window'; readonly windowNs: WindowNs }
   /** Tells the clients to start no new operations and to stop waiting for the lock. */
   | { readonly kind: 'stop' }
+  /** Adds requests of a killed worker to the schedule of this one. */
+  | { readonly kind: 'take-over'; readonly requests: UnsentRequests }
   | {
       readonly kind: 'arm';
       readonly id: number;
@@ -102,6 +107,10 @@ export type FromWorker =
   /** Last message of a worker process before it kills itself to simulate a crash. */
   | {
       readonly kind: 'crashed';
+      /** Null in a closed loop. */
+      readonly unsent: UnsentRequests | null;
+      /** Number of 'take-over' messages that the worker has read. */
+      readonly takeOvers: number;
       readonly id: number;
       readonly hit: FaultTarget;
       readonly report: WorkerReport;

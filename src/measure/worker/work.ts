@@ -9,6 +9,7 @@ import { liveIndex, windowIndex } from '../record/shared.js';
 import type { Connection } from './connection.js';
 import { Contender } from './contender.js';
 import { keyChooser } from '../../base/keys.js';
+import { OpenSchedule } from './open-schedule.js';
 import { Pacer } from './pacer.js';
 import type { Port, FaultTarget, ToWorker, WorkerReport, WorkerTask } from './protocol.js';
 import { openResource, loadSpec, openWorkerContext, randomOf, type WorkerContext } from './worker-context.js';
@@ -30,6 +31,8 @@ export class WorkerRound {
   readonly #contenders: Contender[] = [];
   #stillWaiting = 0;
   #pacer: Pacer | null = null;
+  #schedule: OpenSchedule | null = null;
+  #takeOvers = 0;
   #takeThreadUsage: (() => ThreadUsage) | null = null;
   #context: WorkerContext | null = null;
   #takeUsage: ReturnType<Connection['meter']> | null = null;
@@ -52,6 +55,11 @@ export class WorkerRound {
         this.#ending.cancel();
         this.#cancel.cancel();
         return;
+      case 'take-over':
+        this.#takeOvers += 1;
+        this.#recallIdleClients();
+        this.#schedule?.add(message.requests);
+        return;
       case 'arm':
         triggers?.arm(message);
         return;
@@ -67,6 +75,11 @@ export class WorkerRound {
       case 'set-clock-rate':
         this.port.send({ kind: 'stepped', id: message.id, movedMs: setClientClockRate(message.rate) });
     }
+  }
+
+  /** Puts the requests for which idle clients wait back into the schedule. The clients then take the earliest ones. */
+  #recallIdleClients(): void {
+    this.#schedule?.add({ dueMs: this.#pacer?.recall() ?? [], selections: [] });
   }
 
   /** Records an error that the lock did not handle: a rejected command or a broken connection. */
@@ -147,9 +160,13 @@ export class WorkerRound {
     const { task } = this;
     const { plan, index } = task;
     const startMs = nowMs();
-    const oneSchedule = shape.open ? shape.arrivals(loadSpec(task, startMs, 'arrivals')) : null;
+    const arrivalsOf = (worker: number, fromMs: number) =>
+      shape.arrivals(loadSpec({ ...task, index: worker }, fromMs, 'arrivals'));
+    const oneSchedule = shape.open ? new OpenSchedule(index, startMs, arrivalsOf) : null;
+    this.#schedule = oneSchedule;
+    const contenders = Math.min(plan.contenders, task.mostContenders ?? Infinity);
     const until = this.#pacer === null ? byTimers(context.ending) : (ms: number) => this.#pacer!.until(ms);
-    for (let i = 0; i < plan.contenders; i += 1) {
+    for (let i = 0; i < contenders; i += 1) {
       const arrivals = oneSchedule ?? shape.arrivals(loadSpec(task, startMs, `arrivals ${i}`));
       const id = index * plan.contenders + i;
       const nextKey = keyChooser(plan.keyChoice, plan.keys, id, randomOf(task, `keys ${i}`));
@@ -229,7 +246,9 @@ export class WorkerRound {
     for (const contender of this.#contenders) contender.abandon();
     const end = context.writer.closeNow();
     const report = { ...this.#report(context), ...threadUsage, unsettled: 0, ...end, ...this.#saveTrace(end) };
-    port.sendNow({ kind: 'crashed', id, hit, report, figures: port.currentCounters() });
+    this.#recallIdleClients();
+    const schedule = { unsent: this.#schedule?.unsent ?? null, takeOvers: this.#takeOvers };
+    port.sendNow({ kind: 'crashed', id, hit, report, ...schedule, figures: port.currentCounters() });
     port.killProcess!();
   }
 

@@ -4,6 +4,7 @@ import { LockbenchError } from '../../contract/index.js';
 import { delay, backgroundDelay } from '../../base/clock.js';
 import { fromErrorData } from '../../contract/errors.js';
 import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
+import { partOf, type UnsentRequests } from './open-schedule.js';
 import type { WorkerHandle, StartedWorker } from './start-workers.js';
 
 /** Timeout for the workers to connect to the servers. If they load a user's lock file, `loadLimitMs()` is added. */
@@ -25,6 +26,8 @@ interface RunningWorker {
   /** Resolves with the report of the worker, or with a text that says why there is no report. */
   readonly done: Promise<WorkerReport | string>;
   finished: boolean;
+  /** The requests of killed workers that were sent to this worker. */
+  readonly takenOver: UnsentRequests[];
   lose(reason: string): void;
 }
 
@@ -123,6 +126,16 @@ export class WorkerPool {
     await Promise.all(this.#workers.map((running) => running.member.kill()));
   }
 
+  /** Divides the requests of a killed worker among the other workers. */
+  #distribute(unsent: UnsentRequests): void {
+    const alive = this.#workers.filter(({ finished }) => !finished);
+    for (const [at, { member, takenOver }] of alive.entries()) {
+      const requests = partOf(unsent, at, alive.length);
+      takenOver.push(requests);
+      member.tell({ kind: 'take-over', requests });
+    }
+  }
+
   #sendToAll(message: ToWorker): void {
     for (const worker of this.#workers.keys()) this.tell(worker, message);
   }
@@ -155,6 +168,8 @@ export class WorkerPool {
           return;
         case 'crashed':
           finish(message.report);
+          if (message.unsent !== null) this.#distribute(message.unsent);
+          for (const unread of running.takenOver.slice(message.takeOvers)) this.#distribute(unread);
           this.onIncident(
             `lockbench killed worker ${task.index} while its client ${message.hit.name} held the lock on key ${message.hit.key}`,
             true,
@@ -172,6 +187,7 @@ export class WorkerPool {
       ready: new Promise((resolve, reject) => ([onReady, onFailed] = [resolve, reject])),
       done: new Promise((resolve) => (onDone = resolve)),
       finished: false,
+      takenOver: [],
       lose,
     };
     running.ready.catch(() => {});

@@ -228,13 +228,19 @@ export function heldTwice({
   verdicts,
   faults,
   detectionPower,
-}: Pick<RunResult, 'verdicts' | 'faults' | 'detectionPower'>): 'never' | 'BROKEN' | 'not decided' | null {
+  contenders,
+  keyChoice,
+}: Pick<RunResult, 'verdicts' | 'faults' | 'detectionPower' | 'contenders' | 'keyChoice'>):
+  'never' | 'BROKEN' | 'not decided' | null {
   const exclusion = verdicts.filter(isExclusion);
   if (exclusion.length === 0) return null;
   if (exclusion.some(({ verdict }) => verdict === 'fail') || verdicts.some(letsJobsOverlap)) return 'BROKEN';
   const isOpen =
     exclusion.some(({ verdict }) => verdict === 'undecided') ||
     faults.some((one) => !one.effective) ||
+    // No two clients have asked for the same lock.
+    contenders === 1 ||
+    keyChoice === 'own' ||
     // Even the control run without a lock had no violations, so these settings cannot detect a broken lock.
     detectionPower?.violationsPer1000 === 0;
   return isOpen ? 'not decided' : 'never';

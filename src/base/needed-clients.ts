@@ -1,0 +1,59 @@
+/**
+ * Calculates how many clients an open loop needs, so that its requests do not wait for a free client. By Little's law,
+ * the average number of busy clients is the rate times the length of a request.
+ */
+import type { FaultPlan, Plan } from '../contract/index.js';
+import { hottestShare } from './keys.js';
+
+/** The highest value of `--clients`. */
+export const mostClients = 2000;
+
+/** Time in ms to get and release a lock on this machine. */
+const localLockMs = 1;
+/** Round trips to get and release a lock. The numbers allow for servers that wait for each other. */
+const usualRoundTrips = 4;
+const clusterRoundTrips = 8;
+/** Reserve above the average number of busy clients: a factor, and standard deviations of random arrivals. */
+const reserveFactor = 1.25;
+const reserveDeviations = 4;
+
+type Load = Omit<Plan, 'measurements' | 'generations'>;
+
+function expectedLockMs({ strategies, latencyMs, zonesMs = [] }: Load): number {
+  const hasCluster = strategies.some(({ topology }) => topology.kind === 'cluster');
+  return localLockMs + (hasCluster ? clusterRoundTrips : usualRoundTrips) * Math.max(0, ...latencyMs, ...zonesMs);
+}
+
+const killsWorker = ({ name }: FaultPlan): boolean => name === 'crash-holder';
+
+/** Returns the time in ms for which the faults can make an average request wait. */
+function outageWaitMs({ faults, durationMs, waitMs, keyChoice, keys }: Load): number {
+  let faultsMs = 0;
+  for (const fault of faults) {
+    // A killed holder blocks only its own key.
+    const share = killsWorker(fault) ? hottestShare(keyChoice, keys) : 1;
+    faultsMs += share * Math.min(waitMs, fault.durationMs ?? Infinity, durationMs - fault.startMs);
+  }
+  return Math.min(waitMs, faultsMs);
+}
+
+/**
+ * Returns the number of clients that each worker needs, but no more than the keys can use. 0 for a closed loop.
+ * @param measuredLockMs Time to get and release a lock, if a run has measured it.
+ */
+export function neededContenders(plan: Load, measuredLockMs = 0): number {
+  const { rateHz, rampToHz, holdMs, keyChoice, keys, workers } = plan;
+  if (rateHz === null) return 0;
+  const hasOwnKeys = keyChoice === 'own';
+  const requestsPerMs = (rampToHz ?? rateHz) / 1000;
+  const requestMs = holdMs + Math.max(expectedLockMs(plan), measuredLockMs);
+  // With more holders than this, the hottest key is never free. Further clients would only wait for that key.
+  const mostHolders = hasOwnKeys ? Infinity : 1 / hottestShare(keyChoice, keys);
+  const holders = Math.min(requestsPerMs * requestMs, mostHolders);
+  const burst = plan.load === 'bursts' ? requestsPerMs * plan.thinkMs : 0;
+  const killedWorkers = plan.faults.filter(killsWorker).length;
+  const busy = (holders + burst + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);
+  const needed = Math.ceil(reserveFactor * busy + reserveDeviations * Math.sqrt(busy));
+  const usable = hasOwnKeys ? mostClients : Math.min(keys, mostClients);
+  return Math.min(needed, Math.floor(usable / workers));
+}

@@ -1,0 +1,45 @@
+/**
+ * Measures a free lock under a light load. The measurement `free` runs all clients at full speed, so its times include
+ * the wait behind the other clients of a worker, and grow with their number.
+ */
+import type { MeasuredRound } from './measure.js';
+import { runRound } from './run-round.js';
+import { windowOf } from './window.js';
+
+const wantedSamples = 40;
+const shortestMs = 150;
+const longestMs = 500;
+
+/**
+ * Returns a histogram of the times to get a free lock. Null if they cannot be measured.
+ * @param full A finished round of the measurement `free`, whose workers still run.
+ */
+export async function measureLightLoad(full: MeasuredRound): Promise<Float64Array | null> {
+  const { spec } = full;
+  const { plan, strategy, signal, observer } = spec;
+  const { result } = windowOf(full);
+  if (result.locks === 0 || full.measured.lost.length > 0) return null;
+  if (plan.zonesMs !== undefined) return timesOf(full);
+  // A lock that is kept after its job is not free when the same client asks again.
+  if (signal.aborted || (strategy.handOverMs ?? 0) > 0) return null;
+  const cycleMs = (result.windowMs * plan.workers * plan.contenders) / result.locks;
+  const neededMs = wantedSamples * cycleMs;
+  // One client is enough, unless the servers are far away.
+  const contenders = Math.ceil(neededMs / longestMs);
+  // The clients of such a slow lock have hardly delayed each other.
+  if (contenders > plan.contenders) return timesOf(full);
+  const durationMs = Math.min(longestMs, Math.max(shortestMs, neededMs));
+  const light = await runRound({
+    ...spec,
+    plan: { ...plan, workers: 1, contenders, warmupMs: 0, durationMs },
+    round: 0,
+    secondsFolder: null,
+    observer: { ...observer, tick: () => {} },
+  });
+  return timesOf(light);
+}
+
+function timesOf(round: MeasuredRound): Float64Array | null {
+  const { result, histograms } = windowOf(round);
+  return result.locks === 0 ? null : histograms.service;
+}
