@@ -4,6 +4,7 @@ import type { RunResult } from '../../src/contract/index.js';
 import { estimateUs } from '../../src/measure/metrics/estimate.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import { privateServers } from '../../src/servers/private.testing.js';
+import { statementsOf } from '../../src/reports/benchmark/answer.js';
 import {
   atMost,
   factorOf,
@@ -81,7 +82,9 @@ function repeatRows(): readonly Row[] {
 
 function twinRows(): readonly Row[] {
   const answers = Array.from({ length: 20 }, () =>
-    runPage(lockbench('--strategy single,single@client=ioredis')).answer.join(),
+    statementsOf(lockbench('--strategy single,single@client=ioredis'))
+      .map(({ text }) => text)
+      .join(),
   );
   return [
     ['runs of 20 that call one faster', 3, answers.filter((text) => text.includes('times as fast')).length, atMost],

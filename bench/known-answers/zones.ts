@@ -1,6 +1,9 @@
 /** Known answers for `--zones`, from the protocols. The same runs give results/published/zones.md. */
 import type { Result, RunResult } from '../../src/contract/index.js';
-import { zonesAnswer, zonesTable } from '../../src/reports/benchmark/zones.js';
+import { zoneSettingTexts, zonesTable } from '../../src/reports/benchmark/zones.js';
+import { tableNotes } from '../../src/reports/benchmark/answer.js';
+import { faultAnswer } from '../../src/reports/benchmark/fault-answer.js';
+import { fullTitleOf } from '../../src/reports/shared/page.js';
 import { publish } from '../publish.js';
 import { atMost, lockbench, type Part, type Row, type Tolerance } from './part.js';
 
@@ -51,16 +54,17 @@ function rowsOf(zones: Zones, run: RunResult, ownMs: number): readonly Row[] {
 }
 
 function section({ runs }: Result, zones: Zones): string {
-  const { columns, rows, remarks } = zonesTable(runs);
+  const { columns, rows } = zonesTable(runs);
+  const remarks = [...tableNotes(runs).map(({ text }) => text), ...zoneSettingTexts(runs)];
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   const table = [
-    line(['design', ...columns.map(({ title }) => title)]),
+    line(['design', ...columns.map(fullTitleOf)]),
     line(['---', ...columns.map(() => '--:')]),
     ...rows.map(({ label }, at) => line([`\`${label}\``, ...columns.map(({ cells }) => cells[at].text)])),
   ];
   const command = `\`\`\`sh\nnpx lockbench ${commandFor(zones)}\n\`\`\``;
   const notes = remarks.map((text) => `- ${text}`).join('\n');
-  return [`## Zones ${zones.join(', ')} ms away`, command, zonesAnswer(runs)[0], table.join('\n'), notes].join('\n\n');
+  return [`## Zones ${zones.join(', ')} ms away`, command, faultAnswer(runs)[0], table.join('\n'), notes].join('\n\n');
 }
 
 function zoneRows(): readonly Row[] {

@@ -39,14 +39,7 @@ describe('bench', { timeout: 180_000 }, () => {
     const { code, out, err } = await ended;
     expect(code).toBe(0);
     expect(err).toContain('seed ');
-    for (const words of [
-      'strategy',
-      'free key',
-      'redlock',
-      'No lock was held by two clients at the same time',
-      'Measured on ',
-      'Results: results/',
-    ])
+    for (const words of ['strategy', 'free key', 'redlock', ' never\n', 'Measured on ', 'Results: results/'])
       expect(out).toContain(words);
     expect(out.split('\n').every((line) => line.length <= 100)).toBe(true);
     await waitUntilAllEnded(room);
@@ -133,7 +126,7 @@ describe('bench', { timeout: 180_000 }, () => {
       ...missedThreshold,
     );
     expect(code).toBe(5);
-    expect(out.replaceAll('\n', ' ')).toContain(
+    expect(out.replace(/\s+/g, ' ')).toContain(
       'a client released the lock after its lease had ended, and so deleted the lock of the next holder',
     );
   });

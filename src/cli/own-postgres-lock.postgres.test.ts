@@ -67,7 +67,7 @@ it('a search in real time says that it never saw the renewal of a long lease', {
     '--stories',
     '2',
   );
-  expect(out.replaceAll('\n', ' '), err).toContain('no mistake. The search never saw a renewal');
+  expect(out.replace(/\s+/g, ' '), err).toContain('no mistake. The search never saw a renewal');
 });
 
 it('a late release is found on a server that lockbench does not know', { tags: ['long'] }, async () => {

@@ -2,7 +2,7 @@
 import { timeOfDay } from '../base/clock.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { commandLine, splitAtCommand } from '../base/command-line.js';
-import type { Block, Finding, Page, Question, Reporter, Table, Timeline, Trend, ZoneMap } from './shared/page.js';
+import type { Block, Finding, Note, Page, Question, Reporter, Table, Timeline, Trend, ZoneMap } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
 import { percentileChart, trendChart } from './html/curves.js';
@@ -15,39 +15,20 @@ import { playerStyle } from './html/player-style.js';
 import { script } from './html/script.js';
 import { colourOf, style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
+import { firstScreenOf } from './shared/first-screen.js';
 
 export default {
   name: 'html',
   help: 'a web page with charts',
   render(page) {
-    const { answer, title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } =
-      page;
+    const { title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
     const { headline: ownHeadline = null, all: questions = [] } = page.questions ?? {};
-    const lines = answer.filter((line) => !questions.some((one) => one.lines.includes(line)));
+    const lines = firstScreenOf(page).top.filter((line) => !questions.some((one) => one.lines.includes(line)));
     const [[headline = title, ...reasons] = [], ...more] = [ownHeadline ?? [], lines]
       .flat()
       .map((line) => line.split(/(?<=\.) (?=[A-Z])/));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
-    // The page shows the summary first, then the charts, and the collapsed sections last.
-    const isFolded = (block: Block): boolean =>
-      block.kind === 'facts' ? block.isDetail !== false : block.kind === 'table' && block.isDetail === true;
-    const open = blocks.filter((block) => !isFolded(block));
-    const isFirst = (block: Block, at: number): boolean =>
-      (at === 0 && !isLong(block)) ||
-      (block.kind === 'table' && block.isLeading === true) ||
-      block.kind === 'timeline' ||
-      (block.kind === 'findings' &&
-        (outcome === 'failed' || block.findings.some(({ level }) => level === 'protected')));
-    const first = open.filter(isFirst);
-    const isTimeline = (block: Block): boolean => block.kind === 'timeline';
-    // The curve of a ramp against its rate, and a chart of several locks, say more than one lock over time.
-    const areChartsFirst = first.some(isTimeline)
-      ? page.trends !== undefined
-      : page.hasCalls !== true && (page.overTime?.length ?? 0) > 1;
-    const charts = chartsOf(page, labels);
-    const timelines = first.filter(isTimeline).map((block) => blockOf(block, labels));
-    const others = [...open.filter((block) => !first.includes(block)), ...blocks.filter(isFolded)];
     const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
     const { text } = html`<!doctype html>
@@ -69,11 +50,7 @@ export default {
             ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
           </header>
           ${questions.length === 0 ? nothing : html`<div class="questions">${questions.map(questionOf)}</div>`}
-          ${first.filter((block) => !isTimeline(block)).map((block) => blockOf(block, labels))}
-          ${page.zones === undefined ? nothing : zoneSections(page.zones, labels)} ${areChartsFirst ? charts : nothing}
-          ${page.zones === undefined ? timelines : folded('Each design over time', timelines)}
-          ${calmCharts(page, labels)} ${areChartsFirst ? nothing : charts}
-          ${others.map((block) => blockOf(block, labels))} ${everyFigure(page, labels)}
+          ${bodyOf(page, labels)} ${everyFigure(page, labels)}
           ${
             intro.length === 0
               ? nothing
@@ -105,6 +82,70 @@ export default {
     return `${text}\n`;
   },
 } satisfies Reporter;
+
+function isFolded(block: Block): boolean {
+  if (block.kind === 'facts') return block.isDetail !== false;
+  return block.kind === 'table' && block.isDetail === true && block.isUnfolded !== true;
+}
+
+/** Returns all charts, the main one first. */
+function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
+  const timelines = page.blocks
+    .flatMap((block) => (block.kind === 'timeline' ? block.contestants : []))
+    .map((one) => overTimeSection(one, labels));
+  const overTime = [
+    ...(page.zones === undefined ? timelines : [folded('Each design over time', timelines)]),
+    ...calmCharts(page, labels),
+  ];
+  // The curve of a ramp against its rate, and a chart of several locks, say more than one lock over time.
+  const hasSeveralLocks = page.hasCalls !== true && (page.overTime?.length ?? 0) > 1;
+  const isTimeLast = timelines.length > 0 ? page.trends !== undefined : hasSeveralLocks;
+  const others = chartsOf(page, labels);
+  return [
+    ...(page.zones === undefined ? [] : zoneSections(page.zones, labels)),
+    ...(isTimeLast ? [...others, ...overTime] : [...overTime, ...others]),
+  ].filter((part) => part !== nothing);
+}
+
+/** Returns the first table, the main chart and the notes, and then the rest. The story of a failure precedes the chart. */
+function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
+  const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels));
+  const isUrgent = (block: Block): boolean =>
+    block.kind === 'findings' &&
+    (page.outcome === 'failed' || block.findings.some(({ level }) => level === 'protected'));
+  const open = page.blocks.filter((block) => !isFolded(block) && block.kind !== 'timeline');
+  const first = open.filter((block, at) => (at === 0 && !isLong(block)) || (block.kind === 'table' && block.isLeading));
+  const later = open.filter((block) => !first.includes(block));
+  const urgent = later.filter(isUrgent);
+  const tables = page.notes === undefined ? [] : later.filter(({ kind }) => kind === 'table');
+  const others = later.filter((block) => !urgent.includes(block) && !tables.includes(block));
+  const [chart = nothing, ...charts] = orderedCharts(page, labels);
+  const notes = notesOf(firstScreenOf(page).notes);
+  return [
+    ...partsOf(first),
+    ...(urgent.length > 0 ? [notes, ...partsOf(urgent), chart] : [chart, notes]),
+    ...partsOf(tables),
+    ...charts,
+    ...partsOf([...others, ...page.blocks.filter(isFolded)]),
+  ];
+}
+
+function notesOf(notes: readonly Note[]): Part {
+  if (notes.length === 0) return nothing;
+  const listOf = (some: readonly Note[]): Part =>
+    html`<ul>
+      ${some.map(({ text }) => html`<li>${prose(text)}</li>`)}
+    </ul>`;
+  const details = notes.filter(({ shown }) => shown === 'in full report');
+  const main = notes.filter((note) => !details.includes(note));
+  if (main.length === 0 || details.length === 0) return section('Notes', listOf(notes));
+  const summary = html`<summary>${details.length} more ${plural(details.length, 'note')}</summary>`;
+  return section(
+    'Notes',
+    html`${listOf(main)}
+      <details class="notes">${summary}${listOf(details)}</details>`,
+  );
+}
 
 function questionOf({ question, answer, lines }: Question): Part {
   const rest = lines[0]!.slice(`${question}, `.length);
@@ -225,7 +266,7 @@ function legendOf(legend: NonNullable<Table['legend']>): Part {
 function blockOf(block: Block, labels: readonly string[]): Part {
   switch (block.kind) {
     case 'table':
-      return block.isDetail === true
+      return isFolded(block)
         ? html`<details>
             <summary><h2>All figures</h2></summary>
             <div class="card" tabindex="0" role="group" aria-label="All figures">${tableOf(block, labels)}</div>

@@ -1,9 +1,18 @@
 import { splitAtCommand } from '../base/command-line.js';
 import { printable } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
-import type { Block, Fact, Finding, Matrix, Reporter, Table } from './shared/page.js';
+import {
+  fullTitleOf,
+  type Block,
+  type Fact,
+  type Finding,
+  type Matrix,
+  type Reporter,
+  type Table,
+} from './shared/page.js';
 import { laneLines } from './shared/lanes.js';
 import { drawTimeline } from './shared/timeline.js';
+import { firstScreenOf } from './shared/first-screen.js';
 
 /** Maximum width of the timeline in characters. GitHub shows this width without scrolling. */
 const timelineWidth = 90;
@@ -11,12 +20,16 @@ const timelineWidth = 90;
 export default {
   name: 'markdown',
   help: 'Markdown text, for a pull request or a document',
-  render({ title, answer, intro, blocks, environment, repeat, folder }) {
+  render(page) {
+    const { title, intro, environment, repeat, folder } = page;
+    const { top, tables, notes, rest } = firstScreenOf(page);
     const parts = [
       [`## ${title}`],
-      answer.map((line) => `**${escaped(line)}**  `),
+      top.map((line) => `**${escaped(line)}**  `),
+      ...tables.map(blockLines),
+      notes.map(({ text }) => `- ${escaped(text)}`),
       intro.map((line) => `${escaped(line)}  `),
-      ...blocks.map(blockLines),
+      ...rest.map(blockLines),
       [escaped(environment)],
       repeat === null ? [] : [`${escaped(repeat.text)} ${code(repeat.command)}`],
       folder === null ? [] : [`Results: ${code(folder)}`],
@@ -47,11 +60,7 @@ function blockLines(block: Block): readonly string[] {
 
 function tableLines({ label, rows, columns, remarks }: Table): readonly string[] {
   const hasRemarks = rows.some(({ remark }) => remark !== undefined);
-  const titles = [
-    label,
-    ...columns.map(({ title, group = '' }) => (title.startsWith(group) ? title : `${group}: ${title}`)),
-    ...(hasRemarks ? ['remark'] : []),
-  ];
+  const titles = [label, ...columns.map(fullTitleOf), ...(hasRemarks ? ['remark'] : [])];
   return [
     line(titles.map(escaped)),
     line(titles.map((_, at) => (at === 0 ? ':--' : '--:'))),

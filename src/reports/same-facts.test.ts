@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { FreeKey, RunResult } from '../contract/index.js';
 import { comparisonsOf } from '../measure/run/ranking.js';
-import { answerOf } from './benchmark/answer.js';
 import { runPage } from './benchmark/page.js';
-import { failed, latency, passed, result, round, run } from './benchmark/testing.js';
+import { answerOf, failed, latency, passed, result, round, run } from './benchmark/testing.js';
 import html from './html.js';
 import junit from './junit.js';
 import markdown from './markdown.js';
 import type { Block } from './shared/page.js';
 import table from './table.js';
+import { firstScreenOf } from './shared/first-screen.js';
 
 const style = { columns: 80, colour: false };
 const letters = (text: string): string => text.replace(/<\/?[a-z][^>]*>|&#?\w+;/g, '').replace(/[^\p{L}\d]/gu, '');
@@ -62,23 +62,34 @@ it('each format has the answer, the figures and the warnings, in one order', () 
       const told = letters(text);
       return facts.filter((one) => !told.includes(letters(one)));
     };
+    const { top, notes } = firstScreenOf(page);
+    const needed = notes.filter((note) => note.shown === 'always').map((note) => note.text);
     for (const text of [brief, ...full])
-      expect(lacks(text, [...page.answer, ...page.blocks.flatMap(factsOf)])).toEqual([]);
+      expect(lacks(text, [...top, ...needed, ...page.blocks.flatMap(factsOf)])).toEqual([]);
     for (const text of full)
       expect(
         lacks(
           text,
-          findings.map((one) => one.text),
+          [...findings, ...notes].map((one) => one.text),
         ),
       ).toEqual([]);
-    const hidden = Number(/^(\d+) (more )?warnings?:/m.exec(brief)?.[1] ?? 0);
+    const hidden = Number(/^(\d+) warnings?[:,]/m.exec(brief)?.[1] ?? 0);
+    const leftOut = lacks(
+      brief,
+      notes.map((note) => note.text),
+    );
+    expect(Number(/(\d+) more notes?:/.exec(brief)?.[1] ?? 0)).toBe(leftOut.length);
     const shown = brief.match(/^ {2}(warning|VIOLATION)/gm)?.length ?? 0;
     expect(hidden + shown).toBe(findings.filter(({ level, isInAnswer }) => level !== 'note' && !isInAnswer).length);
     const isBroken = all.some(({ verdicts }) => verdicts?.[0].verdict === 'fail');
     expect(page.answer[0]).toMatch(
-      isBroken ? 'two clients held' : all.some((one) => one.unreachable) ? 'not valid' : /round trip|per second/,
+      isBroken
+        ? 'two clients held'
+        : all.some((one) => one.unreachable)
+          ? 'not valid'
+          : /round trip|per second|mean wait|failed/,
     );
-    expect(page.answer.some((text) => text.includes('succeeded'))).toBe(all.some(({ requests }) => requests?.gaveUp));
+    expect(notes.some(({ text }) => text.includes('succeeded'))).toBe(all.some(({ requests }) => requests?.gaveUp));
   });
   fc.assert(property, { seed: 1, numRuns: 40 });
 });
@@ -86,7 +97,9 @@ it('each format has the answer, the figures and the warnings, in one order', () 
 it('leads with round trips, and estimates nothing for servers that wait for each other', () => {
   const etcd = run('etcd', { freeKey: free(2000), topology: { kind: 'cluster', nodes: 3, replicas: 0 } });
   expect(
-    answerOf(result([run('setnx', { freeKey: free(100) }), run('redlock', { freeKey: free(430, 10) }), etcd]))[0],
+    answerOf(result([run('setnx', { freeKey: free(100) }), run('redlock', { freeKey: free(430, 10) }), etcd]))
+      .slice(0, 3)
+      .join(' '),
   ).toBe(
     'setnx, redlock and etcd need one round trip, so 1 ms away setnx and redlock differ by about 30 % (estimate). For each lock, redlock sends 5 times the commands of setnx. There is no estimate for etcd, whose servers can also wait for each other.',
   );

@@ -53,10 +53,10 @@ describe('the table', () => {
   });
 
   it('shows the longest outage, if there was one', () => {
-    const unheld = { key: 0, ms: 7_000, gaps: 1, shortestMs: 7_000, longestMs: 7_000, waiting: 8, leaseLongWaits: 8 };
-    const [top, head, ...rows] = details(result([run('dead', { unheld }), run('single')]));
-    const last = [top, head, ...rows].map((line) => line.split(/ +/).at(-1));
-    expect(last.slice(0, 4)).toEqual(['longest', 'outage', '7.00s', '-']);
+    const faults = [fault({ longestGap: { ms: 7000, untilMs: 9001 } })];
+    const text = lines(result([run('dead', { faults }), run('single')])).join('\n');
+    expect(text).toMatch(/outage +failed +twice\ndead .* 7\.00s .*\nsingle .* none /);
+    expect(lines(result([run('single')])).join()).not.toContain('outage');
   });
 
   it('fits into 100 characters with all columns but the p95, even with very large figures', () => {

@@ -11,6 +11,7 @@ import {
   type Level,
   type Matrix,
   type MatrixCell,
+  type Note,
   type Page,
   type Reporter,
   type Table,
@@ -18,6 +19,7 @@ import {
 import { groupBy, plural, wrap } from './shared/text.js';
 import { laneLines } from './shared/lanes.js';
 import { drawTimeline } from './shared/timeline.js';
+import { firstScreenOf } from './shared/first-screen.js';
 
 const leastColumns = 60;
 /** Maximum width of text in characters. Longer lines are hard to read, even on a wide terminal. */
@@ -55,15 +57,18 @@ export default {
     const width = Math.min(columns, mostTextColumns);
     const paint = painter(style.colour);
     const { repeat, folder, htmlFile } = page;
+    const { top, tables, notes, rest } = firstScreenOf(page);
     // Colours only the first sentence. Later sentences may contain good news, which should not be red.
-    const answer = page.answer.flatMap((text, at) =>
+    const answer = top.flatMap((text, at) =>
       wrap(text, width).map((line) => (at === 0 ? paint(answerInks[page.outcome], line) : line)),
     );
     if (style.brief) return briefly(page, answer, columns, width, paint);
     return joined([
       answer,
+      ...tables.map((block) => blockLines(block, columns, width, paint)),
+      noteLines(notes, width),
       page.intro.flatMap((text) => wrap(text, width, '', 2)),
-      ...page.blocks.map((block) => blockLines(block, columns, width, paint)),
+      ...rest.map((block) => blockLines(block, columns, width, paint)),
       [
         ...(repeat === null || page.outcome !== 'failed' ? [] : [repeat.text, `  ${repeat.command}`]),
         ...serversLine(page),
@@ -75,13 +80,14 @@ export default {
 } satisfies Reporter;
 
 /** Picks the fields of a report that the terminal output shows. */
-function shownIn({ answer, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
+function shownIn({ answer, notes, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
   return {
     answer,
     intro,
     blocks,
     repeat,
     folder,
+    ...(notes === undefined ? {} : { notes }),
     ...(servers === undefined ? {} : { servers }),
     ...(htmlFile === undefined ? {} : { htmlFile }),
   };
@@ -96,36 +102,51 @@ function joined(parts: readonly (readonly string[])[]): string {
   return `${text.join('\n\n')}\n`;
 }
 
-function briefly(page: Page, answer: readonly string[], columns: number, width: number, paint: Paint): string {
-  const { blocks, folder, htmlFile } = page;
-  const closing = [
-    ...serversLine(page),
-    ...(folder === null ? [] : [`Results: ${folder}`]),
-    ...(htmlFile === undefined ? [] : [`Report with all figures and charts: ${htmlFile}`]),
+function noteLines(notes: readonly Note[], width: number): readonly string[] {
+  return notes.flatMap(({ text }) => wrap(text, width, '', 2));
+}
+
+/** Returns the last lines of the short report, which count the warnings and notes that it leaves out. */
+function closingLines(page: Page, warnings: number, notes: number, paint: Paint): readonly string[] {
+  const { folder, htmlFile } = page;
+  const lines = [...serversLine(page), ...(folder === null ? [] : [`Results: ${folder}`])];
+  const counts = [
+    ...(warnings > 0 ? [paint('yellow', `${warnings} ${plural(warnings, 'warning')}`)] : []),
+    ...(notes > 0 ? [`${notes} more ${plural(notes, 'note')}`] : []),
   ];
-  const important = blocks.flatMap(importantIn).length;
-  const hiddenLine = (count: number): readonly string[] =>
-    count >= important
-      ? []
-      : [
-          paint(
-            'yellow',
-            `${important - count} ${count > 0 ? 'more ' : ''}${plural(important - count, 'warning')}: see the report, or add --verbose`,
-          ),
-        ];
-  const withFindings = (count: number): string =>
-    joined([
-      answer,
-      ...blocks.flatMap((block) => inBrief(block, count)).map((block) => blockLines(block, columns, width, paint)),
-      [...hiddenLine(count), ...closing],
-    ]);
-  const texts = Array.from({ length: briefFindings + 1 }, (_, left) => withFindings(briefFindings - left));
+  if (counts.length > 0) return [...lines, `${counts.join(', ')}: ${htmlFile ?? 'add --verbose'}`];
+  return htmlFile === undefined ? lines : [...lines, `Report with all figures and charts: ${htmlFile}`];
+}
+
+function fitsScreen(text: string, columns: number): boolean {
+  const lines = stripVTControlCharacters(text).split('\n');
   // A line that is wider than the terminal takes several rows.
-  const rowsOf = (text: string): number =>
-    stripVTControlCharacters(text)
-      .split('\n')
-      .reduce((rows, line) => rows + (Math.ceil(line.length / columns) || 1), 0);
-  return texts.find((text) => rowsOf(text) <= briefLines) ?? texts.at(-1)!;
+  return lines.reduce((rows, line) => rows + (Math.ceil(line.length / columns) || 1), 0) <= briefLines;
+}
+
+/** Returns the short report. Free rows of the screen go to warnings first, and then to optional notes. */
+function briefly(page: Page, answer: readonly string[], columns: number, width: number, paint: Paint): string {
+  const { tables, notes, rest } = firstScreenOf(page);
+  const warnings = rest.flatMap(importantIn).length;
+  const partsWith = (count: number, chosen: readonly Note[]): (readonly string[])[] => [
+    answer,
+    ...tables.map((block) => blockLines(block, columns, width, paint)),
+    noteLines(
+      notes.filter((note) => chosen.includes(note)),
+      width,
+    ),
+    ...rest.flatMap((block) => inBrief(block, count)).map((block) => blockLines(block, columns, width, paint)),
+    closingLines(page, warnings - count, notes.length - chosen.length, paint),
+  ];
+  const fits = (count: number, chosen: readonly Note[]): boolean =>
+    fitsScreen(joined(partsWith(count, chosen)), columns);
+
+  const printed = notes.filter(({ shown }) => shown === 'always');
+  let findings = Math.min(briefFindings, warnings);
+  while (findings > 0 && !fits(findings, printed)) findings -= 1;
+  for (const note of notes) if (note.shown === 'if it fits' && fits(findings, [...printed, note])) printed.push(note);
+  const hasScrolledAway = page.notes !== undefined && !fits(findings, printed);
+  return joined([...partsWith(findings, printed), hasScrolledAway ? answer : []]);
 }
 
 const importantIn = (block: Block): readonly Finding[] =>

@@ -5,6 +5,7 @@ import { stallLimitMs } from '../../judge/checks/deadlock-freedom.js';
 import { contextOf } from '../../judge/checks/shared/run-checks.js';
 import { historyOf } from '../../judge/checks/testing.js';
 import { describePlan } from '../../plan/describe.js';
+import { answerOf } from '../../reports/benchmark/testing.js';
 import { runPage } from '../../reports/benchmark/page.js';
 import { flawless, lockFiles } from './lock-files.testing.js';
 import { withTest } from './own-locks.js';
@@ -43,7 +44,7 @@ export default ({ urls }) => {
       duration: '1200ms',
     });
     expect(result.exitCode).toBe(6);
-    expect(runPage(result).answer.join('\n')).toMatch(
+    expect(answerOf(result).join('\n')).toMatch(
       /refused [\d,]+ commands: ERR value is not an integer.*\n.*use --ttl 1s/,
     );
   });

@@ -3,9 +3,8 @@ import type { Evidence } from '../../contract/index.js';
 import html from '../html.js';
 import table from '../table.js';
 import { printed } from '../shared/testing.js';
-import { answerOf } from './answer.js';
 import { runPage } from './page.js';
-import { failed, fault, latency, nothingMeasured, result, round, run, undecided } from './testing.js';
+import { answerOf, failed, fault, latency, nothingMeasured, result, round, run, undecided } from './testing.js';
 
 const answer = (...given: Parameters<typeof run>): string => answerOf(result([run(...given)])).join('\n');
 

@@ -9,10 +9,19 @@ import { codeHint, lockNotes } from '../shared/lock-findings.js';
 import { growthText, worstGrowth } from '../shared/growth.js';
 import { inWords, plural } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
-import { checkedGrants, cleanGrants, runsWithoutLock, detectionPowerOf, timesText } from './contestant.js';
-import { diagnosisOf } from './diagnosis.js';
+import {
+  checkedGrants,
+  cleanGrants,
+  runsWithoutLock,
+  detectionPowerOf,
+  isRamp,
+  sentencesOf,
+  timesText,
+  wasHit,
+} from './contestant.js';
+import { loadNotes } from './diagnosis.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
-import { damageOf } from './overview.js';
+import { damageOf, overviewOf } from './overview.js';
 import { refusalAnswer, uniqueKeyAnswer } from './refusals.js';
 import {
   blockedRenewalText,
@@ -22,52 +31,102 @@ import {
   whyDespiteExclusion,
 } from './verdicts.js';
 import { isUnanswered } from '../../measure/record/counters.js';
+import { noted } from '../shared/first-screen.js';
+import type { Note } from '../shared/page.js';
 import { faultTexts, lostRequestsText } from './requests.js';
-import { comparesOnlySpeed } from './survival.js';
+import { untriedAnswer } from './survival.js';
 import { speedAnswer, useShare } from './speed.js';
 import { baselineAnswer } from './history.js';
-import { outageReasons } from './outages.js';
-import { doubleGrantAnswer, nearServersAnswer, shareZones, zonesAnswer } from './zones.js';
+import { outageNotes } from './outages.js';
+import {
+  doubleGrantAnswer,
+  nearServersAnswer,
+  shareZones,
+  zonesAnswer,
+  zoneSettingTexts,
+  zonesTable,
+} from './zones.js';
+import { faultAnswer } from './fault-answer.js';
+import { waitNotes } from './waits.js';
+import { partialText } from './doubts.js';
 
-/** Returns the summary of a benchmark in a few sentences: a violation, then a run that cannot be trusted, then the answer. */
-export function answerOf(result: Result): readonly string[] {
+/**
+ * Returns the statements about a benchmark, of which the first one is its conclusion. A violation comes first, then a
+ * run that cannot be trusted, and then the answer.
+ */
+export function statementsOf(result: Result): readonly Note[] {
   const { runs } = result;
+  if (runs.length === 0) return [];
   if (runs.some(({ calls }) => calls !== undefined))
-    return runs.flatMap((run) => {
-      const missed = run.faults.filter(({ effective }) => !effective).map((one) => `${sentence(withoutEffect(one))}.`);
-      return run.calls === undefined ? [] : callsAnswer(run, [...missed, ...thresholdAnswer([run])]);
-    });
-  const told = (textsOf: (run: RunResult) => readonly string[]): string[] =>
-    runs.flatMap((run) => textsOf(run).map((text) => `${run.strategy}: ${text}.`));
-  const notes = runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : lockNotes(strategy, lockTest)));
-  const isInZones = shareZones(runs);
+    return noted('always', [...runs.flatMap(callsTexts), ...partialAnswer(result)]);
+  const searches = runs.flatMap(({ strategy, lockTest }) =>
+    lockTest === undefined ? [] : lockNotes(strategy, lockTest),
+  );
   const hasUntested = runs.some(({ verdicts }) =>
     verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict !== 'pass'),
   );
+  const rampsWithFaults = runs.filter((run) => isRamp(run) && wasHit(run));
+  const optional = runs.some(wasHit) ? 'in full report' : 'if it fits';
+  const isUndecided = runs.some((run) => heldTwice(run) === 'not decided');
   return [
-    ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
-    ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
-    ...runs.toSorted((a, b) => Number(rateReached(a)) - Number(rateReached(b))).flatMap((run) => diagnosisOf(run)),
-    ...runs.flatMap(ungrantedAnswer),
-    ...baselineAnswer(result),
-    ...thresholdAnswer(runs),
-    ...runs.flatMap(uniqueKeyAnswer),
-    ...runs.flatMap(refusalAnswer),
-    ...(isInZones ? zonesAnswer(runs) : told((run) => [...faultTexts(run), ...outageReasons(run)])),
-    ...runs.flatMap(lateAnswer),
-    ...runs.flatMap(retryAnswer),
-    ...(hasUntested ? notes : []),
-    ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
-    ...(result.baseline || (isInZones && runs.some(({ freeKey }) => freeKey)) ? [] : speedAnswer(result)),
-    ...nearServersAnswer(runs),
-    ...processAnswer(runs),
-    ...told(lostRequestsText),
-    ...(hasUntested ? [] : notes),
-    ...runs.flatMap(growthAnswer),
-    ...cleanAnswer(runs),
-    ...doubleGrantAnswer(runs),
-    ...(comparesOnlySpeed(runs) ? ['No fault was tried, so the fastest lock need not be the right one.'] : []),
+    ...noted('always', [
+      ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
+      ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
+      ...partialAnswer(result),
+    ]),
+    ...loadNotes(runs.filter((run) => !rampsWithFaults.includes(run))),
+    ...noted('always', [
+      ...runs.flatMap(ungrantedAnswer),
+      ...baselineAnswer(result),
+      ...thresholdAnswer(runs),
+      ...runs.flatMap(uniqueKeyAnswer),
+      ...runs.flatMap(refusalAnswer),
+      ...faultAnswer(runs),
+      ...runs.flatMap(lateAnswer),
+      ...(hasUntested ? searches : []),
+      ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
+    ]),
+    ...loadNotes(rampsWithFaults),
+    ...noted(optional, speedTexts(result)),
+    ...tableNotes(runs),
+    ...noted('always', [...(hasUntested ? [] : searches), ...runs.flatMap(growthAnswer), ...untriedAnswer(runs)]),
+    ...noted(isUndecided ? 'always' : optional, cleanAnswer(runs)),
+    ...noted('in full report', [
+      ...sentencesOf(runs, faultTexts),
+      ...sentencesOf(runs, lostRequestsText),
+      ...(shareZones(runs) ? zoneSettingTexts(runs) : []),
+    ]),
   ];
+}
+
+/** Returns the notes that change how to read the main table. */
+export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
+  const { columns } = shareZones(runs) ? zonesTable(runs) : overviewOf(runs);
+  return [
+    ...outageNotes(runs),
+    ...waitNotes(runs, columns),
+    ...noted('always', [
+      ...doubleGrantAnswer(runs),
+      ...runs.flatMap(retryAnswer),
+      ...nearServersAnswer(runs),
+      ...processAnswer(runs),
+    ]),
+  ];
+}
+
+function callsTexts(run: RunResult): readonly string[] {
+  if (run.calls === undefined) return [];
+  const missed = run.faults.filter(({ effective }) => !effective).map((one) => `${sentence(withoutEffect(one))}.`);
+  return [...callsAnswer(run, [...missed, ...thresholdAnswer([run])]), ...waitNotes([run], []).map(({ text }) => text)];
+}
+
+function speedTexts(result: Result): readonly string[] {
+  const inZones = shareZones(result.runs) ? zonesAnswer(result.runs) : [];
+  return inZones.length > 0 || result.baseline !== undefined ? inZones : speedAnswer(result);
+}
+
+export function partialAnswer(result: Result): readonly string[] {
+  return result.partial ? [`The results are incomplete: ${partialText(result)}.`] : [];
 }
 
 function growthAnswer({ strategy, lockTest }: RunResult): readonly string[] {
@@ -229,10 +288,12 @@ function processAnswer(runs: readonly RunResult[]): string[] {
 function cleanAnswer(runs: readonly RunResult[]): string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const clean = locks.filter((run) => heldTwice(run) === 'never');
+  if (locks.length > 0 && locks.every((run) => run.contenders === 1 && heldTwice(run) === 'not decided'))
+    return ['Not decided: one client cannot show whether two can have the lock at the same time. Use -c 2 or more.'];
   const power = detectionPowerOf(runs);
   if (power?.violationsPer1000 === 0 && locks.some((run) => heldTwice(run) !== 'BROKEN'))
     return [
-      'Not decided: whether two clients can have the lock at the same time. In this run, this does not happen even without a lock, because clients hardly compete. Use fewer --keys, more --contenders or a longer --hold.',
+      'Not decided: whether two clients can have the lock at once. Here, no jobs overlap even without a lock. Use fewer --keys, more load or a longer --hold.',
     ];
   if (clean.length === 0) return [];
   const grants = clean.reduce((sum, run) => sum + (cleanGrants(run) || checkedGrants(run)), 0);

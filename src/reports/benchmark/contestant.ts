@@ -3,8 +3,8 @@ import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.j
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { invalidity } from '../../measure/metrics/run-validity.js';
 import { formatCount } from '../../base/units.js';
-import type { EvidenceItem, Finding, Level } from '../shared/page.js';
-import { plural } from '../shared/text.js';
+import type { Cell, EvidenceItem, Finding, Level } from '../shared/page.js';
+import { groupBy, inWords, plural } from '../shared/text.js';
 
 /**
  * Returns whether this is the control run, `--strategy none`. It uses no lock, so the checks should find violations.
@@ -17,6 +17,40 @@ export function runsWithoutLock(run: RunResult): boolean {
 export function hasPassed(run: RunResult): boolean {
   return !run.verdicts.some(isViolation) && run.thresholds.every(({ ok }) => ok) && invalidity(run).length === 0;
 }
+
+export const namesOf = (runs: readonly RunResult[]): string => inWords(runs.map(({ strategy }) => strategy));
+
+/** A conclusion counts the locks if their names together are longer than this. */
+const longestNames = 40;
+
+export function shortNamesOf(runs: readonly RunResult[]): string {
+  return runs.length > 1 && namesOf(runs).length > longestNames ? `${runs.length} locks` : namesOf(runs);
+}
+
+/** Returns a sentence for each different text, which begins with the names of the locks that have this text. */
+export function sentencesOf(runs: readonly RunResult[], textsOf: (run: RunResult) => readonly string[]): string[] {
+  const all = runs.flatMap((run) => textsOf(run).map((text) => ({ run, text })));
+  return groupBy(all, ({ text }) => text).map(([text, of]) => `${namesOf(of.map(({ run }) => run))}: ${text}.`);
+}
+
+/** Returns text such as "from 3ms with single to 80ms with etcd". Null if no lock has a value. */
+export function rangeText(runs: readonly RunResult[], cellOf: (run: RunResult) => Cell): string | null {
+  const texts = runs
+    .map((run) => ({ ...cellOf(run), run }))
+    .filter(({ value }) => value !== undefined)
+    .sort((a, b) => (a.value ?? 0) - (b.value ?? 0))
+    .map(({ text, run }) => `${text} with ${run.strategy}`);
+  if (texts.length === 0) return null;
+  return texts.length <= 2 ? inWords(texts) : `from ${texts[0]} to ${texts[texts.length - 1]}`;
+}
+
+export const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
+export const hasFaults = (runs: readonly RunResult[]): boolean => runs.some(({ faults }) => faults.length > 0);
+export const wasHit = ({ faults }: RunResult): boolean => faults.some(({ effective }) => effective);
+
+/** Returns the faults that began in the round which `series` shows. */
+export const shownFaults = ({ faults, seriesRound }: RunResult): readonly FaultRecord[] =>
+  faults.filter(({ round, startedMs }) => round === seriesRound && startedMs !== null);
 
 /** Returns the word for what a run counts. */
 export const nounOf = ({ calls }: RunResult): 'call' | 'lock' => (calls === undefined ? 'lock' : 'call');

@@ -1,10 +1,10 @@
 /** The figures of a free lock that carry over to other machines: round trips, commands and CPU time. */
 import { formatNumber, formatUs } from '../../base/units.js';
 import type { FreeKey, RunResult } from '../../contract/index.js';
-import { estimateUs, serversWaitForEachOther } from '../../measure/metrics/estimate.js';
-import { numberCell, type Column, type Table } from '../shared/page.js';
-import { groupBy, inWords } from '../shared/text.js';
-import { runsWithoutLock } from './contestant.js';
+import { estimateUs, freeLockUsOf, serversWaitForEachOther } from '../../measure/metrics/estimate.js';
+import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { groupBy } from '../shared/text.js';
+import { namesOf, runsWithoutLock } from './contestant.js';
 
 export const countText = (count: number | null): string =>
   count === null ? formatNumber(null) : String(Number(count.toFixed(1)));
@@ -12,6 +12,8 @@ export const tripsText = (count: number): string =>
   count === 1 ? 'one round trip' : `${countText(count)} round trips`;
 export const estimateText = (us: number | null): string =>
   us === null ? formatUs(null) : `${(us / 1000).toFixed(1)}ms`;
+
+export const freeLockCell = (run: RunResult): Cell => numberCell(freeLockUsOf(run), formatUs);
 
 export const hasCosts = (run: RunResult): boolean =>
   run.freeKey?.isLocal !== undefined && run.freeKey.grants > 0 && !runsWithoutLock(run);
@@ -31,7 +33,7 @@ export function costColumns(runs: readonly (RunResult | null)[]): readonly Colum
     },
     { title: 'commands', group, cells: cellsOf((free) => free.commandsPerGrant, countText) },
     { title: 'client CPU', group, cells: cellsOf((free) => free.clientCpuUs) },
-    { title: 'busiest server CPU', group, cells: cellsOf((free) => free.busiestServerCpuUs) },
+    { title: 'busiest server CPU', head: ['', 'server CPU'], group, cells: cellsOf((free) => free.busiestServerCpuUs) },
     ...(estimates.some(({ value }) => value)
       ? [{ title: '1 ms away (estimate)', head: ['1 ms away', '(estimate)'] as const, cells: estimates }]
       : []),
@@ -41,10 +43,10 @@ export function costColumns(runs: readonly (RunResult | null)[]): readonly Colum
 export function costsOf(all: readonly RunResult[]): readonly Table[] {
   const runs = all.filter(hasCosts);
   const rows = runs.map(({ strategy }) => ({ label: strategy }));
-  return runs.length === 0 ? [] : [{ kind: 'table', label: 'strategy', rows, columns: costColumns(runs), remarks: [] }];
+  const light: Column = { title: 'free lock, light load', head: ['free', 'lock'], cells: runs.map(freeLockCell) };
+  const columns = [...(runs.some(({ freeLockUs }) => freeLockUs) ? [light] : []), ...costColumns(runs)];
+  return runs.length === 0 ? [] : [{ kind: 'table', label: 'strategy', rows, columns, remarks: [] }];
 }
-
-const namesOf = (runs: readonly RunResult[]): string => inWords(runs.map(({ strategy }) => strategy));
 
 /** Returns the runs with the lowest and the highest value, and their ratio. Null unless two have a value. */
 function spanOf(
@@ -88,5 +90,5 @@ export function costsAnswer(all: readonly RunResult[]): readonly string[] {
       `For each lock, ${commands.high} sends ${countText(commands.ratio)} times the commands of ${commands.low}.`,
     waiting.length > 0 && `There is no estimate for ${namesOf(waiting)}, whose servers can also wait for each other.`,
   ];
-  return [sentences.filter(Boolean).join(' ')];
+  return sentences.filter((text) => text !== false);
 }

@@ -5,13 +5,22 @@
 import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
 import { median } from '../../base/statistics.js';
-import { formatCount, formatMs, formatNumber, formatUs } from '../../base/units.js';
-import { backlogGrows, capacityOfRamp, keyLimitOf, type Overload } from '../../measure/metrics/capacity.js';
-import { overloadOfRun, pileUp, rateReached } from '../../measure/metrics/run-validity.js';
+import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
+import {
+  backlogGrows,
+  capacityOfRamp,
+  keyLimitOf,
+  type Overload,
+  type RampCapacity,
+} from '../../measure/metrics/capacity.js';
+import { missedRateBeforeFault, overloadOfRun, pileUp, rateReached } from '../../measure/metrics/run-validity.js';
 import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
-import { nounOf } from './contestant.js';
-import { rateHzAt, startMs } from '../shared/timeline.js';
-import { inWords } from '../shared/text.js';
+import { isRamp, nounOf, rangeText, runsWithoutLock, sentencesOf, wasHit } from './contestant.js';
+import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
+import { groupBy, inWords, plural } from '../shared/text.js';
+import { noted } from '../shared/first-screen.js';
+import type { Cell, Column, Note } from '../shared/page.js';
+import { faultTitle } from './fault-answer.js';
 
 /** With a rising `--rate`, the report says when waiting times have grown by this factor and stay that high. */
 const growthFactor = 3;
@@ -76,17 +85,29 @@ function isBehind({ series, load }: RunResult, at: number): boolean {
 }
 
 function rateText(run: RunResult, hasCause: boolean): readonly string[] {
-  const { load, series, throughputHz, resources, faults } = run;
+  const { load, throughputHz, faults } = run;
   if (run.grants === 0) return [];
   if (rateReached(run))
     return overloadOfRun(run) === 'key' && faults.length === 0
       ? [`cannot sustain ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${keyLimitText(run)}`]
       : [];
   const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
-  if (silencesOf(run).length > 0 || faults.some(({ effective }) => effective))
+  if (missedRateBeforeFault(run)) {
+    const limit = overloadOfRun(run) === 'key' ? `. ${keyLimitText(run)}` : '';
     return [
-      `with this ${faults.length > 0 ? 'fault' : 'outage'}, the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`,
+      `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second, and was already behind before the fault${limit}`,
     ];
+  }
+  if (silencesOf(run).length > 0 || wasHit(run))
+    return [
+      `with ${wasHit(run) ? faultTitle([run]) : 'this outage'}, the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`,
+    ];
+  return [overloadText(run, hasCause)];
+}
+
+function overloadText(run: RunResult, hasCause: boolean): string {
+  const { load, series, throughputHz, resources } = run;
+  const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   const behind = [...series.keys()].filter((at) => isBehind(run, at));
   const isPartly = behind.length > 0 && behind.length < series.length / 2;
   const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
@@ -99,7 +120,7 @@ function rateText(run: RunResult, hasCause: boolean): readonly string[] {
   const result = cause.isOfLock
     ? `cannot sustain ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
     : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
-  return [`${result}.${when}${backlogText(run)} ${cause.text}`];
+  return `${result}.${when}${backlogText(run)} ${cause.text}`;
 }
 
 interface Cause {
@@ -134,7 +155,7 @@ function causeOf(run: RunResult, limitedBy: Resources['limitedBy'], hasCause: bo
   if (isSpread)
     return {
       isOfLock: false,
-      text: `The limit is the number of clients, because all ${contenders} were busy. Use more --contenders`,
+      text: `The limit is the number of clients, because all ${contenders} were busy. Use ${run.load.suggestedClients === undefined ? 'more --contenders' : `-c ${run.load.suggestedClients}`}`,
     };
   return {
     isOfLock: true,
@@ -144,7 +165,7 @@ function causeOf(run: RunResult, limitedBy: Resources['limitedBy'], hasCause: bo
 
 /** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */
 export function growthOf(series: readonly SeriesPoint[]): { readonly at: number; readonly firstUs: number } | null {
-  const waits = series.map(({ p90Us }) => p90Us ?? null);
+  const waits = series.map((point) => (isCutOff(point) ? null : (point.p90Us ?? null)));
   const known = waits.filter((us) => us !== null);
   if (known.length === 0) return null;
   const firstUs = median(known.slice(0, Math.ceil(known.length / 10)));
@@ -153,44 +174,106 @@ export function growthOf(series: readonly SeriesPoint[]): { readonly at: number;
   return at < series.length - 1 ? { at, firstUs } : null;
 }
 
-function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
-  const { series, course } = run;
-  const last = series.at(-1);
-  if (last === undefined || run.grants === 0) return [];
-  const rate = (hz: number | undefined): string =>
-    `${formatCount(Number(hz!.toPrecision(3)))} ${nounOf(run)}s per second`;
-  const capacity = last.planned === undefined ? earlierCapacity(run) : capacityOfRamp(run);
-  const limits = (course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) =>
-    atMs === 0
-      ? `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`
-      : rateHz > (capacity?.shownHz ?? capacity?.hz ?? Infinity)
-        ? `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer sustained`
-        : `${threshold} is met up to ${rate(rateHz)}, and fails from ${momentText(run, atMs)}`,
-  );
+const roundedRate = (hz = 0): string => formatCount(Number(hz.toPrecision(3)));
+const perSecond = (run: RunResult, hz: number | undefined): string => `${roundedRate(hz)} ${nounOf(run)}s per second`;
+
+function capacityOf(run: RunResult): ReturnType<typeof capacityOfRamp> {
+  return run.series.at(-1)?.planned === undefined ? earlierCapacity(run) : capacityOfRamp(run);
+}
+
+function thresholdTexts(run: RunResult, capacity: RampCapacity | null): readonly string[] {
+  return (run.course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) => {
+    if (atMs === 0) return `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`;
+    if (rateHz > (capacity?.shownHz ?? capacity?.hz ?? Infinity))
+      return `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer sustained`;
+    return `${threshold} is met up to ${perSecond(run, rateHz)}, and fails from ${momentText(run, atMs)}`;
+  });
+}
+
+function waitingText(run: RunResult): string {
+  const { series } = run;
   const growth = growthOf(series);
-  const waiting =
-    growth === null
-      ? `${run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take'} clearly longer up to ${rate(last.wantedHz)}`
-      : `waiting begins to grow at ${rate(series[growth.at]!.wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)} to ${formatUs(series[growth.at]!.p90Us!)}, and ends at ${formatUs(last.p90Us!)}`;
-  if (capacity === null) return [...limits, ...(limits.length > 0 && growth === null ? [] : [waiting])];
-  const { at, hz, why, name, shownHz } = capacity;
-  const above = shownHz === undefined ? '. Above that' : ', which leaves a reserve for uneven requests. Further up';
-  const causes = series.slice(at, at + 3).map(({ limitedBy = 'unknown' }) => limitedBy);
-  const count = (one: Resources['limitedBy']): number => causes.filter((other) => other === one).length;
-  const cause = causeOf(run, causes.toSorted((a, b) => count(b) - count(a))[0]!, hasCause, series[at]!.wantedHz!);
-  const isMix = name !== undefined && run.calls!.calls.length > 1;
-  const result =
-    hz === null
-      ? `${isMix ? name : 'the load'} is not sustained even at the start of the ramp: ${overloadTexts[why]}`
-      : `${isMix ? name : 'the load'} is sustained up to about ${rate(hz)}${isMix ? ' in all' : ''}${above}, ${overloadTexts[why]}`;
-  // Errors and faults have causes of their own.
-  const isLoad =
-    run.faults.length === 0 && !(why === 'lost' && series.slice(at, at + 3).some(({ planned }) => planned?.failed));
-  return [
-    isLoad ? `${result}. ${cause.text}` : result,
-    ...limits,
-    ...(growth === null || growth.at > at ? [] : [waiting]),
-  ];
+  const last = series[series.length - 1];
+  const subject = run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take';
+  if (growth === null) return `${subject} clearly longer up to ${perSecond(run, last.wantedHz)}`;
+  const later = series.slice(growth.at);
+  const start = `waiting begins to grow at ${perSecond(run, later[0].wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)}`;
+  const open = later.reduce((sum, { planned }) => sum + (planned?.open ?? 0), 0);
+  if (open === 0) return `${start} to ${formatUs(later[0].p90Us ?? null)}, and ends at ${formatUs(last.p90Us ?? null)}`;
+  const highestUs = Math.max(...later.map(({ p90Us }) => p90Us ?? 0));
+  return `${start} to at least ${formatUs(highestUs)}, and ${formatCount(open)} ${plural(open, 'request')} never ended`;
+}
+
+/** Returns the sentence that names the limit of a ramp. Null after errors or faults, which have causes of their own. */
+function rampCause(run: RunResult, { at, why }: RampCapacity, hasCause: boolean): string | null {
+  const points = run.series.slice(at, at + 3);
+  if (run.faults.length > 0 || (why === 'lost' && points.some(({ planned }) => planned?.failed))) return null;
+  const [[, [usual]]] = groupBy(points, ({ limitedBy }) => String(limitedBy)).sort(
+    ([, a], [, b]) => b.length - a.length,
+  );
+  return causeOf(run, usual.limitedBy ?? 'unknown', hasCause, points[0].wantedHz ?? 0).text;
+}
+
+function capacityText(run: RunResult, { hz, why, name, shownHz }: RampCapacity & { readonly name?: string }): string {
+  const isMix = name !== undefined && (run.calls?.calls.length ?? 0) > 1;
+  const subject = `${wasHit(run) ? `with ${faultTitle([run])}, ` : ''}${isMix ? name : 'the load'}`;
+  if (hz === null) return `${subject} is not sustained even at the start of the ramp: ${overloadTexts[why]}`;
+  const above =
+    shownHz === undefined ? '. Above that rate' : ', which leaves a reserve for uneven requests. At higher rates';
+  return `${subject} is sustained up to about ${perSecond(run, hz)}${isMix ? ' in all' : ''}${above}, ${overloadTexts[why]}`;
+}
+
+const hasRampFigures = (run: RunResult): boolean => isRamp(run) && run.series.length > 0 && run.grants > 0;
+
+function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
+  if (!hasRampFigures(run)) return [];
+  const capacity = capacityOf(run);
+  const limits = thresholdTexts(run, capacity);
+  const growth = growthOf(run.series);
+  // After a fault, the waits say nothing about the rate.
+  const waiting = wasHit(run) ? [] : [waitingText(run)];
+  if (capacity === null) return limits.length > 0 && growth === null ? limits : [...limits, ...waiting];
+  const result = [capacityText(run, capacity), rampCause(run, capacity, hasCause) ?? []].flat().join('. ');
+  return [result, ...limits, ...(growth === null || growth.at > capacity.at ? [] : waiting)];
+}
+
+function capacityCell(run: RunResult): Cell {
+  if (!hasRampFigures(run)) return { text: noFigure };
+  const capacity = capacityOf(run);
+  if (capacity === null) return { text: 'all', value: run.series.at(-1)?.wantedHz ?? 0 };
+  return capacity.hz === null ? { text: 'none', value: 0 } : { text: roundedRate(capacity.hz), value: capacity.hz };
+}
+
+const isPlainRamp = (run: RunResult): boolean => isRamp(run) && run.faults.length === 0 && silencesOf(run).length === 0;
+
+export function capacityColumns(runs: readonly RunResult[]): readonly Column[] {
+  if (!runs.every(isPlainRamp)) return [];
+  return [{ title: 'sustains locks/s', head: ['sustains', 'locks/s'], cells: runs.map(capacityCell) }];
+}
+
+function rampConclusion(locks: readonly RunResult[]): string {
+  if (locks.every((run) => capacityOf(run) === null)) return 'Each lock sustains the whole ramp.';
+  const range = rangeText(locks, (run) => {
+    const { text, value = 0 } = capacityCell(run);
+    if (capacityOf(run) === null) return { value, text: `at least ${roundedRate(value)}` };
+    return { value, text: value === 0 ? `less than ${roundedRate(run.series[0].wantedHz)}` : `about ${text}` };
+  });
+  return `The highest sustained rate, in locks per second, is ${range}.`;
+}
+
+/** Returns the diagnosis of all runs, a missed rate first. Several ramps share one conclusion. */
+export function loadNotes(runs: readonly RunResult[]): readonly Note[] {
+  const texts = runs
+    .toSorted((a, b) => Number(rateReached(a)) - Number(rateReached(b)))
+    .flatMap((run) => diagnosisOf(run));
+  const locks = runs.filter((run) => !runsWithoutLock(run) && hasRampFigures(run));
+  if (locks.length < 2 || !runs.every(isPlainRamp)) return noted('always', texts);
+  const limits = sentencesOf(locks, (run) => {
+    const capacity = capacityOf(run);
+    const cause = capacity && rampCause(run, capacity, false);
+    return [...(cause === null ? [] : [cause.replace(/^The/, 'the')]), ...thresholdTexts(run, capacity)];
+  });
+  return [...noted('always', [rampConclusion(locks), ...limits]), ...noted('in full report', texts)];
 }
 
 /** Returns the capacity in a ramp of an older version, whose points have only the reached rate. */

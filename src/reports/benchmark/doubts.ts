@@ -22,8 +22,9 @@ export function doubtFindings(result: Result): Finding[] {
   // Skips runs that did not reach their `--rate` or used a rising rate. `diagnosisOf` explains their bottleneck.
   const open = runs.filter((run) => rateReached(run) && run.load.rampToHz === undefined);
   const warnings = result.warnings.filter((text) => !known.some((reason) => text.includes(reason)));
+  const incomplete = createFinding('warning', null, `the results are incomplete: ${partialText(result)}`);
   return [
-    ...(result.partial ? [createFinding('warning', null, `the results are incomplete: ${partialText(result)}`)] : []),
+    ...(result.partial ? [{ ...incomplete, isInAnswer: runs.length > 0 }] : []),
     ...warnings.map((text) => createFinding('warning', null, text)),
     ...runs.flatMap((run) => run.incidents.map((incident) => createFinding('warning', run, incident))),
     ...runs.filter(isOfLock).flatMap(errors),

@@ -16,9 +16,11 @@ import {
   formatUs,
 } from '../../base/units.js';
 import { heldTwice, isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { failedShare } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './contestant.js';
+import { isMetricLowerBound, shareText } from './waits.js';
 
 export function planLines({ environment, seed, startedAt, runs }: Result): readonly string[] {
   const lines = [`lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`];
@@ -215,7 +217,18 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
   if (run !== undefined && isUndecided(threshold, run))
     return 'not decided, because this run could not have shown a violation';
   if (observed === null) return `not met, because ${why}`;
-  return `${formatFigure(observed, unit)}${ok ? '' : ', not met'}`;
+  const bound = run !== undefined && isMetricLowerBound(threshold.metric, run) ? 'at least ' : '';
+  const value = bound + formatFigure(observed, unit);
+  if (!ok) return `${value}, not met`;
+  return run === undefined ? value : value + failedHint(threshold, run);
+}
+
+/** Points to the metric `failed`, because requests can fail quickly and without an error. */
+function failedHint({ metric, unit }: ThresholdResult, run: RunResult): string {
+  const share = failedShare(run) ?? 0;
+  const missesFailures = metric === 'errors' || unit === 'us';
+  if (share === 0 || !missesFailures || run.thresholds.some((one) => one.metric === 'failed')) return '';
+  return `, but ${shareText(share)} of the requests failed. To check that, add --threshold failed==0`;
 }
 
 function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => string): readonly Fact[] {

@@ -72,7 +72,7 @@ describe('a fault', () => {
   it.each<[changes: Partial<FaultRecord>, text: string]>([
     [
       { what: 'held back', servers: ['master 2'] },
-      'cut (master 2) began at 2.00s as planned and ended at 6.00s: held back. The longest time in which no client got the lock was 31.2ms. ' +
+      'cut (master 2) began at 2.00s as planned and ended at 6.00s: held back. ' +
         '31.2ms after the end of the fault, the next client got the lock. 1.20s after the end of the fault, the throughput was ' +
         'back at 95 % of its value before the fault.',
     ],
@@ -88,11 +88,12 @@ describe('a fault', () => {
       { longestGap: { ms: 4000, untilMs: null }, firstGrantMs: null },
       'No client got the lock in the last 4.00s of the measurement',
     ],
+    [{ longestGap: { ms: 4000, untilMs: 6001 } }, 'The longest outage lasted 4.00s'],
     [{ recoveredMs: null }, 'The throughput did not recover before the end of the measurement'],
     [{ healedMs: 10_001, firstGrantMs: null }, 'continued until the end of the measurement'],
     [
       { keptInside: { name: 'w0.1', fromMs: 2000, untilMs: 3800 } },
-      'lockbench let client w0.1 continue its job until 3.80s, to test whether another client gets the lock during this time. After that, the longest time in which no client got the lock was 31.2ms',
+      'lockbench let client w0.1 continue its job until 3.80s, to test whether another client gets the lock during this time',
     ],
     [{ unhealthy: ['master 2'] }, 'After the fault, master 2 did not answer'],
   ])('with %j', (changes, text) => {
@@ -108,7 +109,7 @@ describe('a fault', () => {
     const faults = [1, 2, 3].map((at) => fault({ round: at, firstGrantMs: 10 * at, effective: at !== 3 }));
     const of = run('redlock', { faults, trials: { count: 3, violated: 0 }, repeats: [round(1, 1), round(2, 2)] });
     expect(faultFacts(result([of])).map(({ text }) => text)).toEqual([
-      'cut (planned for 2.00s) had an effect in 2 of 3 trials. The longest time in which no client got the lock was 31.2ms. 10.0ms to ' +
+      'cut (planned for 2.00s) had an effect in 2 of 3 trials. 10.0ms to ' +
         '20.0ms after the end of the fault, the next client got the lock. 1.20s after the end of the fault, the throughput was back at ' +
         '95 % of its value before the fault (in 2 trials).',
     ]);

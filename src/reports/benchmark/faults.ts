@@ -1,5 +1,6 @@
 import type { FaultEvent, FaultRecord, Result, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs } from '../../base/units.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Fact, Finding } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { faultName, createFinding, runsWithoutLock, roundsWord, windowMs } from './contestant.js';
@@ -10,11 +11,6 @@ const events: Readonly<Record<FaultEvent, string>> = {
   checked: 'when a client has checked that its lease is valid',
   'extend-sent': 'when a client has requested a longer lease',
 };
-
-/** The report adds a note if no client got the lock in the last 100 ms of the measurement. */
-const gapMs = 100;
-/** The report warns if no client got the lock in the last 500 ms of the measurement. */
-const stuckMs = 500;
 
 type Repeated = readonly [FaultRecord, ...FaultRecord[]];
 
@@ -72,22 +68,16 @@ function plannedText({ intendedMs, event }: FaultRecord): string {
 }
 
 function afterTexts(fault: FaultRecord, run: RunResult): readonly string[] {
-  const { startedMs, healedMs, longestGap, firstGrantMs, dipped, recoveredMs, keptInside } = fault;
+  const { startedMs, healedMs, firstGrantMs, dipped, recoveredMs, keptInside } = fault;
   const wasHealed = healedMs !== null && healedMs < windowMs(run);
   const since = healedMs !== null && healedMs - startedMs! < 1 ? 'the fault' : 'the end of the fault';
-  const isStuck = longestGap !== null && longestGap.untilMs === null && longestGap.ms > gapMs;
-  // Some faults make a client hold the lock longer. The report then says whether the outage came after that time.
-  const isAfterHolder = keptInside !== null && (longestGap?.untilMs ?? Infinity) > keptInside.untilMs;
   return [
     ...(keptInside === null
       ? []
       : [
           `lockbench let client ${keptInside.name} continue its job until ${formatMs(keptInside.untilMs)}, to test whether another client gets the lock during this time`,
         ]),
-    ...(isStuck ? [`No client got the lock in the last ${formatMs(longestGap.ms)} of the measurement`] : []),
-    ...(isStuck || longestGap === null || longestGap.ms === 0
-      ? []
-      : [gapText(formatMs(longestGap.ms), isAfterHolder ? 'After that, the' : 'The')]),
+    ...outageTexts(fault, run),
     ...(firstGrantMs === null ? [] : [firstGrantText(formatMs(firstGrantMs), since)]),
     ...(dipped && wasHealed
       ? [
@@ -99,9 +89,16 @@ function afterTexts(fault: FaultRecord, run: RunResult): readonly string[] {
   ];
 }
 
-function gapText(lasting: string, start = 'The'): string {
-  return `${start} longest time in which no client got the lock was ${lasting}`;
+function outageTexts(fault: FaultRecord, run: RunResult): readonly string[] {
+  const outage = longestOutage(run, [fault]);
+  if (outage === null) return [];
+  const length = formatMs(outage.ms);
+  return [
+    outage.untilMs === null ? `No client got the lock in the last ${length} of the measurement` : outageText(length),
+  ];
 }
+
+const outageText = (length: string): string => `The longest outage lasted ${length}`;
 
 function firstGrantText(lasting: string, since: string): string {
   return `${lasting} after ${since}, the next client got the lock`;
@@ -123,8 +120,8 @@ function overRoundsText(faults: Repeated, run: RunResult): string {
   return asSentences([
     `${faults[0].name} (planned ${plannedText(faults[0])}) had an effect in ${effective.length} of ${faults.length} ${roundsWord(run)}`,
     ...range(
-      effective.flatMap(({ longestGap }) => longestGap?.ms ?? []),
-      gapText,
+      effective.flatMap((fault) => longestOutage(run, [fault])?.ms ?? []),
+      outageText,
     ),
     ...range(
       effective.flatMap(({ firstGrantMs }) => firstGrantMs ?? []),
@@ -143,19 +140,21 @@ function overRoundsText(faults: Repeated, run: RunResult): string {
 
 export function faultFindings({ runs }: Result): Finding[] {
   return runs.flatMap((run) =>
-    repeatedFaults(run)
-      .flatMap((faults) => [...stuck(faults, run), ...unhealthyServers(faults, run)])
-      .map((text) => createFinding('warning', run, text)),
+    repeatedFaults(run).flatMap((faults) => [
+      ...stuck(faults, run).map((text) => ({
+        ...createFinding('warning', run, text),
+        isInAnswer: faults.length === 1,
+      })),
+      ...unhealthyServers(faults, run).map((text) => createFinding('warning', run, text)),
+    ]),
   );
 }
 
 /** Returns a warning if clients could not get the lock any more after a fault. */
 function stuck(faults: Repeated, run: RunResult): string[] {
-  const found = faults.filter(
-    ({ effective, longestGap: gap }) => effective && gap !== null && gap.untilMs === null && gap.ms > stuckMs,
-  );
+  const found = faults.filter((fault) => longestOutage(run, [fault])?.untilMs === null);
   if (runsWithoutLock(run) || found.length === 0) return [];
-  const leastMs = Math.min(...found.map(({ longestGap }) => longestGap!.ms));
+  const leastMs = Math.min(...found.flatMap((fault) => longestOutage(run, [fault])?.ms ?? []));
   return [
     `no client got the lock in the last ${formatMs(leastMs)} of the measurement, after --fault ${faultName(found[0])} had begun` +
       inRounds(found, faults, run),

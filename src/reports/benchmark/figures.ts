@@ -4,7 +4,7 @@ import { hasHarmlessOverlaps, violationsOrUndecided } from '../../judge/checks/s
 import { metrics, valueOf, type Metric } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { runsWithoutLock, trialsText } from './contestant.js';
-import { outageColumns } from './outages.js';
+import { atLeast, isMetricLowerBound } from './waits.js';
 
 type Measure = Omit<Column, 'cells'> & { cell(run: RunResult): Cell };
 
@@ -39,7 +39,7 @@ export function figuresOf(runs: readonly RunResult[]): Table {
     kind: 'table',
     label: 'strategy',
     rows: runs.map((run) => ({ label: run.strategy, ...remarkOf(run) })),
-    columns: [...columns.map(({ cell, ...column }) => ({ ...column, cells: runs.map(cell) })), ...outageColumns(runs)],
+    columns: columns.map(({ cell, ...column }) => ({ ...column, cells: runs.map(cell) })),
     remarks: runs.some(({ repeats }) => repeats.length > 1)
       ? ['Each rate is the median of all rounds. Latencies and violations include all rounds.']
       : [],
@@ -64,7 +64,8 @@ function serverColumn(name: string, title: string, textOf: (run: RunResult) => s
 function metricCell(metric: Metric, run: RunResult): Cell {
   const { unit } = metric;
   const shownUnit = unit === 'hz' || unit === 'ratio' ? 'number' : unit;
-  return numberCell(valueOf(metric, run), (shown) => formatFigure(shown, shownUnit));
+  const cell = numberCell(valueOf(metric, run), (shown) => formatFigure(shown, shownUnit));
+  return isMetricLowerBound(metric.name, run) ? atLeast(cell) : cell;
 }
 
 function violationsCell(run: RunResult): Cell {

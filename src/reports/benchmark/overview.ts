@@ -1,38 +1,47 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { hasHarmlessOverlaps, heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
-import { formatCount, formatNumber, formatUs, noFigure } from '../../base/units.js';
+import { formatCount, formatNumber, noFigure } from '../../base/units.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
-import { hasPassed, throughputOf } from './contestant.js';
+import { hasFaults, hasPassed, isRamp, throughputOf } from './contestant.js';
 import { outageColumns } from './outages.js';
 import { canGrantTwice, comparesOnlySpeed } from './survival.js';
+import { capacityColumns } from './diagnosis.js';
+import { failedColumns, latencyCell, medianColumns, tailOf, waitColumn, type Statistic } from './waits.js';
 
-const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
+function freeKeyColumns(runs: readonly RunResult[]): readonly Column[] {
+  if (runs.every(({ freeKey }) => freeKey === null)) return [];
+  const latencies = runs.map(({ freeKey }) => freeKey?.acquireUs ?? null);
+  const group = runs.some(({ zones }) => zones !== undefined) ? 'free key' : 'free key, full load';
+  return speedColumns(group, 'lock', latencies, runs.map(freeRateHz));
+}
+
+/** Around a fault, the medians replace the mean, which would mix the times before and during it. */
+function loadColumns(runs: readonly RunResult[]): readonly Column[] {
+  const medians = medianColumns(runs);
+  const ratesHz = runs.map(throughputOf);
+  const waits = runs.map(({ waitUs }) => waitUs);
+  if (!hasFaults(runs)) return speedColumns(contentionText(runs), 'wait', waits, ratesHz);
+  return [
+    ...(medians.length > 0 ? medians : [waitColumn(runs, 'mean')]),
+    { ...waitColumn(runs), rank: 2 },
+    { title: 'locks/s', hasBars: true, rank: 1, cells: ratesHz.map((hz) => numberCell(hz, formatNumber)) },
+  ];
+}
 
 export function overviewOf(runs: readonly RunResult[]): Table {
   const damage = runs.flatMap((run) => damageOf(run) ?? [])[0];
   return {
     kind: 'table',
-    isLeading: true,
     label: 'strategy',
     rows: runs.map(({ strategy }) => ({ label: strategy })),
     columns: [
-      ...(runs.some(({ freeKey }) => freeKey !== null)
-        ? speedColumns(
-            'free key',
-            'lock',
-            runs.map(({ freeKey }) => freeKey?.acquireUs ?? null),
-            runs.map(freeRateHz),
-          )
-        : []),
-      ...speedColumns(
-        contentionText(runs),
-        'wait',
-        runs.map(({ waitUs }) => waitUs),
-        runs.map(throughputOf),
-      ),
+      ...freeKeyColumns(runs),
+      ...loadColumns(runs),
+      ...capacityColumns(runs),
       ...outageColumns(runs),
+      ...failedColumns(runs),
       {
         title: 'held twice',
         head: ['held', 'twice'],
@@ -84,15 +93,13 @@ export function speedColumns(
   ratesHz: readonly (number | null)[],
   rateTitle = 'locks/s',
 ): readonly Column[] {
-  // A p99 needs many samples. Shows the highest percentile that all locks with a p90 have.
-  const known = latencies.filter((latency) => latency?.p90 != null);
-  const high = (['p99', 'p95'] as const).find((which) => known.every((latency) => latency![which] != null)) ?? 'p90';
+  const high = tailOf(latencies);
   const typical = name === 'lock' ? 'p50' : 'mean';
-  const percentile = (which: Exclude<keyof LatencySummary, 'atLeast'>, title: string): Column => ({
+  const percentile = (which: Statistic, title: string): Column => ({
     title: `${name} ${which}`,
     group,
     head: ['', title],
-    cells: latencies.map((latency) => numberCell(latency?.[which] ?? null, formatUs)),
+    cells: latencies.map((latency) => latencyCell(latency, which)),
   });
   return [
     percentile(typical, `${name} ${typical}`),

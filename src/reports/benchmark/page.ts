@@ -20,7 +20,7 @@ import {
   type TestSuite,
   type Timeline,
 } from '../shared/page.js';
-import { answerOf, safetyAnswer } from './answer.js';
+import { safetyAnswer, statementsOf } from './answer.js';
 import { behaviourFindings } from './behaviour.js';
 import { callsTables } from './calls.js';
 import { growthOf } from './diagnosis.js';
@@ -35,6 +35,8 @@ import {
 } from './contestant.js';
 import { differenceFindings } from './differences.js';
 import { storyBlock } from '../simulation/page.js';
+import { summaryOf } from '../shared/first-screen.js';
+import { isCutOff } from '../shared/timeline.js';
 import { doubtFindings, partialText } from './doubts.js';
 import { checkFacts, isUndecided, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
 import { faultFacts, faultFindings } from './faults.js';
@@ -71,7 +73,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
   return {
     title: 'lockbench',
     outcome: outcomeOf(exitCode, !runs.some((run) => heldTwice(run) === 'not decided')),
-    answer: answerOf(result),
+    ...summaryOf(statementsOf(result)),
     intro: planLines(result),
     blocks: blocksOf(result),
     repeat,
@@ -130,9 +132,11 @@ function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
           })),
   );
   const curves = lines.flatMap(({ strategy, series, load, capacityHz }) => {
-    const known = series.filter(({ p90Us, wantedHz }) => (p90Us ?? 0) > 0 && wantedHz !== undefined);
+    const known = series.filter((point) => (point.p90Us ?? 0) > 0 && point.wantedHz !== undefined && !isCutOff(point));
     if (load.rampToHz === undefined || known.length < 2) return [];
-    const bend = known.indexOf(series[growthOf(series)?.at ?? -1]!);
+    const growth = growthOf(series);
+    // If the requests at the bend never ended, the ring marks the last point before it.
+    const bend = growth === null ? -1 : known.findLastIndex(({ tMs }) => tMs <= series[growth.at].tMs);
     const points = known.map(({ wantedHz, p90Us, p50Us }) => ({ x: wantedHz!, value: p90Us!, median: p50Us ?? 0 }));
     const detail = bend < 0 ? 'no bend' : `bends at ${formatNumber(points[bend]!.x)} per second`;
     return { label: strategy, detail, points, ...(bend >= 0 && { bend }), ...(capacityHz && { capacityHz }) };
@@ -140,7 +144,7 @@ function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
   if (curves.length === 0) return {};
   const title = `${hasCalls(runs) ? 'Time of a call' : 'Waiting time'} against the rate`;
   const hint =
-    'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. A dashed line marks the capacity. Both axes are logarithmic.';
+    'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. A dashed line marks the capacity. Rates at which many requests never ended are left out. Both axes are logarithmic.';
   return { trends: [{ title, hint, others: '', unit: 'us', xAxis: `${nounOf(runs[0]!)}s per second`, curves }] };
 }
 
@@ -150,7 +154,11 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const missing = result.warnings.map((text) => createFinding('warning', null, text));
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...verdictFindings(result), ...invalid, ...missing, ...undecidedFindings(result)];
-  return { ...runPage(result, histograms), answer: safetyAnswer(result), blocks: [checks, ...findingsBlock(findings)] };
+  return {
+    ...omit(runPage(result, histograms), 'notes'),
+    answer: safetyAnswer(result),
+    blocks: [checks, ...findingsBlock(findings)],
+  };
 }
 
 /**
@@ -174,6 +182,9 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
   const { strategy: label, course, joinedSeries } = run;
   if (joinedSeries !== undefined && !isEventful(run))
     return { label, windowMs: joinedSeries.at(-1)?.tMs ?? 1, series: joinedSeries, faults: [], isJoined: true };
+  const outages = run.outages
+    ?.filter(({ round }) => round === run.seriesRound)
+    .map((one) => ({ ...one, silentServers: [] }));
   return {
     label,
     windowMs: run.series.at(-1)?.tMs ?? windowMs(run),
@@ -181,6 +192,7 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
     ...(run.calls !== undefined && { hasCalls: true }),
     faults: run.faults.filter(({ round }) => round === run.seriesRound),
     ...(course === undefined ? {} : course),
+    ...(run.faults.length > 0 && outages !== undefined && { outages }),
     ...(run.capacityHz != null && { capacityHz: run.capacityHz }),
   };
 }
@@ -197,7 +209,7 @@ function blocksOf(result: Result): readonly Block[] {
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
       : [
-          ...(shareZones(runs) ? [zonesTable(runs)] : [...(result.baseline ? [] : costsOf(runs)), overviewOf(runs)]),
+          ...(shareZones(runs) ? [zonesTable(runs)] : [overviewOf(runs), ...(result.baseline ? [] : costsOf(runs))]),
           ...survivalOf(runs),
           ...machinesOf(runs),
           { ...figuresOf(runs), isDetail: true },

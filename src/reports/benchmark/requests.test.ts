@@ -22,6 +22,6 @@ it('tells what a fault did to the requests that were planned while it lasted', (
   const freeze = fault({ name: 'freeze', startedMs: 2100, healedMs: 2900, longestGap: null });
   const faults = [freeze, { ...freeze, effective: false }];
   expect(faultTexts(run('single', { series: points, faults, seriesRound: freeze.round }))).toEqual([
-    'the fault freeze (master 2, master 4) ran from 2.10s to 2.90s. In that time, requests took up to 800ms (before it: 2.00ms), and 5 gave up waiting for a lock',
+    'the fault freeze (master 2, master 4) ran from 2.10s to 2.90s, and in that time requests took up to 800ms (before it: 2.00ms), and 5 gave up waiting for a lock',
   ]);
 });

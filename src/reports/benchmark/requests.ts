@@ -5,7 +5,7 @@ import { requestsOf } from '../../measure/metrics/capacity.js';
 import { inWords, plural } from '../shared/text.js';
 import { startMs } from '../shared/timeline.js';
 import { faultName, windowMs } from './contestant.js';
-import { outageOf } from './outages.js';
+import { failuresIn, inProse, medianCell, phases, shareText } from './waits.js';
 
 /** A call is named if a fault makes it this many times slower than it ever was before. */
 const slowerFactor = 3;
@@ -32,7 +32,7 @@ export function lostRequestsText(run: RunResult): readonly string[] {
     requests.gaveUp + requests.failed === 0 && run.load.targetHz === null && run.calls === undefined;
   if (losses.length === 0 || (isWaitingOnly && succeeded > 0)) return [];
   return [
-    `of ${formatCount(asked)} ${plural(asked, nounOf(run))}, ${inWords([`${formatCount(succeeded)} succeeded`, ...losses])}`,
+    `of ${formatCount(asked)} ${plural(asked, nounOf(run))}${run.unsent ? ' that were sent' : ''}, ${inWords([`${formatCount(succeeded)} succeeded`, ...losses])}`,
   ];
 }
 
@@ -59,22 +59,29 @@ function effectOf(
   const losses = lossesOf({ gaveUp: total('gaveUp'), failed: total('failed'), open: total('open') });
   const usual = before.length === 0 ? '' : ` (before it: ${formatUs(longestUs(before))})`;
   return {
-    text: `took up to ${formatUs(longestUs(during))}${usual}${losses.length === 0 ? '' : `, and ${inWords(losses)}`}`,
+    text: `took up to ${formatUs(longestUs(during))}${total('open') > 0 ? ' or longer' : ''}${usual}${losses.length === 0 ? '' : `, and ${inWords(losses)}`}`,
     isClear: losses.length > 0 || (before.length > 0 && longestUs(during) > slowerFactor * longestUs(before)),
   };
 }
 
-/** Returns a sentence with the medians that have enough requests. */
-function mediansText({ medianUs }: FaultRecord, run: RunResult): readonly string[] {
-  const known = Object.entries(medianUs ?? {}).filter(([, us]) => us !== null);
+/** Returns sentences with the medians that have enough requests. A phase with many failures gets their share instead. */
+function mediansText(fault: FaultRecord, run: RunResult): readonly string[] {
+  const medians: string[] = [];
+  const failures: string[] = [];
+  for (const phase of phases) {
+    const [share, cell] = [failuresIn(fault, phase), medianCell(fault, phase)];
+    if (share !== null) failures.push(`${shareText(share)} failed ${phase} it`);
+    else if (cell.value !== undefined) medians.push(`${inProse(cell)} ${phase} it`);
+  }
   const what = run.calls === undefined ? 'wait' : 'time of a call';
-  return known.length === 0
-    ? []
-    : [`The median ${what} was ${inWords(known.map(([when, us]) => `${formatUs(us)} ${when} it`))}`];
+  return [
+    ...(medians.length === 0 ? [] : [`The median ${what} was ${inWords(medians)}`]),
+    ...(failures.length === 0 ? [] : [`Of the finished ${nounOf(run)}s, ${inWords(failures)}`]),
+  ];
 }
 
 function faultText(fault: FaultRecord, run: RunResult): string {
-  const { healedMs, longestGap, keptInside, round } = fault;
+  const { healedMs, round } = fault;
   const [fromMs, untilMs] = [fault.startedMs!, Math.min(healedMs ?? Infinity, windowMs(run))];
   const when = untilMs - fromMs < 10 ? `at ${formatMs(fromMs)}` : `from ${formatMs(fromMs)} to ${formatMs(untilMs)}`;
   const hit = (run.calls?.calls ?? []).flatMap(({ name, series = [] }) => {
@@ -84,15 +91,9 @@ function faultText(fault: FaultRecord, run: RunResult): string {
   const all = effectOf(run.series, fromMs, untilMs);
   const effects =
     hit.length > 0 && hit.length <= mostNamedCalls ? hit : all === null ? [] : [`${nounOf(run)}s ${all.text}`];
-  const isOpen = outageOf([fault])?.untilMs === null;
-  const gap = run.calls === undefined && keptInside === null && longestGap !== null;
-  return [
-    `the fault ${faultName(fault)} ran ${when}${run.repeats.length > 1 ? ` in round ${round}` : ''}`,
-    ...(effects.length === 0 ? [] : [`In that time, ${effects.join('; ')}`]),
-    ...mediansText(fault, run),
-    ...(gap && !isOpen ? [`The longest time without a grant was ${formatMs(longestGap.ms)}`] : []),
-    ...(gap && isOpen ? [`The lock did not recover in the remaining ${formatMs(longestGap.ms)} of the run`] : []),
-  ].join('. ');
+  const ran = `the fault ${faultName(fault)} ran ${when}${run.repeats.length > 1 ? ` in round ${round}` : ''}`;
+  const effect = effects.length === 0 ? '' : `, and in that time ${effects.join('; ')}`;
+  return [ran + effect, ...mediansText(fault, run)].join('. ');
 }
 
 /** Returns a text without its last full stop for each fault that had an effect. */

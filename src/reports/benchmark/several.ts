@@ -1,7 +1,8 @@
 import type { Result, StoredHistograms } from '../../contract/index.js';
 import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
-import { failureAnswer, safetyAnswer } from './answer.js';
+import { noted, summaryOf } from '../shared/first-screen.js';
+import { failureAnswer, partialAnswer, safetyAnswer, tableNotes } from './answer.js';
 import { historyAnswer, historyTrends, shortCommit } from './history.js';
 import { runPage } from './page.js';
 
@@ -46,14 +47,16 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     runs: results.flatMap(({ runs }) => runs),
     comparisons: [],
   };
+  const texts = [
+    ...failureAnswer(all.runs),
+    ...partialAnswer(all),
+    ...historyAnswer(originals),
+    ...safetyAnswer(all).slice(failureAnswer(all.runs).length),
+    `These are ${results.length} separate runs, so small differences in speed between them can be chance.`,
+  ];
   return {
     ...runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
-    answer: [
-      ...failureAnswer(all.runs),
-      ...historyAnswer(originals),
-      ...safetyAnswer(all).slice(failureAnswer(all.runs).length),
-      `These are ${results.length} separate runs, so small differences in speed between them can be chance.`,
-    ],
+    ...summaryOf([...noted('always', texts), ...tableNotes(all.runs)]),
     intro: results.map(({ folder, runs }, at) =>
       [`${folder ?? `Run ${at + 1}`} (${runs.map(({ strategy }) => strategy).join(', ')})`, ...pages[at].intro].join(
         ': ',

@@ -1,11 +1,14 @@
 /** The sentences about the speed of one lock, and about the differences between several. */
 import { formatNumber, formatUs } from '../../base/units.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
-import { estimateUs } from '../../measure/metrics/estimate.js';
+import { estimateUs, freeLockUsOf } from '../../measure/metrics/estimate.js';
 import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
+import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural } from '../shared/text.js';
-import { runsWithoutLock, throughputOf } from './contestant.js';
+import { numberCell } from '../shared/page.js';
+import { isRamp, rangeText, runsWithoutLock, throughputOf } from './contestant.js';
 import { costsAnswer, estimateText, tripsText } from './costs.js';
+import { hasManyFailures, inProse, latencyCell, shareText } from './waits.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;
@@ -14,29 +17,48 @@ const busyShare = 0.5;
 
 export function speedAnswer(result: Result): readonly string[] {
   const { runs } = result;
-  const ranked = [...costsAnswer(runs), ...freeKeyRanking(result), ...hotKeyRanking(result)];
-  return ranked.length > 0
-    ? ranked
-    : runs
-        .filter((run) => !runsWithoutLock(run))
-        .flatMap((run) => (run.freeKey === null ? loadText(run) : freeKeyText(run)));
-}
-
-function freeKeyText(run: RunResult): readonly string[] {
-  const { acquireUs, acquireRoundTrips, standstillMs } = run.freeKey!;
-  if (acquireUs.p50 === null || hasNoFreeRate(run) || standstillMs !== undefined) return [];
-  const trips = acquireRoundTrips ? `${tripsText(acquireRoundTrips)}: ` : '';
-  const away =
-    estimateUs(run) === null ? '' : `, and an estimated ${estimateText(estimateUs(run))} with the servers 1 ms away`;
-  return [`${run.strategy}: a free lock takes ${trips}${formatUs(acquireUs.p50)} here (median)${away}.`];
+  const locks = runs.filter((run) => !runsWithoutLock(run));
+  // At a given rate, all locks that keep up have the same throughput.
+  const hasRate = runs.some(({ load }) => load.targetHz !== null);
+  const ranked = [
+    ...costsAnswer(runs),
+    ...freeKeyRanking(result),
+    ...(hasRate ? waitRange(locks) : hotKeyRanking(result)),
+  ];
+  if (ranked.length > 0) return ranked;
+  return [...waitRange(locks), ...locks.flatMap((run) => (run.freeKey === null ? loadText(run) : freeKeyText(run)))];
 }
 
 /** An average says little about a ramp, or about a run with faults. */
+const isSteady = (run: RunResult): boolean => run.faults.length === 0 && !isRamp(run);
+
+function waitRange(runs: readonly RunResult[]): readonly string[] {
+  const range = rangeText(runs, ({ waitUs }) => latencyCell(waitUs, 'mean'));
+  if (runs.length < 2 || range === null || !runs.every(isSteady)) return [];
+  if (runs.some(hasManyFailures))
+    return [`The share of failed requests is ${rangeText(runs, (run) => numberCell(failedShare(run), shareText))}.`];
+  return [`Under this load, the mean wait is ${range}.`];
+}
+
+function freeKeyText(run: RunResult): readonly string[] {
+  const { acquireRoundTrips, standstillMs } = run.freeKey!;
+  const freeUs = freeLockUsOf(run);
+  if (freeUs === null) return loadText(run);
+  if (hasNoFreeRate(run) || standstillMs !== undefined) return [];
+  const trips = acquireRoundTrips ? `${tripsText(acquireRoundTrips)}: ` : '';
+  const away =
+    estimateUs(run) === null ? '' : `, and an estimated ${estimateText(estimateUs(run))} with the servers 1 ms away`;
+  return [`${run.strategy}: a free lock takes ${trips}${formatUs(freeUs)} here (median)${away}.`];
+}
+
 function loadText(run: RunResult): readonly string[] {
-  const { strategy, contenders, waitUs, faults, load } = run;
-  if (!throughputOf(run) || waitUs.mean === null || faults.length > 0 || load.rampToHz !== undefined) return [];
+  const { strategy, contenders, waitUs } = run;
+  if (!throughputOf(run) || waitUs.mean === null || !isSteady(run)) return [];
+  const outcome = hasManyFailures(run)
+    ? `but ${shareText(failedShare(run))} of the requests failed`
+    : `after a mean wait of ${inProse(latencyCell(waitUs, 'mean'))}`;
   return [
-    `${strategy}: ${contenders} ${plural(contenders, 'client gets', 'clients get')} ${formatNumber(throughputOf(run))} locks per second, after a mean wait of ${formatUs(waitUs.mean)}.`,
+    `${strategy}: ${contenders} ${plural(contenders, 'client gets', 'clients get')} ${formatNumber(throughputOf(run))} locks per second, ${outcome}.`,
   ];
 }
 
@@ -60,12 +82,13 @@ function hotKeyRanking(result: Result): readonly string[] {
   if (compared.every((one) => one.ratio === null && !hasNoLocks(one, runs))) return [];
   const [{ contenders, keys, keyChoice }] = runs;
   const load =
-    keyChoice === 'own'
+    keyChoice === 'own' || contenders === 1
       ? 'Without contention'
       : `When ${contenders} clients compete for ${keys === 1 ? 'the same lock' : `${keys} locks`}`;
   const isBusy = runs.some(({ resources }) => resources.limitedBy === 'machine');
   const ranking = rankingText(compared, load + (isBusy || keyChoice === 'own' ? sharedCoresText(result) : ''), runs);
-  const isIdle = runs.filter((run) => !runsWithoutLock(run)).every((run) => useShare(run) < busyShare);
+  const isIdle =
+    keys < contenders && runs.filter((run) => !runsWithoutLock(run)).every((run) => useShare(run) < busyShare);
   return [
     isIdle && !compared.some((one) => isApart(one) || one.ratio === null)
       ? `${ranking} Most of the time, no client held the lock, because clients pause between two attempts to get it.`

@@ -3,7 +3,7 @@ import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import type { RunResult } from '../../contract/index.js';
 import type { Cell, Table } from '../shared/page.js';
-import { runsWithoutLock } from './contestant.js';
+import { namesOf, runsWithoutLock } from './contestant.js';
 
 const no = (why: string): Cell => ({ text: `no: ${why}`, level: 'warning' });
 const hasReplicas = ({ topology }: RunResult): boolean => topology.replicas > 0;
@@ -32,6 +32,19 @@ export function comparesOnlySpeed(runs: readonly RunResult[]): boolean {
   return runs.filter((run) => !runsWithoutLock(run)).length > 1 && runs.every(({ faults }) => faults.length === 0);
 }
 
+/** Warns against a choice by speed alone, and names the designs that a fault can break. */
+export function untriedAnswer(runs: readonly RunResult[]): readonly string[] {
+  if (!comparesOnlySpeed(runs)) return [];
+  const known = runs.filter((run) => !runsWithoutLock(run) && run.lockTest === undefined);
+  const risks = [
+    [known.filter(({ claims }) => !claims.expires), 'can stay locked after a crash'],
+    [known.filter((run) => hasReplicas(run) && run.claims.toleratesLoss === 0), 'can grant twice'],
+  ] as const;
+  const texts = risks.filter(([of]) => of.length > 0).map(([of, risk]) => `${namesOf(of)} ${risk}`);
+  const design = texts.length === 0 ? '' : ` By design, ${texts.join(', and ')}.`;
+  return [`No fault was tried, so the fastest lock need not be the right one.${design}`];
+}
+
 export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
   if (!comparesOnlySpeed(runs)) return [];
   const locks = runs.filter((run) => !runsWithoutLock(run));
@@ -43,7 +56,8 @@ export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
   return [
     {
       kind: 'table',
-      isLeading: true,
+      isDetail: true,
+      isUnfolded: true,
       label: 'strategy',
       rows: locks.map(({ strategy }) => ({ label: strategy })),
       columns: Object.entries(questions).map(([title, answer]) => ({

@@ -16,6 +16,7 @@ import { historyOf, verdictOf } from '../../judge/checks/testing.js';
 import type { Finding, Reporter } from '../shared/page.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';
+import { statementsOf } from './answer.js';
 
 const none = { mean: null, p50: null, p90: null, p99: null, p999: null, max: null };
 export const nothingMeasured: LatencySummary = { count: 0, ...none };
@@ -294,3 +295,6 @@ export function rendered(reporter: Reporter, of: Result, columns?: number): stri
 export function findingsOf(of: Result): readonly Finding[] {
   return runPage(of).blocks.flatMap((block) => (block.kind === 'findings' ? block.findings : []));
 }
+
+/** Returns the conclusion of a report, and all its notes. */
+export const answerOf = (of: Result): readonly string[] => statementsOf(of).map(({ text }) => text);

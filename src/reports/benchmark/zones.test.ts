@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
 import html from '../html.js';
 import { timelineChart } from '../html/over-time.js';
 import table from '../table.js';
-import { answerOf } from './answer.js';
-import { outageOf } from './outages.js';
-import { fault, rendered, result, run, series } from './testing.js';
+import { answerOf, fault, rendered, result, run, series } from './testing.js';
 
 const lost = (longestGap: FaultRecord['longestGap'], more: Partial<FaultRecord> = {}): FaultRecord =>
   fault({
@@ -31,7 +30,9 @@ it.each([
   ['a retry delay long after it', { ms: 600, untilMs: 7000 }, false],
   ['a gap like those before it', { ms: 70, untilMs: 1070 }, false],
   ['a gap without an end', { ms: 9000, untilMs: null }, true],
-])('%s: %j is an outage: %s', (_, gap, isOutage) => expect(outageOf([lost(gap)]) !== null).toBe(isOutage));
+])('%s: %j is an outage: %s', (_, gap, isOutage) =>
+  expect(longestOutage(inZones('single', gap)) !== null).toBe(isOutage),
+);
 
 it('tells the outages first, names their timer, and does not clear a failover', () => {
   const sentinel = { topology: { kind: 'sentinel', nodes: 1, replicas: 2 }, timerMs: 1400 } as const;
@@ -41,7 +42,7 @@ it('tells the outages first, names their timer, and does not clear a failover', 
     inZones('redlock', { ms: 60, untilMs: 1060 }),
   ];
   expect(answerOf(result(runs))[0]).toBe(
-    'After the loss of zone 1 (kill), redlock had no outage, sentinel gave no lock for 2.50s and single did not recover within 9.00s.',
+    'After the loss of zone 1 (kill), only redlock had no outage, and single did not recover in this run.',
   );
   for (const part of [
     'on a primary after 1400ms here',
@@ -50,7 +51,7 @@ it('tells the outages first, names their timer, and does not clear a failover', 
     'not seen',
     'waitTimeout=140ms',
   ])
-    expect(text(runs).replace('1.4s', '1400ms')).toContain(part);
+    expect(text(runs).replaceAll('1.4s', '1400ms')).toContain(part);
   expect(rendered(html, result(runs))).toMatch(/Around the loss of zone 1[^]*zone 1: lost[^]*&lt;replica&gt;/);
 });
 

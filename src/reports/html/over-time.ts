@@ -3,7 +3,7 @@ import { longestFirst } from '../../base/outages.js';
 import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import type { Timeline } from '../shared/page.js';
-import { rateHzAt, startMs } from '../shared/timeline.js';
+import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
 import {
   capacityText,
   forBothLayouts,
@@ -163,8 +163,9 @@ function capacityLabel(series: readonly SeriesPoint[], hz: number) {
  * Returns the latency to draw for a point. Neighbouring points share a percentile if they have few samples. So it can be
  * above the maximum of this point, or stand for a time in which no request succeeded.
  */
-function drawnUs({ planned }: SeriesPoint, us: number | null | undefined): number | null {
-  if (us == null || planned?.succeeded === 0) return null;
+function drawnUs(point: SeriesPoint, us: number | null | undefined): number | null {
+  const { planned } = point;
+  if (us == null || planned?.succeeded === 0 || isCutOff(point)) return null;
   return Math.min(us, planned?.maxUs ?? Infinity);
 }
 

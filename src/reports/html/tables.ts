@@ -1,5 +1,14 @@
 /** Renders the tables of the HTML report. */
-import type { Block, Cell, Column, Field, Matrix, Page, Table } from '../shared/page.js';
+import {
+  fullTitleOf,
+  type Block,
+  type Cell,
+  type Column,
+  type Field,
+  type Matrix,
+  type Page,
+  type Table,
+} from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 import { colourOf } from './style.js';
@@ -62,13 +71,16 @@ function fieldText(field: Field): string {
 
 /** A table with more columns than this gets a wider layout. On narrow screens, each of its rows becomes a block. */
 const usualColumns = 8;
+/** On a phone, the cells of a short table with more columns than this wrap, so that all of them are visible. */
+const phoneColumns = 3;
 
 export function tableOf({ label, rows, columns }: Table, labels: readonly string[]): Markup {
   const idOf = (column: Column, row: number): string => `${label}-${column.title}-${row}`.replaceAll(/\W+/g, '-');
   const isWide = columns.length > usualColumns;
+  const wraps = !isWide && columns.length > phoneColumns && rows.length <= longTable;
   const groups = groupBy(columns, ({ group = '' }) => group);
   const hasGroups = groups.some(([group]) => group !== '');
-  return html`<table class="sortable ${isWide ? 'wide' : ''}">
+  return html`<table class="sortable ${isWide ? 'wide' : ''} ${wraps ? 'wraps' : ''}">
     <thead>
       ${
         hasGroups
@@ -97,7 +109,9 @@ export function tableOf({ label, rows, columns }: Table, labels: readonly string
   </table>`;
 }
 
-function tableCell({ title, cells, hasBars }: Column, row: number, colour: string, id: string): Markup {
+function tableCell(column: Column, row: number, colour: string, id: string): Markup {
+  const { cells, hasBars } = column;
+  const title = fullTitleOf(column);
   const cell = cells[row];
   if (cell.detail !== undefined)
     return html`<td data-title="${title}">

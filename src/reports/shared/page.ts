@@ -19,6 +19,8 @@ export interface Page {
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
+  /** The sentences below the tables. If set, only the first sentence of `answer` stands above the tables. */
+  readonly notes?: readonly Note[];
   /**
    * The summary as cards for the HTML report, one card per question. If `headline` is null, the report uses the first
    * line of `answer`.
@@ -58,6 +60,12 @@ export interface Page {
   readonly trends?: readonly Trend[];
   /** Missing unless the servers were in zones. Only the HTML report draws them. */
   readonly zones?: ZoneMap;
+}
+
+export interface Note {
+  readonly text: string;
+  /** Says when the short report prints this note. It counts the others, and the full report has all notes. */
+  readonly shown: 'always' | 'if it fits' | 'in full report';
 }
 
 export interface ZoneMap {
@@ -156,6 +164,8 @@ export interface Table extends AnyBlock {
   readonly remarks: readonly string[];
   /** True if the web page shows it above the charts, although it is not the first block. */
   readonly isLeading?: boolean;
+  /** True if the web page shows the table unfolded, although it is a detail. Default: false */
+  readonly isUnfolded?: boolean;
   /** Explains the words of the table. Only the web page shows it. */
   readonly legend?: readonly { readonly cell: Cell; readonly meaning: string }[];
 }
@@ -334,6 +344,11 @@ export interface Reporter {
 /** Creates a table cell that shows a number. Null is an unknown number. */
 export function numberCell(value: number | null, format: (value: number | null) => string): Cell {
   return value === null ? { text: format(null) } : { text: format(value), value };
+}
+
+/** Returns the title of a column together with the heading of its group. */
+export function fullTitleOf({ title, group = '' }: Column): string {
+  return title.startsWith(group) ? title : `${group}: ${title}`;
 }
 
 export function outcomeOf(exitCode: number, isDecided: boolean): Page['outcome'] {

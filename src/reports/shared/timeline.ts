@@ -140,3 +140,11 @@ function roundUp(ms: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(1, ms)));
   return power * ([1, 2, 5].find((factor) => factor * power >= ms) ?? 10);
 }
+
+/** If this share of the requests has failed or is unfinished, their percentiles do not show the speed of a lock. */
+export const distortingShare = 0.1;
+
+/** Returns whether so many requests of a point never ended that its times show only how soon the run ended. */
+export function isCutOff({ planned }: SeriesPoint): boolean {
+  return planned !== undefined && planned.open > 0 && planned.open >= distortingShare * planned.asked;
+}

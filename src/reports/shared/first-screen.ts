@@ -1,0 +1,35 @@
+/** Puts a report in the order of its first screen: one sentence, the tables, and then the notes. */
+import type { Block, Note, Page } from './page.js';
+
+export const noted = (shown: Note['shown'], texts: readonly string[]): Note[] => texts.map((text) => ({ text, shown }));
+
+/** Makes the first statement the answer of a page, and the others its notes. */
+export function summaryOf(statements: readonly Note[]): Required<Pick<Page, 'answer' | 'notes'>> {
+  return { answer: statements.slice(0, 1).map(({ text }) => text), notes: statements.slice(1) };
+}
+
+export interface FirstScreen {
+  /** The text above the tables. */
+  readonly top: readonly string[];
+  readonly tables: readonly Block[];
+  readonly notes: readonly Note[];
+  /** The blocks below the notes. */
+  readonly rest: readonly Block[];
+}
+
+/** Matches the first of several sentences. A full stop in double quotes ends no sentence. */
+const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
+
+export function firstScreenOf({ answer, notes, blocks }: Page): FirstScreen {
+  if (notes === undefined) return { top: answer, tables: [], notes: [], rest: blocks };
+  const text = answer.join(' ');
+  const conclusion = firstSentence.exec(text)?.[0] ?? text;
+  const reasons = text.slice(conclusion.length).trim();
+  const tables = blocks.filter((block) => block.kind === 'table' && block.isDetail !== true);
+  return {
+    top: conclusion === '' ? [] : [conclusion],
+    tables,
+    notes: reasons === '' ? notes : [...noted('always', [reasons]), ...notes],
+    rest: blocks.filter((block) => !tables.includes(block)),
+  };
+}
