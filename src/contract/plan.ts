@@ -113,6 +113,8 @@ export interface StrategyPlan {
   readonly leaseKey?: StrategyEnv['leaseKey'];
   /** Hand-over time of a user's lock in ms: the time until the next waiting client gets it. Only set during a run. */
   readonly handOverMs?: number;
+  /** True if a user's lock stays taken after its release. Only set during a run. */
+  readonly isKeptAfterJob?: boolean;
 }
 
 /**

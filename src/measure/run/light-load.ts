@@ -21,7 +21,7 @@ export async function measureLightLoad(full: MeasuredRound): Promise<Float64Arra
   if (result.locks === 0 || full.measured.lost.length > 0) return null;
   if (plan.zonesMs !== undefined) return timesOf(full);
   // A lock that is kept after its job is not free when the same client asks again.
-  if (signal.aborted || (strategy.handOverMs ?? 0) > 0) return null;
+  if (signal.aborted || strategy.isKeptAfterJob === true) return null;
   const cycleMs = (result.windowMs * plan.workers * plan.contenders) / result.locks;
   const neededMs = wantedSamples * cycleMs;
   // One client is enough, unless the servers are far away.

@@ -25,8 +25,14 @@ describe('the load of a run', { timeout: 60_000 }, () => {
     expect(run.load.suggestedClients).toBeGreaterThan(3);
   });
 
-  it('has a free lock under a light load by default', async () => {
-    const run = await runOf({ warmup: '300ms' });
+  it('does not count a client without a request as starved', async () => {
+    const run = await runOf({ rate: 20, keys: 1000, clients: 100 });
+    expect(run.fairness.starved).toBe(0);
+  });
+
+  it("has a free lock under a light load, also for a user's lock that retries", async () => {
+    const run = await runOf({ strategy: './docs/our-lock.mjs', warmup: '300ms' });
+    expect(run.freeKey?.acquireRoundTrips).toBe(1);
     expect(run.freeLockUs).toEqual(expect.any(Number));
     expect(run.load.suggestedClients).toBeUndefined();
   });

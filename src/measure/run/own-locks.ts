@@ -59,7 +59,8 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
   if (test === undefined) return strategy;
   const { standingSuffixes = [], renews, keyParts, findings } = test;
   const handOverMs = test.handOverMs ?? findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
-  const tested = { ...strategy, handOverMs, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
+  const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
+  const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
   return { ...tested, claims: claimsOf(strategy, test), ...(renews ? { leaseKey: keyParts } : {}) };
 }
 

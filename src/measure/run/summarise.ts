@@ -134,7 +134,7 @@ export function summarise(
     ]),
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
-    fairness: fairness(rounds),
+    fairness: fairness(rounds, plan.rateHz !== null),
     ...accountOf(
       rounds.map(({ round }) => round),
       histograms.wait,
@@ -343,8 +343,8 @@ const leastFairMs = 2000;
  * Fairness is calculated for each round, because an average would hide that a client got no lock in one of them. Short
  * rounds count as one.
  */
-function fairness(rounds: readonly JudgedRound[]): RunResult['fairness'] {
-  const each = rounds.map(({ round }) => round.grantsOf);
+function fairness(rounds: readonly JudgedRound[], isOpenLoop: boolean): RunResult['fairness'] {
+  const each = rounds.map(({ round }) => (isOpenLoop ? withoutIdleClients(round) : round.grantsOf));
   const areShort =
     rounds.length > 1 &&
     rounds.every(({ round }) => windowMs(round) < leastFairMs && round.grantsOf.length === each[0].length);
@@ -356,6 +356,12 @@ function fairness(rounds: readonly JudgedRound[]): RunResult['fairness'] {
     grantsOf: rounds.flatMap(({ round }) => round.grantsOf),
     waitUsOf: rounds.flatMap(({ round }) => round.waitUsOf ?? round.grantsOf.map(() => null)),
   };
+}
+
+/** Returns the grants of each client. If an open loop has few requests, some clients get none, and are not starved. */
+function withoutIdleClients({ grantsOf, waitUsOf, measured }: Round): readonly number[] {
+  if (measured.attempts >= 2 * grantsOf.length) return grantsOf;
+  return grantsOf.filter((grants, client) => grants > 0 || waitUsOf?.[client] !== null);
 }
 
 const nothingMeasured: Resources = {
