@@ -110,21 +110,21 @@ function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
 /** Returns the first table, the main chart and the notes, and then the rest. The story of a failure precedes the chart. */
 function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels));
-  const isUrgent = (block: Block): boolean =>
-    block.kind === 'findings' &&
-    (page.outcome === 'failed' || block.findings.some(({ level }) => level === 'protected'));
+  const explainsOutcome = ({ level }: Finding): boolean =>
+    level === 'protected' || (page.outcome === 'failed' && (page.notes === undefined || level === 'violation'));
+  const isUrgent = (block: Block): boolean => block.kind === 'findings' && block.findings.some(explainsOutcome);
   const open = page.blocks.filter((block) => !isFolded(block) && block.kind !== 'timeline');
   const first = open.filter((block, at) => (at === 0 && !isLong(block)) || (block.kind === 'table' && block.isLeading));
   const later = open.filter((block) => !first.includes(block));
   const urgent = later.filter(isUrgent);
-  const tables = page.notes === undefined ? [] : later.filter(({ kind }) => kind === 'table');
-  const others = later.filter((block) => !urgent.includes(block) && !tables.includes(block));
+  const figures = page.notes === undefined ? [] : later.filter(({ kind }) => kind !== 'findings');
+  const others = later.filter((block) => !urgent.includes(block) && !figures.includes(block));
   const [chart = nothing, ...charts] = orderedCharts(page, labels);
   const notes = notesOf(firstScreenOf(page).notes);
   return [
     ...partsOf(first),
     ...(urgent.length > 0 ? [notes, ...partsOf(urgent), chart] : [chart, notes]),
-    ...partsOf(tables),
+    ...partsOf(figures),
     ...charts,
     ...partsOf([...others, ...page.blocks.filter(isFolded)]),
   ];

@@ -150,7 +150,7 @@ it('the short report shows every threshold with its value', () => {
   ];
   const page = runPage(result([run('single', { thresholds, repeats: [round(1, 3000)] })], { exitCode: 4 }));
   const text = table.render(page, { columns: 100, colour: false, brief: true });
-  expect(text).toMatch(/^1 of 2 thresholds were not met\./);
+  expect(text).toMatch(/^1 of 2 thresholds were not met: acquire\.p99<1ms\./);
   expect(text).toContain('✓ acquire.p99<20ms: 1.93ms');
   expect(text).toContain('✗ acquire.p99<1ms: 1.93ms, not met');
   expect(printed(table, page)).toContain('✗ acquire.p99<1ms');

@@ -65,7 +65,8 @@ export function statementsOf(result: Result): readonly Note[] {
   const hasUntested = runs.some(({ verdicts }) =>
     verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict !== 'pass'),
   );
-  const rampsWithFaults = runs.filter((run) => isRamp(run) && wasHit(run));
+  // A fault or a missed threshold matters more than the limit of a ramp.
+  const lateRamps = runs.filter((run) => isRamp(run) && (wasHit(run) || thresholdAnswer(runs).length > 0));
   const optional = runs.some(wasHit) ? 'in full report' : 'if it fits';
   const isUndecided = runs.some((run) => heldTwice(run) === 'not decided');
   return [
@@ -74,7 +75,7 @@ export function statementsOf(result: Result): readonly Note[] {
       ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
       ...partialAnswer(result),
     ]),
-    ...loadNotes(runs.filter((run) => !rampsWithFaults.includes(run))),
+    ...loadNotes(runs.filter((run) => !lateRamps.includes(run))),
     ...noted('always', [
       ...runs.flatMap(ungrantedAnswer),
       ...baselineAnswer(result),
@@ -86,7 +87,7 @@ export function statementsOf(result: Result): readonly Note[] {
       ...(hasUntested ? searches : []),
       ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
     ]),
-    ...loadNotes(rampsWithFaults),
+    ...loadNotes(lateRamps),
     ...noted(optional, speedTexts(result)),
     ...tableNotes(runs),
     ...noted('always', [...(hasUntested ? [] : searches), ...runs.flatMap(growthAnswer), ...untriedAnswer(runs)]),
@@ -230,7 +231,9 @@ function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
-  return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met.`];
+  const texts = [...new Set(all.filter(({ ok }) => !ok).map(({ text }) => text))];
+  const which = texts.length > 2 ? '' : `: ${inWords(texts)}`;
+  return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met${which}.`];
 }
 
 /** Explains why no client got the lock. Quotes the server's error, and warns if the TTL may be the cause. */
@@ -290,6 +293,8 @@ function cleanAnswer(runs: readonly RunResult[]): string[] {
   const clean = locks.filter((run) => heldTwice(run) === 'never');
   if (locks.length > 0 && locks.every((run) => run.contenders === 1 && heldTwice(run) === 'not decided'))
     return ['Not decided: one client cannot show whether two can have the lock at the same time. Use -c 2 or more.'];
+  if (locks.length > 0 && locks.every((run) => run.keyChoice === 'own' && heldTwice(run) === 'not decided'))
+    return ['Not decided: whether two clients can have the lock at once, because each client has its own key.'];
   const power = detectionPowerOf(runs);
   if (power?.violationsPer1000 === 0 && locks.some((run) => heldTwice(run) !== 'BROKEN'))
     return [

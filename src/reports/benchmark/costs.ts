@@ -45,7 +45,9 @@ export function costsOf(all: readonly RunResult[]): readonly Table[] {
   const rows = runs.map(({ strategy }) => ({ label: strategy }));
   const light: Column = { title: 'free lock, light load', head: ['free', 'lock'], cells: runs.map(freeLockCell) };
   const columns = [...(runs.some(({ freeLockUs }) => freeLockUs) ? [light] : []), ...costColumns(runs)];
-  return runs.length === 0 ? [] : [{ kind: 'table', label: 'strategy', rows, columns, remarks: [] }];
+  // The conclusion about several locks rests on this table.
+  const isLeading = runs.length > 1;
+  return runs.length === 0 ? [] : [{ kind: 'table', isLeading, label: 'strategy', rows, columns, remarks: [] }];
 }
 
 /** Returns the runs with the lowest and the highest value, and their ratio. Null unless two have a value. */

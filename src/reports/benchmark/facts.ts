@@ -203,12 +203,13 @@ export const isUndecided = ({ ok, metric }: ThresholdResult, run: RunResult): bo
   ok && (metric === 'violations' || metric === 'trialsViolated') && heldTwice(run) === 'not decided';
 
 export function thresholdFacts({ runs }: Result): readonly Fact[] {
-  return runs.flatMap((run) =>
+  const facts = runs.flatMap((run) =>
     run.thresholds.map((threshold) => ({
       labels: [run.strategy],
       text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}: ${thresholdText(threshold, run)}`,
     })),
   );
+  return groupBy(facts, ({ text }) => text).map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
 }
 
 /** Returns the measured value, such as `631us`, or `631us, not met` if it does not meet the threshold. */

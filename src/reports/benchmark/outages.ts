@@ -89,9 +89,20 @@ function timerNotes(runs: readonly RunResult[]): readonly Note[] {
   ];
 }
 
+/** The key of a crashed holder can stay locked without an outage, because other keys still work. */
+function blockedKeyTexts({ orphans, claims, keys }: RunResult): readonly string[] {
+  if (orphans.count === 0 || keys === 1) return [];
+  if (!claims.expires) return ['the key of a crashed holder stays locked, because this lock never expires'];
+  return [
+    'the key of a crashed holder stays locked until its lease or session ends, which is no outage while other keys work',
+  ];
+}
+
 export function outageNotes(runs: readonly RunResult[]): readonly Note[] {
   const down = runs.filter(
     (run) => wasHit(run) && !runsWithoutLock(run) && longestOutage(run, shownFaults(run)) !== null,
   );
-  return [...noted('always', sentencesOf(down, outageReasons)), ...timerNotes(down)];
+  const working = runs.filter((run) => !down.includes(run) && !runsWithoutLock(run));
+  const texts = [...sentencesOf(down, outageReasons), ...sentencesOf(working, blockedKeyTexts)];
+  return [...noted('always', texts), ...timerNotes(down)];
 }

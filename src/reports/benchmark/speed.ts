@@ -26,7 +26,9 @@ export function speedAnswer(result: Result): readonly string[] {
     ...(hasRate ? waitRange(locks) : hotKeyRanking(result)),
   ];
   if (ranked.length > 0) return ranked;
-  return [...waitRange(locks), ...locks.flatMap((run) => (run.freeKey === null ? loadText(run) : freeKeyText(run)))];
+  const range = waitRange(locks);
+  if (range.length > 0) return range;
+  return locks.flatMap((run) => (run.freeKey === null ? loadText(run) : freeKeyText(run)));
 }
 
 /** An average says little about a ramp, or about a run with faults. */

@@ -87,7 +87,7 @@ function openCell(run: RunResult): Cell {
 export function failedColumns(runs: readonly RunResult[]): readonly Column[] {
   if (!hasFaults(runs) && !runs.some(failedShare)) return [];
   const failed: Column = { title: 'failed', cells: runs.map(failedCell) };
-  const open: Column = { title: 'never ended', head: ['never', 'ended'], cells: runs.map(openCell) };
+  const open: Column = { title: 'still open', head: ['still', 'open'], cells: runs.map(openCell) };
   return open.cells.some(({ level }) => level === 'warning') ? [failed, open] : [failed];
 }
 

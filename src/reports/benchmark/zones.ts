@@ -91,7 +91,7 @@ function loadColumns(runs: readonly RunResult[]): readonly Column[] {
   const [{ keys, load, freeKey }] = runs;
   const keysText = keys === 1 ? 'one key' : `${keys} keys`;
   const jobs: Column = {
-    title: `jobs/s on ${keysText}${hasFaults(runs) ? ', before' : ''}`,
+    title: hasFaults(runs) ? 'jobs/s before' : `jobs/s on ${keysText}`,
     head: ['jobs/s', hasFaults(runs) ? 'before' : keysText],
     rank: 1,
     cells: runs.map((run) => numberCell(jobsHz(run), formatNumber)),
