@@ -7,8 +7,8 @@ import { result } from './benchmark/testing.js';
 
 export const commandMetrics = ['commandsPerGrant', 'roundTripsPerGrant'] as const;
 
-/** Event counters, which may be 0. For a working lock, every other measured metric must be positive. */
-const mayBeZero = /^(violations|starved|unknown|errors|handoffs|growth\..*|refused\..*|.*\.count)$/;
+/** Metrics of events, which may be 0. For a working lock, every other measured metric must be positive. */
+const mayBeZero = /^(violations|starved|unknown|errors|failed|outage|handoffs|growth\..*|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
 const mayBeMissing = /^(trialsViolated|overruns|(cost|growth|hold|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
