@@ -47,7 +47,7 @@ const dimensions: readonly (readonly [chance: number, choices: readonly string[]
 const conflicts = [
   [/--client/, /etcd|postgres|-v\d|semaphore|mutex|\.mjs/],
   [/--nodes/, /--strategy (?!\S*(redlock|etcd))/],
-  [/--redis/, /etcd|postgres|failover|--zones|kill|freeze/],
+  [/--redis/, /etcd|postgres|failover|mutex|--zones|kill|freeze/],
   [/--fault/, /-n 100/],
   [/crash-holder/, /-c 1\b/],
 ] as const;

@@ -34,7 +34,7 @@ function lockbench(words: readonly string[]): Promise<Omit<Played, 'problems'>> 
 }
 
 async function onOwnServers(words: readonly string[]): ReturnType<typeof lockbench> {
-  const usualNodes = words.some((word) => word.includes('redlock')) ? 3 : 1;
+  const usualNodes = words.some((word) => word.includes('redlock')) ? 5 : 1;
   const nodes = words.includes('--nodes') ? Number(words[words.indexOf('--nodes') + 1]) : usualNodes;
   const own = await privateServers('redis', { kind: 'quorum', nodes, replicas: 0 });
   try {

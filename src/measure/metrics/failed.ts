@@ -21,6 +21,6 @@ const sharesAbove = { mean: 0, p50: 0.5, p90: 0.1, p95: 0.05, p99: 0.01, p999: 0
  */
 export function withLowerBounds(waits: LatencySummary, openShare: number): LatencySummary {
   const names = Object.keys(sharesAbove) as (keyof typeof sharesAbove)[];
-  const atLeast = names.filter((name) => openShare > sharesAbove[name] && waits[name] !== null);
+  const atLeast = names.filter((name) => openShare > sharesAbove[name]);
   return atLeast.length === 0 ? waits : { ...waits, atLeast };
 }

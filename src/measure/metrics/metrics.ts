@@ -356,21 +356,28 @@ function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[numb
     ...((latency === 'wait' || latency === 'acquire') && {
       ofRound: (round) => round[`${latency}Us`][statistic] ?? null,
     }),
-    of: (run) => figureOf(latency, statistic, latency === 'wait' ? run.waitUs : run.latencyUs[latency]),
+    of: (run) => figureOf(latency, statistic, latency === 'wait' ? run.waitUs : run.latencyUs[latency], run),
   };
 }
 
 /** Safety margin for the `--duration` that is suggested when there are too few samples. The next run may be slower. */
 const safetyFactor = 1.2;
 
-function figureOf(latency: string, statistic: (typeof statistics)[number], summary: LatencySummary): number | string {
+function figureOf(
+  latency: string,
+  statistic: (typeof statistics)[number],
+  summary: LatencySummary,
+  { operations }: RunResult,
+): number | string {
   if (summary.count === 0 && statistic !== 'count') return `no ${latency} latency was measured`;
   if (summary[statistic] === undefined) return `this result is from a version that did not store ${statistic}`;
   const needed = neededSamples(`${latency}.${statistic}`);
   const factor = Math.ceil((safetyFactor * needed) / Math.max(1, summary.count));
+  const longer =
+    operations === null ? `a --duration that is ${factor} times as long` : `--operations ${factor * operations}`;
   return (
     summary[statistic] ??
-    `the ${latency} latency was measured only ${formatCount(summary.count)} times, but ${statistic} needs ${formatCount(needed)} values. Use a --duration that is ${factor} times as long`
+    `the ${latency} latency was measured only ${formatCount(summary.count)} times, but ${statistic} needs ${formatCount(needed)} values. Use ${longer}`
   );
 }
 

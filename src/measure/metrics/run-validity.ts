@@ -54,6 +54,11 @@ export function overloadOfRun(run: RunResult): Overload | null {
   );
 }
 
+/** Returns the rate of the requests that were due. In an uneven load, it differs from `--rate`. */
+export function dueHzOf({ load, attempts, durationMs }: RunResult): number {
+  return load.shape === 'rate' ? (load.targetHz ?? 0) : Math.round((10_000 * attempts) / durationMs) / 10;
+}
+
 export function startedOnTime(run: RunResult): boolean {
   const { load, durationMs, attempts } = run;
   const { achievedHz, shape } = load;
@@ -121,7 +126,9 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
   const wanted = (operations ?? 0) * repeats.length;
   const behind: Evidence = startedOnTime(run)
     ? { kind: 'text', text: `the ${run.calls === undefined ? 'requests' : 'calls'} began faster than they ended` }
-    : count('arrivals-per-second', load.achievedHz!, load.targetHz!);
+    : count('arrivals-per-second', load.achievedHz!, dueHzOf(run));
+  // With a long backlog, all grants go to requests of the warm-up.
+  const servedOnlyBacklog = grantsInWindow > 0 && !startedOnTime(run);
   const reasons = [
     ...verdicts
       .filter(isInvalid)
@@ -132,7 +139,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...(rateReached(run) ? [] : [behind]),
     // The run is invalid if no client got a lock. Exception: the run was interrupted after the phase without contention
     // (`freeKey`), and that phase worked.
-    ...(grants === 0 && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)
+    ...(grants === 0 && !servedOnlyBacklog && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)
       ? [because('nothing-granted')]
       : []),
     ...(grants > 0 && (hasNoRate(run) || hasNoFreeRate(run)) ? [because('too-short')] : []),

@@ -48,7 +48,7 @@ export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): Thresh
         ? valueOrReason(metric, run)
         : valueOfCall(metric, run, threshold.call);
   const judged = judgeFigure(threshold, figure);
-  const why = judged.ok ? whyUnbounded(threshold, run) : null;
+  const why = judged.ok || judged.observed === null ? whyUnbounded(threshold, run) : null;
   if (why !== null) return judgeFigure(threshold, why);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.

@@ -22,7 +22,7 @@ import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
 import { contextOf, judgeHistory, isViolation } from '../../judge/checks/shared/run-checks.js';
-import { hasLostTooManyServers, invalidity, startedOnTime } from '../metrics/run-validity.js';
+import { dueHzOf, hasLostTooManyServers, invalidity, startedOnTime } from '../metrics/run-validity.js';
 import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import type { Round } from '../record/round.js';
 import type { CollectedRound } from './collect.js';
@@ -38,6 +38,7 @@ import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../
 import { formatSettingMs } from '../../base/units.js';
 import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
+import { longestOutage } from '../metrics/outage.js';
 import { capacityOfRamp } from '../metrics/capacity.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
@@ -120,13 +121,14 @@ export function resultOf(
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
   const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
+  const hadOutage = longestOutage(summary, summary.faults) !== null;
   const result = {
     ...judgedRun,
     load: loadWithSuggestion(plan, summary),
     freeLockUs: freeKeys?.freeLockUs ?? null,
     thresholds,
     ...(warmups.has(strategy.label) && { warmup: warmups.get(strategy.label)! }),
-    ...(plan.rampToHz !== undefined && { capacityHz: capacityOfRamp(summary)?.hz ?? null }),
+    ...(plan.rampToHz !== undefined && { capacityHz: hadOutage ? null : (capacityOfRamp(summary)?.hz ?? null) }),
   };
   return [
     machines === null ? result : { ...result, machines: machineResults(plan, strategy, rounds, machines.members) },
@@ -141,11 +143,20 @@ function mostServers({ serversOf }: Rounds): Environment['servers'] {
   return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();
 }
 
+/** If the user has measured `none`, and its jobs have overlapped, that is the control run. Otherwise returns null. */
+function powerOfContestant({ strategies }: Plan, { judged }: Rounds): RunResult['detectionPower'] {
+  const rounds = strategies.flatMap(({ name, label }) => (name === 'none' ? (judged.get(label) ?? []) : []));
+  const verdicts = rounds.flatMap((round) => round.verdicts).filter(({ check }) => check === 'mutual-exclusion');
+  const violations = verdicts.reduce((sum, verdict) => sum + verdict.violations, 0);
+  const grants = rounds.reduce((sum, { round }) => sum + round.history.counters.grants, 0);
+  return violations === 0 ? null : { grants, violationsPer1000: (1000 * violations) / grants };
+}
+
 export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: Ending): Promise<Result> {
   const { plan, store, signal } = parts;
   const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;
   const isPossible = !signal.aborted && failure === null && parts.machines?.isComplete !== false;
-  const power = control && isPossible ? await detectionPower(parts) : null;
+  const power = control && isPossible ? (powerOfContestant(plan, rounds) ?? (await detectionPower(parts))) : null;
   const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power));
   const interrupted = signal.aborted;
   const judged = [...rounds.judged.values()].flat();
@@ -200,11 +211,11 @@ function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
     .filter((run) => !startedOnTime(run))
     .map(
       (run) =>
-        `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${run.load.targetHz} ` +
+        `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${dueHzOf(run)} ` +
         `times per second, but reached only ${run.load.achievedHz?.toFixed(0)}`,
     );
   const empty = runs
-    .filter((run) => run.grants === 0 && run.repeats.length > 0)
+    .filter((run) => run.grants === 0 && run.grantsInWindow === 0 && run.repeats.length > 0)
     .map(
       (run) =>
         `${run.strategy}: there are no latencies or rates, because no client got the lock during the measurement`,

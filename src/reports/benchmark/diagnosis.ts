@@ -13,7 +13,14 @@ import {
   type Overload,
   type RampCapacity,
 } from '../../measure/metrics/capacity.js';
-import { missedRateBeforeFault, overloadOfRun, pileUp, rateReached } from '../../measure/metrics/run-validity.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
+import {
+  dueHzOf,
+  missedRateBeforeFault,
+  overloadOfRun,
+  pileUp,
+  rateReached,
+} from '../../measure/metrics/run-validity.js';
 import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
 import { isRamp, nounOf, rangeText, runsWithoutLock, sentencesOf, wasHit } from './contestant.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
@@ -86,12 +93,12 @@ function isBehind({ series, load }: RunResult, at: number): boolean {
 
 function rateText(run: RunResult, hasCause: boolean): readonly string[] {
   const { load, throughputHz, faults } = run;
-  if (run.grants === 0) return [];
+  if (run.grants === 0 && run.grantsInWindow === 0) return [];
   if (rateReached(run))
     return overloadOfRun(run) === 'key' && faults.length === 0
       ? [`cannot sustain ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${keyLimitText(run)}`]
       : [];
-  const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
+  const [wanted, reached] = [dueHzOf(run), throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   if (missedRateBeforeFault(run)) {
     const limit = overloadOfRun(run) === 'key' ? `. ${keyLimitText(run)}` : '';
     return [
@@ -107,7 +114,7 @@ function rateText(run: RunResult, hasCause: boolean): readonly string[] {
 
 function overloadText(run: RunResult, hasCause: boolean): string {
   const { load, series, throughputHz, resources } = run;
-  const [wanted, reached] = [load.targetHz, throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
+  const [wanted, reached] = [dueHzOf(run), throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   const behind = [...series.keys()].filter((at) => isBehind(run, at));
   const isPartly = behind.length > 0 && behind.length < series.length / 2;
   const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
@@ -227,6 +234,8 @@ const hasRampFigures = (run: RunResult): boolean => isRamp(run) && run.series.le
 
 function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
   if (!hasRampFigures(run)) return [];
+  if (longestOutage(run, run.faults) !== null)
+    return ['this ramp shows no capacity, because an outage has interrupted it. Run it without the fault'];
   const capacity = capacityOf(run);
   const limits = thresholdTexts(run, capacity);
   const growth = growthOf(run.series);

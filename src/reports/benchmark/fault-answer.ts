@@ -24,9 +24,15 @@ export function faultTitle(runs: readonly RunResult[]): string {
   return `the loss of zone ${zone + 1} (${inWords(names)})`;
 }
 
+/** Returns a clause that keeps the fault from being blamed for failures that began earlier. */
+function alsoBefore(runs: readonly RunResult[]): string {
+  const hasFailed = (run: RunResult): boolean => (shownFaults(run).at(0)?.failedShare?.before ?? 0) > 0;
+  return runs.filter(hasManyFailures).every(hasFailed) ? ', also before it' : '';
+}
+
 /** Returns the clause that must follow "had no outage" if requests have failed or become slow. */
 function drawbackOf(run: RunResult): string {
-  if (hasManyFailures(run)) return `, but ${shareText(failedShare(run))} of its requests failed`;
+  if (hasManyFailures(run)) return `, but ${shareText(failedShare(run))} of its requests failed${alsoBefore([run])}`;
   for (const fault of shownFaults(run)) {
     const [before, during] = [medianCell(fault, 'before'), medianCell(fault, 'during')];
     if ((during.value ?? 0) > slowerFactor * (before.value ?? Infinity))
@@ -51,7 +57,7 @@ function severalLocksText(runs: readonly RunResult[]): string {
   if (working.length === 0)
     return `${shortNamesOf(runs)} had an outage, and ${stuck.length === 0 ? 'then recovered' : stuckText}`;
   const only = working.length < runs.length ? 'only ' : '';
-  const failures = working.some(hasManyFailures) ? ' (but requests failed)' : '';
+  const failures = working.some(hasManyFailures) ? ` (but requests failed${alsoBefore(working)})` : '';
   const workingText = `${only}${shortNamesOf(working)} had no outage${failures}`;
   return stuck.length === 0 ? workingText : `${workingText}, and ${stuckText}`;
 }

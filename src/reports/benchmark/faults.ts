@@ -183,6 +183,8 @@ export function timeOfFailure(
   const evidence = verdicts.find((one) => one.check === check)?.evidence ?? [];
   const [stall] = evidence.flatMap((one) => (one.kind === 'stall' ? one : []));
   if (stall !== undefined) return stall;
+  const late = evidence.flatMap((one) => (one.kind === 'lease' && one.what === 'granted-late' ? one : [])).at(0);
+  if (late !== undefined) return { fromMs: late.atMs - (late.waitedMs ?? 0), untilMs: late.atMs };
   const fromMs = Math.min(...series.flatMap(({ violationMs }) => violationMs ?? []));
   return { fromMs, untilMs: fromMs };
 }

@@ -230,13 +230,16 @@ export function heldTwice({
   detectionPower,
   contenders,
   keyChoice,
-}: Pick<RunResult, 'verdicts' | 'faults' | 'detectionPower' | 'contenders' | 'keyChoice'>):
+  topology,
+}: Pick<RunResult, 'verdicts' | 'faults' | 'detectionPower' | 'contenders' | 'keyChoice'> & Partial<RunResult>):
   'never' | 'BROKEN' | 'not decided' | null {
   const exclusion = verdicts.filter(isExclusion);
   if (exclusion.length === 0) return null;
   if (exclusion.some(({ verdict }) => verdict === 'fail') || verdicts.some(letsJobsOverlap)) return 'BROKEN';
   const isOpen =
     exclusion.some(({ verdict }) => verdict === 'undecided') ||
+    // Without a lock, only chance keeps the jobs apart.
+    topology?.kind === 'none' ||
     faults.some((one) => !one.effective) ||
     // No two clients have asked for the same lock.
     contenders === 1 ||

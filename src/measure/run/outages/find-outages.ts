@@ -57,7 +57,12 @@ export function findOutages(gaps: readonly GrantGap[], facts: RoundFacts): Measu
   const healedMs = Math.max(...faults.flatMap((fault) => fault.healedMs ?? []).filter((ms) => ms < closeMs));
   const laterMs = leastOutageMs(false, usualMs, strategy.retry.maxMs);
   const waitBeforeMs = longestBefore === undefined ? 0 : lengthOf(longestBefore);
-  const atFaultMs = Math.min(laterMs, leastOutageMs(true, Math.max(usualMs, waitBeforeMs), 0));
+  // A majority of independent servers needs no failover, so the likelier cause of a short gap is a retry delay.
+  const hitsServers = faults.length > 0 && faults.every(({ servers }) => servers.length > 0);
+  const keepsMajority = strategy.topology.kind === 'quorum' && hitsServers && serversDown.length === 0;
+  const retryMs = keepsMajority ? strategy.retry.maxMs + 2 * usualMs : 0;
+  const unusualMs = leastOutageMs(true, Math.max(usualMs, waitBeforeMs), 0);
+  const atFaultMs = Math.min(laterMs, Math.max(retryMs, unusualMs));
   return gaps.flatMap((gap) => {
     const leastMs = suspects.some((span) => overlaps(span, gap)) ? atFaultMs : laterMs;
     const outage = outageIn(gap, { leastMs, serversDown, healedMs });
