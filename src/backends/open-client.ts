@@ -13,7 +13,7 @@ const openers: Readonly<Record<string, () => Promise<ClientOpener<PortName>>>> =
 };
 
 type ClientChoice = Pick<StrategyPlan, 'backend' | 'library' | 'client'> &
-  Partial<Pick<StrategyPlan, 'topology' | 'env'>>;
+  Partial<Pick<StrategyPlan, 'topology' | 'env' | 'file'>>;
 
 /**
  * Returns the kind of client to create for a lock:
@@ -30,9 +30,10 @@ export async function openBackend(
   endpoints: readonly NodeEndpoint[],
   settings: ClientSettings,
 ): Promise<BackendClient> {
-  const { client, topology } = choice;
+  const { client, topology, file } = choice;
   const open = await openers[portOf(choice)]();
-  return open({ ...settings, client, endpoints, isRedisCluster: topology?.kind === 'redis-cluster' });
+  const isPrimaryOnly = file === null && (topology?.kind === 'replicated' || topology?.kind === 'sentinel');
+  return open({ ...settings, client, endpoints, isPrimaryOnly, isRedisCluster: topology?.kind === 'redis-cluster' });
 }
 
 /** Imports the client library before it is needed, so that the first call of `openBackend` is faster. */

@@ -6,6 +6,7 @@ import { printable } from '../base/terminal-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
 import { lookAtLock } from '../judge/own-lock/first-look.js';
+import { requireSentinels } from '../judge/own-lock/sentinel-hint.js';
 import type { Progress } from './progress.js';
 import { backends } from '../backends/registry.js';
 
@@ -30,6 +31,7 @@ export async function permissionFor(
   const files = locks.filter(({ file }) => file !== null);
   const own = [...new Map(files.map((lock) => [`${lock.backend} ${lock.file}`, lock])).values()];
   const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
+  await Promise.all(own.map(requireSentinels));
   for (const { lock, speaks } of looks) {
     const { label, backend, env } = lock;
     if (speaks !== null && speaks !== backend)

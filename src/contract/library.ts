@@ -24,9 +24,12 @@ export interface LibraryClientOptions {
 export interface LibraryServers {
   readonly client: LibraryClientName;
   readonly endpoints: readonly LibraryEndpoint[];
+  /** Whether the servers are a Redis Cluster. Default: false */
+  readonly isRedisCluster?: boolean;
   /**
    * Returns one Redis client for each server. If a server is down, its client keeps trying to connect. For a Redis
-   * Cluster, returns only one client, which connects to all servers.
+   * Cluster, returns only one client, which connects to all servers. The libraries that come with lockbench also get
+   * only one client for a primary with replicas.
    */
   connect(options: LibraryClientOptions): Promise<readonly unknown[]>;
   failedCommands(): readonly number[];

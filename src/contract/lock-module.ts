@@ -7,6 +7,10 @@ export type LockModule = (servers: LockServers) => ModuleLock | Promise<ModuleLo
 export interface LockServers {
   /** URLs of the servers, such as `redis://127.0.0.1:6379`. The primary comes first. */
   readonly urls: readonly string[];
+  /** Addresses of the sentinels. Only set with `--topology sentinel`. */
+  readonly sentinels?: { host: string; port: number }[];
+  /** The name under which the sentinels know the primary. Only set with `--topology sentinel`. */
+  readonly masterName?: string;
 }
 
 export type ModuleLock = JobLock | HandleLock;

@@ -26,6 +26,7 @@ import { backends, failureTimerOf } from '../backends/registry.js';
 import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
 import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
+import { checkSentinelVariables, whyNoTimer, whyNoTopology } from './wrong-topology.js';
 import { serverVariables } from '../base/user-code/server-variables.js';
 import { growthNames } from '../contract/growth.js';
 
@@ -63,6 +64,7 @@ export function resolveStrategies(
   // Checks for unused options only if all locks are valid. Otherwise, an option of an invalid lock would look unused.
   if (plans.length === texts.length) checkUse(given, plans, problems);
   checkAddresses(plans, external, problems);
+  checkSentinelVariables(given, plans, problems);
   if (external.redis?.some((one) => 'database' in one)) checkDatabase(plans, problems);
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
@@ -99,11 +101,7 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
     );
   }
   if (given.topology !== undefined && plans.every(({ topology }) => topology.kind !== given.topology))
-    problems.refuse(
-      '--topology',
-      given.topology,
-      `none of the strategies supports this topology. Use your own lock, such as --strategy ./our-lock.mjs${given.topology === 'redis-cluster' ? ', or a library such as redlock-v5' : ''}`,
-    );
+    problems.refuse('--topology', given.topology, whyNoTopology(given.topology));
   const usesNoClient = plans.every(
     ({ backend, client, topology }) =>
       client === null && (topology.kind === 'none' || clientsOf({ backend }).length === 0),
@@ -130,7 +128,7 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
 function checkDatabase(plans: readonly StrategyPlan[], problems: Problems): void {
   for (const { label, topology, env = [] } of plans.filter(({ backend }) => backend === 'redis')) {
     const [one, other] = ['/1', '/2'].map((path) =>
-      JSON.stringify(serverVariables(env, topology, [`redis://host:1${path}`])),
+      JSON.stringify(serverVariables(env, topology, { urls: [`redis://host:1${path}`] })),
     );
     if (topology.kind === 'redis-cluster' || topology.kind === 'sentinel')
       problems.refuse(
@@ -239,18 +237,23 @@ const timerField = { kind: 'duration', default: 0, minMs: 100, maxMs: 50_000, he
 function withTimer(
   text: StrategyText,
   strategy: StrategyDescription,
-  topology: Topology,
+  given: GivenOptions,
   problems: Problems,
 ): Topology {
+  const topology = topologyOf(strategy, given);
   const { backend } = strategy;
-  const [name, value] = text.settings.find(([key]) => key === backends[backend].failureTimer?.option) ?? [];
+  const [name, value] = text.settings.find(([key]) => key === backends[backend].failureTimers?.[0].option) ?? [];
   if (value === undefined || Object.hasOwn(strategy.options, name!)) return topology;
   const [option, parsed] = [`--strategy ${text.name}@${name}`, parseField(timerField, value)];
-  if (failureTimerOf({ backend, topology }) === null)
-    problems.refuse(option, value, 'these servers never replace a primary or leader by themselves');
+  if (failureTimerOf({ backend, topology }) === null) problems.refuse(option, value, whyNoTimer(text, strategy, given));
   else if ('value' in parsed) return { ...topology, timerMs: Number(parsed.value) };
   else problems.add(option, value, parsed.expected);
   return topology;
+}
+
+function needsIoredis({ library, clients, topology: usual }: StrategyDescription, { kind }: Topology): boolean {
+  if (clients?.length === 0) return false;
+  return kind === 'redis-cluster' || (kind === 'sentinel' && usual !== kind && library !== undefined);
 }
 
 export interface Settings extends Pick<StrategyPlan, 'client' | 'topology' | 'retry' | 'fencing'> {
@@ -267,7 +270,7 @@ export function settingsOf(
   const nameOf = (key: string): string => `--strategy ${text.name}@${key}`;
   const own: Record<string, string> = {};
   const chosen: Record<string, string> = {};
-  const timerOption = backends[strategy.backend].failureTimer?.option;
+  const timerOption = backends[strategy.backend].failureTimers?.[0].option;
   for (const [key, value] of text.settings) {
     if ((key === 'git' && isPath(text.name)) || (key === 'backend' && strategy.isModule === true)) continue;
     if (Object.hasOwn(chosen, key) || Object.hasOwn(own, key))
@@ -290,7 +293,7 @@ export function settingsOf(
       own['topology'],
       `${strategy.name} works only with the topology ${kinds.join(' or ')}`,
     );
-  const topology = withTimer(text, strategy, topologyOf(strategy, options), problems);
+  const topology = withTimer(text, strategy, options, problems);
   if (topology.kind === 'cluster' && !clusterSizes.includes(topology.nodes))
     problems.add(where('nodes'), String(topology.nodes), `1, 3 or 5 nodes for ${strategy.name}`);
   if (topology.kind === 'redis-cluster' && topology.nodes < minRedisClusterSize && given.redis === undefined)
@@ -299,8 +302,8 @@ export function settingsOf(
       String(topology.nodes),
       'at least 3 primaries. With fewer, a Redis Cluster cannot replace a failed primary',
     );
-  // lockbench can connect a library to a Redis Cluster only with ioredis.
-  const usable = topology.kind === 'redis-cluster' ? { ...strategy, clients: ['ioredis'] as const } : strategy;
+  // lockbench can connect a library to Sentinel or a Redis Cluster only with ioredis.
+  const usable = needsIoredis(strategy, topology) ? { ...strategy, clients: ['ioredis'] as const } : strategy;
   const client = clientFor(usable, options.client ?? null, Object.hasOwn(own, 'client'));
   if ('refused' in client) problems.refuse(where('client'), options.client ?? '', client.refused);
   const retry = options.retry ?? defaultValues.retry;

@@ -101,7 +101,8 @@ export function checkZones(
 export function withFittingTimer(strategy: StrategyPlan, farthestMs: number): StrategyPlan {
   const timer = failureTimerOf(strategy);
   if (timer === null) return strategy;
-  const fittingMs = farthestMs === 0 ? 0 : Math.ceil(timer.inZonesMs(farthestMs));
+  if (timer.inZonesMs === undefined && strategy.topology.timerMs === undefined) return strategy;
+  const fittingMs = farthestMs === 0 ? 0 : Math.ceil(timer.inZonesMs?.(farthestMs) ?? 0);
   const { timerMs = Math.max(timer.defaultMs, fittingMs) } = strategy.topology;
   if (timerMs === timer.defaultMs && farthestMs === 0) return strategy;
   const isRaised = strategy.topology.timerMs === undefined && timerMs > timer.defaultMs;

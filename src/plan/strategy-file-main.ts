@@ -8,7 +8,7 @@ import { after } from '../base/clock.js';
 import { watchConnections, watchUnseenCode } from '../base/user-code/connections.js';
 import { loadPluginFile, strategyOf } from '../base/plugins.js';
 import { serverVariables } from '../base/user-code/server-variables.js';
-import { startStandInServer } from '../base/user-code/stand-in-server.js';
+import { standInMasterName, startStandInServer } from '../base/user-code/stand-in-server.js';
 import { checkStrategy } from './check-strategy.js';
 import { backendOfModule } from './module-backend.js';
 import { Problems } from './problems.js';
@@ -26,8 +26,10 @@ const connectWaitMs = 1000;
  */
 async function loadUnconnected(file: string, given: GivenOptions): Promise<LockStrategy> {
   // Native add-ons can connect despite the network block, so give them a dummy server.
-  const url = serverUrl(await startStandInServer(), backendOfModule(given));
-  Object.assign(process.env, serverVariables(given.env ?? [], { kind: 'single' }, [url]));
+  const server = await startStandInServer();
+  const urls = [serverUrl(server, backendOfModule(given))];
+  const servers = { urls, sentinels: [server], masterName: standInMasterName };
+  Object.assign(process.env, serverVariables(given.env ?? [], { kind: 'single' }, servers));
   return new Promise((resolve, reject) => {
     const giveUp = (): void => resolve(strategyOf(file, () => Promise.reject(new Error())));
     let isWaiting = false;

@@ -47,7 +47,7 @@ it.each([
   [{ fault: 'kill:zone-4' }, 'from zone-1 to zone-3'],
   [{ fault: 'delay:zone-1' }, 'Use kill, freeze or cut'],
   [{ fault: 'kill:zone-1', zones: undefined }, 'such as --zones'],
-  [{ strategy: 'failover@downAfter=1s' }, 'never replace a primary'],
+  [{ strategy: 'single@downAfter=1s' }, 'never replace a primary'],
   [{ strategy: 'etcd@electionTimeout=1h' }, 'electionTimeout'],
 ])('refuses %j', (raw, text) => expect(() => plan(raw)).toThrow(text));
 

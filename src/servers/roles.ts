@@ -26,7 +26,7 @@ export function rolesOf(topology: Topology): readonly Role[] {
       return [
         ...Array.from({ length: topology.nodes }, (_, i): Role => ({ name: `primary ${i + 1}`, kind: 'master' })),
         ...Array.from({ length: topology.replicas }, (_, i) => replica(i + 1)),
-      ].map((role) => ({ ...role, inRedisCluster: true }));
+      ].map((role) => ({ ...role, inRedisCluster: true, timerMs }));
     case 'replicated':
     case 'sentinel':
       return [primary, ...Array.from({ length: topology.replicas }, (_, i) => replica(i + 1))];

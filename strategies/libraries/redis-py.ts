@@ -1,7 +1,7 @@
 /** The lock `redis.lock.Lock` of the Python package redis-py. Source: redis-py documentation, "Lock". */
 import type { LockStrategy } from '../../src/contract/index.js';
 import { openPythonLock } from '../shared/python-program.js';
-import { serverUrl } from '../../src/backends/registry.js';
+import { lockServersAt } from '../../src/backends/registry.js';
 
 const library = 'python3-redis';
 
@@ -10,6 +10,7 @@ export default {
   help: 'Python package redis-py, redis.lock.Lock: one Redis server',
   backend: 'redis',
   topology: 'single',
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library,
   clients: [],
   options: {},
@@ -17,9 +18,15 @@ export default {
     claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
     ttl: { minMs: 10, maxMs: 86_400_000 },
   }),
-  open: ({ endpoints }, env) =>
+  open: ({ endpoints, isRedisCluster }, env) =>
     openPythonLock(
-      { file: 'redis_py.py', library, urls: endpoints.map((one) => serverUrl(one)), canExtend: true },
+      {
+        file: 'redis_py.py',
+        args: isRedisCluster === true ? ['--cluster'] : [],
+        library,
+        ...lockServersAt(endpoints),
+        canExtend: true,
+      },
       env,
     ),
 } satisfies LockStrategy<'library'>;

@@ -13,7 +13,7 @@ export default {
   help: 'npm package redis-semaphore 5.8.0 (Mutex): one Redis server. With profile=default, it extends leases by itself',
   backend: 'redis',
   topology: 'single',
-  topologies: ['redis-cluster'],
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library: 'redis-semaphore',
   clients: ['ioredis'],
   options: peerOptions(500),

@@ -144,7 +144,7 @@ export default {
   help: 'npm package redlock-universal 0.8.5 (createRedlock): asks all masters at once and waits for all answers',
   backend: 'redis',
   topology: 'quorum',
-  topologies: ['redis-cluster'],
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library: 'redlock-universal',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(quorumTimeoutMs),

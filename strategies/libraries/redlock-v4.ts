@@ -135,7 +135,7 @@ export default {
   help: 'npm package redlock 4.2.0: asks all masters at once and waits for all answers',
   backend: 'redis',
   topology: 'quorum',
-  topologies: ['redis-cluster'],
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library: 'redlock-v4',
   // The library needs the API of node-redis 3. Among current clients, only ioredis is compatible with it.
   clients: ['ioredis'],

@@ -17,7 +17,7 @@ export default {
   help: 'npm package redlock 5.0.0-beta.2: asks all masters at once and waits until a quorum has answered',
   backend: 'redis',
   topology: 'quorum',
-  topologies: ['redis-cluster'],
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library: 'redlock-v5',
   clients: ['ioredis'],
   options: redlock5Options,

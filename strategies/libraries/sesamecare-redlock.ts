@@ -17,7 +17,7 @@ export default {
   help: 'npm package @sesamecare-oss/redlock 1.4.0: a maintained fork of the package redlock 5',
   backend: 'redis',
   topology: 'quorum',
-  topologies: ['redis-cluster'],
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library: '@sesamecare-oss/redlock',
   clients: ['ioredis'],
   options: redlock5Options,

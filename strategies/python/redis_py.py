@@ -1,6 +1,7 @@
 """The lock `redis.lock.Lock` of the Python package redis-py."""
 
 import os
+import sys
 import time
 
 import redis
@@ -11,9 +12,23 @@ from lock_process import serve
 timeout = 0.5
 
 
+def connect():
+    url = os.environ['LOCKBENCH_URLS'].split()[0]
+    if '--cluster' in sys.argv:
+        return redis.RedisCluster.from_url(url, socket_timeout=timeout)
+    if not os.environ.get('LOCKBENCH_SENTINELS'):
+        return redis.Redis.from_url(url, socket_timeout=timeout)
+    addresses = [one.rsplit(':', 1) for one in os.environ['LOCKBENCH_SENTINELS'].split(',')]
+    parts = redis.connection.parse_url(url)
+    settings = {'socket_timeout': timeout, 'username': parts.get('username'), 'password': parts.get('password')}
+    settings['ssl'] = url.startswith('rediss:')
+    sentinels = redis.Sentinel([(host, int(port)) for host, port in addresses], sentinel_kwargs=settings)
+    return sentinels.master_for(os.environ['LOCKBENCH_MASTER_NAME'], **settings)
+
+
 class Locks:
     def __init__(self):
-        self.client = redis.Redis.from_url(os.environ['LOCKBENCH_URLS'].split()[0], socket_timeout=timeout)
+        self.client = connect()
         self.lock = None
 
     def acquire(self, key, ttlMs, waitMs):

@@ -5,6 +5,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { after, nowMs } from '../../src/base/clock.js';
+import { serverVariables } from '../../src/base/user-code/server-variables.js';
 import type { LockFacts, LockServers } from '../../src/contract/index.js';
 import { parseAnswer, type Answer } from './exec-answer.js';
 import type { ProgramLock, RenewedLock } from './lock-module.js';
@@ -31,6 +32,7 @@ export interface Program {
   readonly env?: Readonly<Record<string, string>>;
 }
 
+const sentinelVariables = ['LOCKBENCH_SENTINELS', 'LOCKBENCH_MASTER_NAME'];
 const keptErrorBytes = 500;
 /** A line that is not JSON counts as a log line if the answer follows within this time. */
 const logLineMs = 1000;
@@ -43,12 +45,13 @@ class LockProcess {
   #error = '';
   #end: string | null = null;
 
-  constructor({ command, env }: Program, urls: readonly string[]) {
+  constructor({ command, env }: Program, servers: LockServers) {
+    const sentinels = serverVariables(sentinelVariables, { kind: 'sentinel' }, servers);
     const [program, ...args] = typeof command === 'string' ? [command] : command;
     this.#child = spawn(program, args, {
       shell: typeof command === 'string',
       stdio: 'pipe',
-      env: { ...process.env, ...env, LOCKBENCH_URLS: urls.join(' ') },
+      env: { ...process.env, ...env, ...sentinels, LOCKBENCH_URLS: servers.urls.join(' ') },
       // Uses a separate process group. lockbench can then signal the whole group, and Ctrl-C does not reach it.
       detached: true,
     });
@@ -122,11 +125,11 @@ export function execModule(
   program: Program,
   echo: Program = { command: ['cat'] },
 ): (servers: LockServers) => Promise<ProgramLock> {
-  return async ({ urls }) => {
+  return async (servers) => {
     const all: LockProcess[] = [];
     const idle: LockProcess[] = [];
     const start = (): LockProcess => {
-      const started = new LockProcess(program, urls);
+      const started = new LockProcess(program, servers);
       all.push(started);
       return started;
     };
@@ -200,7 +203,7 @@ const echoRequests = 100;
 
 /** Returns the shortest round-trip time in µs of a request to a child process. Null if the program does not start. */
 async function roundTripUs(echo: Program): Promise<number | null> {
-  const process = new LockProcess(echo, []);
+  const process = new LockProcess(echo, { urls: [] });
   let shortestMs = Infinity;
   try {
     for (let i = 0; i < echoRequests; i += 1) {

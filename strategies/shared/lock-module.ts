@@ -26,7 +26,7 @@ import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { Lease, letGo } from './lease.js';
 import { RenewedLeases } from './renewed-leases.js';
-import { serverUrl } from '../../src/backends/registry.js';
+import { lockServersAt } from '../../src/backends/registry.js';
 
 /**
  * If an acquire takes longer than this fraction of the TTL, the client has probably waited for a busy lock. The start
@@ -62,7 +62,7 @@ interface Redis {
 
 export function strategyOf(name: string, module: LockModule, backend: BackendName = 'redis'): LockStrategy<'library'> {
   const openLock = async ({ endpoints }: LibraryServers): Promise<HandleLock> => {
-    const lock = await module({ urls: endpoints.map((endpoint) => serverUrl(endpoint, backend)) });
+    const lock = await module(lockServersAt(endpoints, backend));
     const wrong = whyNoLock(lock);
     if (wrong !== null) throw new TypeError(wrong);
     return 'withLock' in lock ? handlesOf(lock) : lock;

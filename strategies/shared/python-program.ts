@@ -1,6 +1,6 @@
 /** Runs locks that are written in Python. The Python files are in `strategies/python`. */
 import { fileURLToPath } from 'node:url';
-import type { LockSession, StrategyEnv } from '../../src/contract/index.js';
+import type { LockServers, LockSession, StrategyEnv } from '../../src/contract/index.js';
 import { findPythonPackage, missingPythonPackage } from '../../src/base/python-packages.js';
 import { execModule, type Program } from './exec-module.js';
 import { ModuleSession, type ProgramLock } from './lock-module.js';
@@ -11,28 +11,34 @@ import { ModuleSession, type ProgramLock } from './lock-module.js';
  */
 const startLimitMs = 2000;
 
-export interface PythonLock {
+export interface PythonLock extends LockServers {
   readonly file: string;
+  /** Arguments for the Python program. Default: none */
+  readonly args?: readonly string[];
   /** Name of the Debian package that contains the lock, such as "python3-redis". */
   readonly library: string;
-  readonly urls: readonly string[];
   readonly canExtend: boolean;
   /** Longest TTL that the servers accept. Default: unlimited */
   readonly maxTtlMs?: number;
 }
 
 export async function openPythonLock(
-  { file, library, urls, canExtend, maxTtlMs = Infinity }: PythonLock,
+  { file, args = [], library, canExtend, maxTtlMs = Infinity, ...servers }: PythonLock,
   env: StrategyEnv,
 ): Promise<LockSession> {
   const found = findPythonPackage(library);
   if (found === null) throw missingPythonPackage(library);
   // With the option -B, Python does not write compiled files into the folder `strategies/python`.
   const program = (name: string): Program => ({
-    command: [found.python, '-B', fileURLToPath(new URL(`../../../strategies/python/${name}`, import.meta.url))],
+    command: [
+      found.python,
+      '-B',
+      fileURLToPath(new URL(`../../../strategies/python/${name}`, import.meta.url)),
+      ...args,
+    ],
     env: found.env,
   });
-  const { extend, ...others } = await execModule(program(file), program('lock_process.py'))({ urls });
+  const { extend, ...others } = await execModule(program(file), program('lock_process.py'))(servers);
   const lock: ProgramLock = {
     ...others,
     acquire: (key, ttlMs, waitMs) => others.acquire(key, Math.min(ttlMs, maxTtlMs), waitMs),

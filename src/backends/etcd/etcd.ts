@@ -8,7 +8,7 @@ export default {
   variableNames: /ETCD/i,
   ownLockTopologies: ['cluster'],
   alwaysWritesToDisk: true,
-  failureTimer,
+  failureTimers: [failureTimer],
   url: ({ tls }, hostAndPort) => `${tls ? 'https' : 'http'}://${hostAndPort}`,
   parseAddresses: readEtcdNodes,
   servers: async () => (await import('./etcd-servers.js')).etcdServers,

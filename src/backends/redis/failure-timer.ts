@@ -1,6 +1,25 @@
 import type { FailureTimer } from '../shared/backend.js';
 
-export const failureTimer: FailureTimer = {
+/** Only `--fault failover` uses this timer. It models a hosted service, whose one address moves to the new primary. */
+export const hostedTimer: FailureTimer = {
+  topology: 'replicated',
+  option: 'downAfter',
+  defaultMs: 3000,
+  productMs: null,
+  words: 'the hosted address moves to a replica after',
+};
+
+/** The setting `cluster-node-timeout`. The election of a replica adds 0.5 to 1 s. */
+export const clusterTimer: FailureTimer = {
+  topology: 'redis-cluster',
+  option: 'downAfter',
+  // A shorter timeout could also replace servers that are only busy.
+  defaultMs: 500,
+  productMs: 15_000,
+  words: 'Redis Cluster gives up on a primary after a node timeout of',
+};
+
+export const sentinelTimer: FailureTimer = {
   topology: 'sentinel',
   option: 'downAfter',
   defaultMs: 500,

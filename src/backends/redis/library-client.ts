@@ -61,10 +61,32 @@ function libraryClientOf(request: ClientRequest): LibraryClientName {
   );
 }
 
+/** Adds the options with which ioredis itself asks the sentinels, if there are any. None of them speeds up a failover. */
+function withSentinels(options: LibraryClientOptions, endpoints: readonly NodeEndpoint[]): LibraryClientOptions {
+  const role = endpoints[0].sentinel;
+  if (role === undefined) return options;
+  const placeOf = ({ host, port }: NodeEndpoint) => ({ host, port });
+  const [{ username, password, tls }] = role.sentinels;
+  const known = role.addresses.filter(({ node }) => node < endpoints.length);
+  const ioredis = {
+    ...options.ioredis,
+    name: role.masterName,
+    sentinels: role.sentinels.map(placeOf),
+    sentinelUsername: username,
+    sentinelPassword: password,
+    enableTLSForSentinelMode: endpoints[0].tls,
+    ...(tls && { sentinelTLS: {} }),
+    // Keeps the connections inside the proxies that add latency and network faults.
+    natMap: Object.fromEntries(known.map(({ host, port, node }) => [`${host}:${port}`, placeOf(endpoints[node])])),
+  };
+  return { ...options, ioredis };
+}
+
 class Servers implements LibraryServers {
   readonly watch = new LibraryMeter();
   readonly client;
   readonly endpoints;
+  readonly isRedisCluster;
   readonly failureOf;
   readonly #clients: CountedClient[] = [];
   #options: LibraryClientOptions | null = null;
@@ -75,6 +97,7 @@ class Servers implements LibraryServers {
   ) {
     this.client = libraryClientOf(request);
     this.endpoints = request.endpoints;
+    this.isRedisCluster = request.isRedisCluster === true;
     this.failureOf = factory.failureOf;
   }
 
@@ -83,8 +106,10 @@ class Servers implements LibraryServers {
     await new Promise<void>((resolve, reject: (error: LockbenchError) => void) => {
       const stopTimer = after(this.request.readyWaitMs, resolve);
       const { endpoints } = this;
-      const openCluster = this.request.isRedisCluster === true ? this.factory.openCluster : null;
-      const clientCount = openCluster === null ? endpoints.length : 1;
+      const openCluster = this.isRedisCluster ? this.factory.openCluster : null;
+      const { isPrimaryOnly = false } = this.request;
+      const clientCount = openCluster === null && !isPrimaryOnly ? endpoints.length : 1;
+      const settings = isPrimaryOnly ? withSentinels(options, endpoints) : options;
       const up = (): void => {
         if (this.#clients.length < clientCount || !this.isUp()) return;
         stopTimer();
@@ -96,9 +121,9 @@ class Servers implements LibraryServers {
       };
       for (const [node, endpoint] of endpoints.entries()) {
         this.watch.addNode();
-        if (openCluster !== null) continue;
+        if (openCluster !== null || node >= clientCount) continue;
         const refused = refusedBy(endpoint);
-        this.#clients.push(this.factory.open(node, endpoint, options, this.watch, { up, refused }));
+        this.#clients.push(this.factory.open(node, endpoint, settings, this.watch, { up, refused }));
       }
       if (openCluster !== null)
         this.#clients.push(openCluster(endpoints, options, this.watch, { up, refused: refusedBy(endpoints[0]!) }));

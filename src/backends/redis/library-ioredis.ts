@@ -174,6 +174,8 @@ export function ioredisFailure(error: unknown): Failure | null {
   if (name === 'ReplyError') return serverFailure(message, true);
   if (message === 'Command timed out') return { ...timeoutFailure(0), message };
   if (/^(Stream|Cluster) isn't (writeable|ready)/.test(message)) return downFailure(message);
+  if (/^(All sentinels are unreachable|None of startup nodes|Failed to refresh slots)/.test(message))
+    return resetFailure(message);
   // These errors mean that the connection was lost. ioredis reports "Command aborted" for the remaining commands of a
   // partly answered pipeline.
   if (

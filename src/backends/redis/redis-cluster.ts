@@ -6,18 +6,16 @@ import { delay, nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { Fleet, Member } from '../../servers/fleet.js';
 import { callIfAllowed } from './admin.js';
+import { clusterTimer } from './failure-timer.js';
 import { parseInfo, reportedRoleOf } from './redis-facts.js';
 import { followingReplicas } from './replicas.js';
 
 export const clusterFile = 'nodes.conf';
-/**
- * Time in ms without an answer until the cluster marks a server as down. A shorter timeout could also fail over servers
- * that are only busy. The replica election adds 0.5 to 1 s, so a failover takes 1 to 2 s in total.
- */
-const nodeTimeoutMs = 500;
 
-export const clusterSettings =
-  `--cluster-enabled yes --cluster-config-file ${clusterFile} --cluster-node-timeout ${nodeTimeoutMs}`.split(' ');
+export function clusterSettings(nodeTimeoutMs = clusterTimer.defaultMs): readonly string[] {
+  const timeout = String(Math.ceil(nodeTimeoutMs));
+  return ['--cluster-enabled', 'yes', '--cluster-config-file', clusterFile, '--cluster-node-timeout', timeout];
+}
 
 const slotCount = 16_384;
 const readyLimitMs = 20_000;
@@ -29,6 +27,18 @@ export function isCluster({ members }: Fleet): boolean {
 
 /** Creates the cluster from new, empty servers, and waits until it is ready. Never call it with the user's servers. */
 export async function formCluster(fleet: Fleet): Promise<void> {
+  const { timerMs = clusterTimer.defaultMs } = fleet.members[0];
+  // The servers exchange news twice in each node timeout, so a long timeout would slow down the start.
+  await setNodeTimeout(fleet, clusterTimer.defaultMs);
+  await joinServers(fleet);
+  await setNodeTimeout(fleet, timerMs);
+}
+
+async function setNodeTimeout(fleet: Fleet, ms: number): Promise<void> {
+  for (const member of fleet.members) await fleet.call(member, 'CONFIG', 'SET', 'cluster-node-timeout', Math.ceil(ms));
+}
+
+async function joinServers(fleet: Fleet): Promise<void> {
   const { members } = fleet;
   const primaries = members.filter(({ kind }) => kind === 'master');
   const replicas = members.filter(({ kind }) => kind === 'replica');

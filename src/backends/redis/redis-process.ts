@@ -50,8 +50,9 @@ export function redisProgram(
   };
 }
 
-export function clusterProgram(binary: RedisBinary, persistence: Persistence): ServerProgram {
-  return { ...redisProgram(binary, { persistence, extraArgs: clusterSettings }), identityFile: clusterFile };
+export function clusterProgram(binary: RedisBinary, persistence: Persistence, nodeTimeoutMs?: number): ServerProgram {
+  const extraArgs = clusterSettings(nodeTimeoutMs);
+  return { ...redisProgram(binary, { persistence, extraArgs }), identityFile: clusterFile };
 }
 
 /** @param extraLines Further lines for the configuration file. */

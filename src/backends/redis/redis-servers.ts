@@ -53,7 +53,7 @@ export const redisServers: BackendServers = {
           return (await import('./redis-zones.js')).programsInZones(reachable, persistence, roles, peers);
         return roles.map(({ kind, inRedisCluster, timerMs }) => {
           if (kind === 'sentinel') return sentinelProgram(reachable, timerMs);
-          if (inRedisCluster === true) return clusterProgram(reachable, persistence);
+          if (inRedisCluster === true) return clusterProgram(reachable, persistence, timerMs);
           return redisProgram(reachable, { persistence, isReplica: kind === 'replica' });
         });
       },

@@ -7,7 +7,7 @@ import type { NodeEndpoint, ServerAddress, SentinelRole } from '../../servers/en
 import { LockbenchError, type Endpoint, type FaultServer, type Reply, type Topology } from '../../contract/index.js';
 import type { Fleet } from '../../servers/fleet.js';
 import { fieldsOf, infoOf } from './redis-facts.js';
-import { failureTimer } from './failure-timer.js';
+import { sentinelTimer } from './failure-timer.js';
 
 const masterName = 'lockbench';
 const quorum = 2;
@@ -21,7 +21,7 @@ const pollMs = 20;
 type Caller = Pick<FaultServer, 'name' | 'call'>;
 type Fields = ReadonlyMap<string, string>;
 
-function settingsFor(downAfterMs: number = failureTimer.defaultMs): Readonly<Record<string, number>> {
+function settingsFor(downAfterMs: number = sentinelTimer.defaultMs): Readonly<Record<string, number>> {
   return {
     'down-after-milliseconds': Math.ceil(downAfterMs),
     // After a split vote, the sentinels wait for twice this time. The default of Redis is 3 minutes.

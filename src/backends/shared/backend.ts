@@ -15,10 +15,10 @@ export interface FailureTimer {
   readonly option: string;
   /** The default of lockbench. It is short, to keep runs short. */
   readonly defaultMs: number;
-  /** Returns the shortest timer that works if the farthest zone has this round trip. */
-  inZonesMs(farthestMs: number): number;
-  /** The default of the product itself. */
-  readonly productMs: number;
+  /** Returns the shortest timer that works if the farthest zone has this round trip. Default: any timer works */
+  inZonesMs?(farthestMs: number): number;
+  /** The default of the product itself. Null for a hosted service, because providers differ. */
+  readonly productMs: number | null;
   /** Begins a sentence that ends with the time. */
   readonly words: string;
 }
@@ -44,7 +44,8 @@ export interface Backend<Name extends PortName = PortName> {
   readonly ownLockTopologies?: readonly [TopologyKind, ...TopologyKind[]];
   /** True if the servers write every change to disk, even with `--persistence none`. */
   readonly alwaysWritesToDisk?: true;
-  readonly failureTimer?: FailureTimer;
+  /** One timer for each topology that has a failover. All of them have the same `option`. */
+  readonly failureTimers?: readonly FailureTimer[];
   /** Number of clients that can be connected at once. Default: no limit */
   readonly clientLimits?: { readonly inAll: number; readonly perWorker: number };
   /**

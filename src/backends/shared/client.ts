@@ -47,6 +47,8 @@ export interface ClientRequest extends ClientSettings {
   readonly endpoints: readonly NodeEndpoint[];
   /** Whether the servers are a Redis Cluster. Default: false */
   readonly isRedisCluster?: boolean;
+  /** Whether a lock library gets one client for the primary, and none for its replicas. Default: false */
+  readonly isPrimaryOnly?: boolean;
 }
 
 /**

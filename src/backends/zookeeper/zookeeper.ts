@@ -8,7 +8,7 @@ export default {
   variableNames: /ZOOKEEPER|(^|_)ZK(_|$)/i,
   ownLockTopologies: ['cluster'],
   alwaysWritesToDisk: true,
-  failureTimer,
+  failureTimers: [failureTimer],
   url: (_, hostAndPort) => hostAndPort,
   parseAddresses: readHostPorts,
   servers: async () => (await import('./zookeeper-servers.js')).zookeeperServers,

@@ -128,7 +128,7 @@ let loading: Promise<unknown> = Promise.resolve();
 export function lockModuleIn(file: string, env: readonly string[], topology: StrategyPlan['topology']): LockModule {
   return (servers) => {
     const opened = loading.then(async () => {
-      Object.assign(process.env, serverVariables(env, topology, servers.urls));
+      Object.assign(process.env, serverVariables(env, topology, servers));
       const module = await loadLockModule(file, true);
       return module!(servers);
     });

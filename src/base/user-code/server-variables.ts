@@ -1,5 +1,5 @@
 /** Gives the addresses of the servers to a user's lock in environment variables such as `REDIS_URL`. */
-import type { Topology } from '../../contract/index.js';
+import type { LockServers, Topology } from '../../contract/index.js';
 
 /** Standard environment variables of PostgreSQL clients. If the user asks for one, lockbench sets all five. */
 const postgresVariables = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE'];
@@ -38,12 +38,43 @@ const postgresParts: Endings = [
   [/SSL_?MODE$/i, (url) => parsed(url).searchParams.get('sslmode') ?? 'disable'],
 ];
 
+type SentinelPart = (servers: LockServers) => string | undefined;
+
+const sentinelParts: readonly (readonly [ending: RegExp, part: SentinelPart])[] = [
+  [
+    /SENTINEL(S|S?_?(HOSTS|NODES|ADDRS|ADDRESSES))$/i,
+    ({ sentinels }) => sentinels?.map((one) => `${one.host}:${one.port}`).join(),
+  ],
+  [/SENTINEL_?HOST$/i, ({ sentinels }) => sentinels?.[0].host],
+  [/SENTINEL_?PORT$/i, ({ sentinels }) => sentinels?.[0].port.toString()],
+  [/(MASTER_?NAME|SENTINEL_?(NAME|MASTER))$/i, ({ masterName }) => masterName],
+];
+
+export function isSentinelVariable(name: string): boolean {
+  return sentinelParts.some(([ending]) => ending.test(name));
+}
+
+/** Returns the values of the environment variables that pass the servers to a user's lock. */
+export function serverVariables(
+  given: readonly string[],
+  topology: Pick<Topology, 'kind'>,
+  servers: LockServers,
+): Readonly<Record<string, string>> {
+  const ofSentinels: Record<string, string> = {};
+  for (const name of given) {
+    const part = sentinelParts.find(([ending]) => ending.test(name))?.[1];
+    // Without sentinels, an empty value hides the sentinels that the user's own environment may name.
+    if (part !== undefined) ofSentinels[name] = part(servers) ?? '';
+  }
+  return { ...addressVariables(given, topology, servers.urls), ...ofSentinels };
+}
+
 /**
- * Returns the values of the environment variables that pass the server addresses to a user's lock. If there are as many
- * variables as servers, each variable gets one address. Otherwise, each gets all addresses, separated by commas.
+ * Returns the variables for the servers that store the locks. If there are as many variables as servers,
+ * each variable gets one address. Otherwise, each gets all addresses, separated by commas.
  * Replicas are left out, because an application connects to the primary.
  */
-export function serverVariables(
+function addressVariables(
   given: readonly string[],
   { kind }: Pick<Topology, 'kind'>,
   urls: readonly string[],
@@ -62,7 +93,9 @@ export function serverVariables(
     names.map((name) => {
       if (isSetting(name)) return [name, settingFor(name)!(used[0]!)];
       const part = partFor(name);
-      const similar = names.filter((other) => !isSetting(other) && partFor(other) === part);
+      const similar = names.filter(
+        (other) => !isSetting(other) && !isSentinelVariable(other) && partFor(other) === part,
+      );
       const values = used.map(part);
       return [name, similar.length === used.length ? values[similar.indexOf(name)]! : values.join(',')];
     }),

@@ -63,7 +63,8 @@ export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Pr
  * Returns the new primary and the value of the key, or null after a timeout.
  */
 async function awaitPromotion(lab: FaultLab, servers: readonly FaultServer[], key: string) {
-  const untilMs = lab.nowMs() + failoverLimitMs;
+  // The servers can need one node timeout to notice the failure, and another one to agree on it.
+  const untilMs = lab.nowMs() + 2 * (lab.topology.timerMs ?? 0) + failoverLimitMs;
   while (lab.nowMs() < untilMs) {
     const values = await Promise.all(servers.map((server) => server.call('DUMP', key).catch(() => undefined)));
     const at = values.findIndex((value) => value !== undefined);

@@ -4,8 +4,8 @@ import { keepHolderInside } from './held-lock.js';
 import { demote, watchPrimary, type CutOff } from './promotion.js';
 
 /**
- * Maximum time to wait until Redis Sentinel has promoted a replica. A promotion takes about 2 s, and 4 s longer for
- * each failed election.
+ * Maximum time to wait until Redis Sentinel has promoted a replica, in addition to `downAfter`. A promotion takes about
+ * 2 s, and 4 s longer for each failed election.
  */
 const promotionLimitMs = 20_000;
 const pollMs = 5;
@@ -85,7 +85,7 @@ export async function watchPromotion(lab: FaultLab): Promise<() => Promise<Promo
     return now.filter((name, i) => name !== null && name !== before[i]).length > now.length / 2;
   };
   return async () => {
-    const untilMs = lab.nowMs() + promotionLimitMs;
+    const untilMs = lab.nowMs() + (lab.topology.timerMs ?? 0) + promotionLimitMs;
     let writableMs: number | null = null;
     while (lab.nowMs() < untilMs) {
       const masters = await Promise.all(replicas.map(isMaster));

@@ -106,7 +106,7 @@ export class CallServers {
     const { port } = door.address() as AddressInfo;
     const url = serverUrl({ ...endpoint, host: '127.0.0.1', port }, gate.server === 'Redis' ? 'redis' : 'postgres');
     this.gates.set(`127.0.0.1:${port}`, gate);
-    Object.assign(this.variables, serverVariables(names, { kind: 'single' }, [url]));
+    Object.assign(this.variables, serverVariables(names, { kind: 'single' }, { urls: [url] }));
   }
 
   /** Saves the state from which each story starts. */

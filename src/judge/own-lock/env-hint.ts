@@ -5,6 +5,7 @@ import { adviceFor } from '../../base/user-code/server-use.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { lookAtLock } from './first-look.js';
+import { sentinelHint } from './sentinel-hint.js';
 
 const addressName = /(UR[LI]|DSN|HOST(NAME)?|ADDR(ESS(E)?)?|ENDPOINT|SERVER|NODE|CONNECTION(_?STRING)?)S?(_?\d+)?$/i;
 const loginName = /(USER|PASS(WORD)?|DATABASE|DB|NAME)$/i;
@@ -22,6 +23,8 @@ export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = 
   if (!isOfLock || env === undefined || isEndlessLoop(error)) return error;
   const hinted = (hint: string): LockbenchError =>
     new LockbenchError(error.code, error.message, hint, { cause: error });
+  const forSentinel = await sentinelHint(lock);
+  if (forSentinel !== null) return hinted(forSentinel);
   const { speaks, servers, isFailing } = await lookAtLock(lock, true);
   if (speaks !== null || (isVirtual && error.code === 'BAD_PLUGIN' && servers.length > 0)) return error;
   const cure = await provenCure(lock);

@@ -8,12 +8,12 @@ import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '.
 import { standInPackages } from '../../base/user-code/import-file.js';
 import { loadLockModule } from '../../base/user-code/lock-file.js';
 import { serverVariables } from '../../base/user-code/server-variables.js';
-import { startStandInServer } from '../../base/user-code/stand-in-server.js';
+import { standInMasterName, startStandInServer } from '../../base/user-code/stand-in-server.js';
 import { isUserCode, replaceExit } from '../../base/user-code/user-code.js';
-import type { BackendName, ModuleLock, StrategyPlan } from '../../contract/index.js';
+import { sentinelCount, type BackendName, type ModuleLock, type StrategyPlan } from '../../contract/index.js';
 import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
-import { serverUrl } from '../../backends/registry.js';
+import { lockServersAt } from '../../backends/registry.js';
 
 /** Timeout in ms for observing the lock. It starts when the lock file is loaded or a connection is blocked. */
 const patienceMs = 500;
@@ -52,11 +52,18 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
     // Stop early for other protocols, because the fake server speaks only Redis.
     if (protocol !== 'redis') endSoon();
   };
-  const named = await Promise.all(
-    Array.from({ length: topology.nodes + topology.replicas }, () => startStandInServer(onClient)),
+  let masterName: string | null = null;
+  const start = (length: number) =>
+    Promise.all(Array.from({ length }, () => startStandInServer(onClient, (name) => (masterName = name))));
+  const nodes = await start(topology.nodes + topology.replicas);
+  const sentinels = await start(topology.kind === 'sentinel' ? sentinelCount : 0);
+  const named = [...nodes, ...sentinels];
+  const role = sentinels.length > 0 && { sentinel: { sentinels, masterName: standInMasterName, addresses: [] } };
+  const servers = lockServersAt(
+    nodes.map((node) => ({ ...node, ...role })),
+    backend,
   );
-  const urls = named.map((server) => serverUrl(server, backend));
-  Object.assign(process.env, serverVariables(env, topology, urls));
+  Object.assign(process.env, serverVariables(env, topology, servers));
   Error.stackTraceLimit = 40;
   failOnEndlessLoop(file!);
   const protocols = new Map<string, BackendName | null>();
@@ -93,7 +100,7 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
       if (unseen !== null) return;
       isLoaded = true;
       const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy as StrategyPlan) : null);
-      if (opens !== null) await useOnce(await opens({ urls }));
+      if (opens !== null) await useOnce(await opens(servers));
     };
     // Ignore errors of the lock here. The real tests report them later.
     void use()
@@ -104,6 +111,7 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
   return {
     servers: [...protocols].map(([address, protocol]) => ({ address, protocol })),
     speaks,
+    masterName,
     unseen,
     standIns: standInPackages(),
     variables: variablesRead(),

@@ -11,6 +11,8 @@ export interface FirstLook {
   readonly servers: readonly OtherServer[];
   /** The protocol that the lock speaks to the test servers, such as `redis`. Null if unknown. */
   readonly speaks: BackendName | null;
+  /** The name of the primary about which the lock asks a sentinel. Null if it asks no sentinel of the test. */
+  readonly masterName: string | null;
   /** The reason why lockbench cannot see all connections, such as "starts threads". Null if it can. */
   readonly unseen: string | null;
   /** Packages that the user's file imports but has not installed. lockbench supplies its own copies. */
@@ -33,6 +35,7 @@ const useLimitMs = 15_000;
 const nothingSeen: FirstLook = {
   servers: [],
   speaks: null,
+  masterName: null,
   unseen: null,
   standIns: [],
   variables: [],

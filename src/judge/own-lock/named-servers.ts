@@ -1,5 +1,6 @@
 import { guardConnections, type GuardSetup } from '../../backends/other-servers.js';
 import { placeOfUrl, serverVariables } from '../../base/user-code/server-variables.js';
+import type { LockServers } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 
 /**
@@ -8,11 +9,11 @@ import type { LockSource } from '../real-time/protocol.js';
  */
 export function nameServers(
   lock: LockSource,
-  urls: readonly string[],
+  servers: LockServers,
   listener: Pick<GuardSetup, 'announce' | 'refuse'>,
 ): ReadonlySet<string> {
   const { env = [], topology } = lock;
-  const named = urls.map(placeOfUrl);
-  Object.assign(process.env, serverVariables(env, topology, urls));
+  const named = [...servers.urls.map(placeOfUrl), ...(servers.sentinels ?? [])];
+  Object.assign(process.env, serverVariables(env, topology, servers));
   return guardConnections({ lock, topology, named: () => named, ...listener });
 }

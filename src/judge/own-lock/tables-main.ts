@@ -37,7 +37,7 @@ async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer
 answerRequests(
   ({ strategy, urls }: SetupRequest) =>
     new Promise<SetupAnswer>((resolve, refuse) => {
-      nameServers(strategy, urls, { announce() {}, refuse });
+      nameServers(strategy, { urls }, { announce() {}, refuse });
       setUp(strategy.file!, urls).then(resolve, refuse);
     }),
 );

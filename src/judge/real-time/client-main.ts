@@ -28,12 +28,12 @@ function report(message: FromClient): void {
   sendToParentNow(message);
 }
 
-async function open({ strategy, urls, warmUpName, clients }: OpenRequest): Promise<void> {
-  const connected = nameServers(strategy, urls, {
+async function open({ strategy, servers, warmUpName, clients }: OpenRequest): Promise<void> {
+  const connected = nameServers(strategy, servers, {
     announce: (text) => report({ kind: 'announced', text }),
     refuse: (error) => report({ kind: 'refused', error: errorData(error) }),
   });
-  const opened = await (await loadLockModule(strategy.file!))!({ urls });
+  const opened = await (await loadLockModule(strategy.file!))!(servers);
   const wrong = whyNoLock(opened);
   if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });
   lock = opened;

@@ -14,7 +14,7 @@ import type { CallEvent, CallOrder } from '../stories/call.js';
 import type { StageListener } from '../stories/stage.js';
 import type { FromClient, Opened, ToClient } from './protocol.js';
 import { StoryRelay, type Role } from './story-relay.js';
-import { serverUrl } from '../../backends/registry.js';
+import { lockServersAt } from '../../backends/registry.js';
 
 export interface ClientSetup {
   readonly strategy: StrategyPlan;
@@ -81,10 +81,11 @@ export class ClientProcess {
       this.relays = await Promise.all(
         endpoints.map((endpoint, server) => StoryRelay.open(strategy.backend, endpoint, server, roleIn)),
       );
-    const urls = (hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints).map((one) =>
-      serverUrl(one, strategy.backend),
+    const servers = lockServersAt(
+      hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints,
+      strategy.backend,
     );
-    this.#child.send({ kind: 'open', strategy, urls, warmUpName, clients: this.clients });
+    this.#child.send({ kind: 'open', strategy, servers, warmUpName, clients: this.clients });
     const openLimitMs = loadLimitMs() + warmUpLimitMs;
     const stop = after(openLimitMs, () =>
       this.#onOpened({

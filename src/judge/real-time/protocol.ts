@@ -1,6 +1,6 @@
 /** Messages between the real-time test runner and the child processes that run a user's lock. */
 import type { LockError } from '../../base/user-code/user-code.js';
-import type { ErrorData, StrategyPlan } from '../../contract/index.js';
+import type { ErrorData, LockServers, StrategyPlan } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../stories/call.js';
 
 export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'topology' | 'file' | 'backend'>;
@@ -8,7 +8,7 @@ export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'topology' | 'file
 export interface OpenRequest {
   readonly kind: 'open';
   readonly strategy: LockSource;
-  readonly urls: readonly string[];
+  readonly servers: LockServers;
   /** A unique lock name. The process acquires this lock once at startup, to open its connections. */
   readonly warmUpName: string;
   /** Maximum number of concurrent clients. For an `exec:` lock, each client gets its own external program. */

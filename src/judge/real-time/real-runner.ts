@@ -1,4 +1,5 @@
 /** Runs stories with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../base/user-code/connections.js';
 import type { OtherServer } from '../../backends/other-servers.js';
@@ -121,10 +122,11 @@ export class RealRunner implements Runner {
   /** Indexes of the servers that the lock has connected to. Null if unknown. */
   get usedServers(): readonly number[] | null {
     const { connected, hasUnseenCode } = this.first;
+    // The sentinels can name the primary by another address, such as that of a proxy.
+    const isReached = (server: NodeEndpoint): boolean =>
+      [server, ...(server.sentinel?.sentinels ?? [])].some((one) => connected.includes(addressOf(one)));
     const isUsed = (at: number): boolean =>
-      this.#hasRelays
-        ? [...this.#all].some(({ relays }) => relays[at]?.isUsed)
-        : connected.includes(addressOf(this.setup.endpoints[at]!));
+      this.#hasRelays ? [...this.#all].some(({ relays }) => relays[at]?.isUsed) : isReached(this.setup.endpoints[at]);
     const used = [...this.setup.endpoints.keys()].filter(isUsed);
     return hasUnseenCode && !this.#hasRelays && used.length < this.setup.strategy.topology.nodes ? null : used;
   }

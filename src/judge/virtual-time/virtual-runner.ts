@@ -66,7 +66,7 @@ class Seat {
     const { strategy, signal } = this.setup;
     if (this.#spare !== null || signal.aborted) return;
     const { nodes, replicas } = strategy.topology;
-    const variables = serverVariables(strategy.env ?? [], strategy.topology, virtualUrls(nodes + replicas));
+    const variables = serverVariables(strategy.env ?? [], strategy.topology, { urls: virtualUrls(nodes + replicas) });
     // Clears NODE_EXTRA_CA_CERTS, because loading certificates slows down the start and simulations do not use TLS.
     const env = { ...process.env, ...variables, TZ: 'UTC', NODE_EXTRA_CA_CERTS: '' };
     const main = new URL('./runner-main.js', import.meta.url);

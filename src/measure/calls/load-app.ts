@@ -16,7 +16,10 @@ export function loadApp(
   background: BackgroundRules,
 ): Promise<Calls> {
   for (const [server, url] of Object.entries(urls))
-    Object.assign(process.env, serverVariables(calls[server as keyof typeof calls], { kind: 'single' }, [url]));
+    Object.assign(
+      process.env,
+      serverVariables(calls[server as keyof typeof calls], { kind: 'single' }, { urls: [url] }),
+    );
   new OwnNetwork({
     folder,
     servers: Object.values(urls).map((url) => new URL(url).host),

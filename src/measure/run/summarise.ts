@@ -197,7 +197,9 @@ export function summarise(
 function placementOf(plan: Plan, strategy: StrategyPlan, round?: Round): Pick<RunResult, 'zones' | 'timerMs'> {
   const { zonesMs, external } = plan;
   const { topology, backend, raisedMs = {} } = strategy;
-  const timer = external[backend] === undefined ? failureTimerOf(strategy) : null;
+  // Replicas without sentinels wait for a timer only if the fault moves their address.
+  const usesTimer = topology.kind !== 'replicated' || plan.faults.some(({ name }) => name === 'failover');
+  const timer = usesTimer && external[backend] === undefined ? failureTimerOf(strategy) : null;
   const known = timer && { timerMs: topology.timerMs ?? timer.defaultMs };
   if (zonesMs === undefined) return { ...known };
   const roles = [...rolesOf(topology), ...sentinelRolesOf(topology)];

@@ -63,7 +63,10 @@ export class RoundRunner {
     guardConnections({
       lock: strategy,
       topology: strategy.topology,
-      named: () => [...this.#task!.endpoints, ...(this.#task!.resource === null ? [] : [this.#task!.resource])],
+      named: () => {
+        const { endpoints = [], resource } = this.#task ?? {};
+        return [...endpoints, ...(endpoints[0]?.sentinel?.sentinels ?? []), ...(resource ? [resource] : [])];
+      },
       announce: printError,
       refuse: this.onError,
     });

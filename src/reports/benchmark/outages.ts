@@ -1,6 +1,6 @@
 /** Says how long no client got a lock after a fault, and which timer or setting that time rests on. */
-import { sentinelCount, type BackendName, type RunResult } from '../../contract/index.js';
-import { backends } from '../../backends/registry.js';
+import { sentinelCount, type RunResult } from '../../contract/index.js';
+import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatMs, formatSettingMs, noFigure } from '../../base/units.js';
 import { tooFarServers } from '../../base/zones.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
@@ -23,9 +23,8 @@ export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   return hasOutage || hasFaults(runs) ? [{ title: 'outage', cells: runs.map(outageCell) }] : [];
 }
 
-export function timerText(backend: BackendName, timerMs: number): string {
-  const { words, option, productMs } = backends[backend].failureTimer!;
-  const usual = timerMs === productMs ? '' : `; its own default is ${formatSettingMs(productMs)}`;
+export function timerText({ words, option, productMs }: FailureTimer, timerMs: number): string {
+  const usual = productMs === null || timerMs === productMs ? '' : `; its own default is ${formatSettingMs(productMs)}`;
   return `${words} ${formatSettingMs(timerMs)} here (the lock's option ${option}${usual})`;
 }
 
@@ -44,7 +43,8 @@ function whyNoFailover(run: RunResult): string | null {
   const lostSentinels = hit.filter((name) => name.startsWith('sentinel ')).length;
   if (lostSentinels > sentinelCount / 2)
     return `there was no failover, because ${lostSentinels} of the ${sentinelCount} sentinels were lost too`;
-  if (topology.kind === 'cluster' && hit.length > topology.nodes / 2 && longestOutage(run, faults)?.untilMs === null)
+  const needsMajority = topology.kind === 'cluster' || topology.kind === 'quorum';
+  if (needsMajority && hit.length >= topology.nodes / 2 && longestOutage(run, faults)?.untilMs === null)
     return `${hit.length} of the ${topology.nodes} servers were lost, and the others are no majority`;
   return null;
 }
@@ -70,13 +70,14 @@ function outageReasons(run: RunResult): readonly string[] {
 
 function timerNotes(runs: readonly RunResult[]): readonly Note[] {
   const timers = runs.flatMap((run) => {
-    const { strategy, backend, timerMs } = run;
-    const timer = backends[backend].failureTimer;
+    const { strategy, timerMs } = run;
+    const timer = failureTimerOf(run);
     const hitsServers = shownFaults(run).some(({ servers, steps }) => servers.length + steps.length > 0);
-    if (timerMs === undefined || timer === undefined || !hitsServers || whyNoFailover(run) !== null) return [];
+    if (timerMs === undefined || timer === null || !hitsServers || whyNoFailover(run) !== null) return [];
+    const usual = timer.productMs === null ? 'a hosted address' : `default ${formatSettingMs(timer.productMs)}`;
     return {
-      short: `${strategy} ${formatSettingMs(timerMs)} (default ${formatSettingMs(timer.productMs)})`,
-      full: `${strategy}: ${timerText(backend, timerMs)}.`,
+      short: `${strategy} ${formatSettingMs(timerMs)} (${usual})`,
+      full: `${strategy}: ${timerText(timer, timerMs)}.`,
     };
   });
   if (timers.length === 0) return [];

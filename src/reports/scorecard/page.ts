@@ -1,4 +1,5 @@
 /** Builds the report of `lockbench scorecard`: recommendations, and a table of how each lock handles each fault. */
+import { failureTimerIn } from '../../backends/registry.js';
 import { timerText } from '../benchmark/outages.js';
 import { exitCodes } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
@@ -167,7 +168,9 @@ const formatOutage = (ms: number | null): string => (ms === 0 ? 'none' : formatM
 function timerRemarks(rows: readonly ScorecardRow[]): string[] {
   const texts = rows.flatMap((row) => {
     const { timer, outageMs = null } = cellOf(row, situations[0]) ?? {};
-    return timer === undefined || outageMs === null ? [] : `outage: ${timerText(timer.backend, timer.ms)}.`;
+    if (timer === undefined || outageMs === null) return [];
+    const described = failureTimerIn(timer.backend, row.topology);
+    return described === null ? [] : `outage: ${timerText(described, timer.ms)}.`;
   });
   return [...new Set(texts)];
 }
