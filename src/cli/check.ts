@@ -30,6 +30,7 @@ import type { Progress } from './progress.js';
 import { runFolder } from './report.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { progressFor } from './step.js';
+import { runsOfPlan } from '../base/failover-runs.js';
 
 const progressEveryMs = 2000;
 
@@ -51,7 +52,7 @@ export async function checkCommand(args: Args): Promise<number> {
   const lockTests = lockTestsOf(result.runs);
   const verdictsOf = new Map<string, readonly Verdict[]>();
   const missing: string[] = result.partial ? ['the run ended early'] : [];
-  for (const strategy of plan.strategies) {
+  for (const strategy of runsOfPlan(plan)) {
     const own = rounds.filter(({ round }) => round.strategy === strategy.label);
     const expected = recordedRounds(plan);
     if (own.length === 0) missing.push(`${strategy.label} was not measured`);

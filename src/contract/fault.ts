@@ -37,6 +37,8 @@ export interface FaultPlan {
 export interface FaultNeeds {
   /** The fault disturbs the connections between workers and servers. lockbench then puts a proxy between them. */
   readonly relay?: boolean;
+  /** The fault moves the address of the primary, if the topology is `replicated`. */
+  readonly movingAddress?: boolean;
   /** The fault disturbs the connections between the primary and its replicas. */
   readonly replicationRelay?: boolean;
   /** The fault disturbs the connections between the servers of a ZooKeeper cluster. */
@@ -231,8 +233,8 @@ export interface FaultLab {
    * @param whose Pass 'others' to get the connections of the unaffected workers instead.
    */
   links(servers: readonly FaultServer[], whose?: 'others'): readonly FaultLink[];
-  /** Connects all workers to the server `to` instead of the old primary. */
-  movePrimary(to: FaultServer): Promise<void>;
+  /** Connects all workers to the server `to` instead of the old primary. Default: closes old connections */
+  movePrimary(to: FaultServer, oldConnections?: 'keep'): Promise<void>;
   /** Makes `replica` copy the data of `leader`. `replicationLink` cannot disturb this connection. */
   follow(replica: FaultServer, leader: FaultServer): Promise<void>;
   replicationLink(replica: FaultServer): FaultLink;
@@ -244,6 +246,8 @@ export interface FaultLab {
   readonly contenders: FaultContenders;
   /** Returns the number of lock requests so far (`begun`), and how many of them are still pending (`underWay`). */
   attempts(): { readonly begun: number; readonly underWay: number };
+  /** Returns whether the measurement is over. `sleep` then resolves at once. */
+  hasEnded(): boolean;
   nowMs(): number;
   sleep(ms: number): Promise<void>;
   random(): number;

@@ -7,6 +7,7 @@ import type { Claims, ClientName, Endpoint, BackendName, Persistence, RedisKeys,
 import type { FaultPlan } from './fault.js';
 import type { Options } from './options.js';
 import type { StrategyEnv } from './strategy.js';
+import type { FailoverRun } from './failover.js';
 
 export const planSchemaVersion = 2;
 
@@ -115,6 +116,8 @@ export interface StrategyPlan {
   readonly handOverMs?: number;
   /** True if a user's lock stays taken after its release. Only set during a run. */
   readonly isKeptAfterJob?: boolean;
+  /** Only set during a run with the fault `failover`. */
+  readonly failover?: FailoverRun;
 }
 
 /**
@@ -189,6 +192,8 @@ export interface Plan extends Hold {
   readonly rampToHz?: number;
   /** Total measured time in ms for each lock design. */
   readonly durationMs: number;
+  /** If set, `durationMs` is an upper limit: a run ends when the recovery from its failover is decided. */
+  readonly endsWhenDecided?: true;
   readonly measurements: readonly Measurement[];
   /**
    * Number of rounds. Each round starts new workers. The speed of workers varies slightly between starts, so more

@@ -23,6 +23,7 @@ import type {
   RetryPlan,
   ThresholdResult,
 } from './plan.js';
+import type { FailoverResult } from './failover.js';
 
 export const resultSchemaVersion = 2;
 
@@ -280,6 +281,8 @@ export interface RunResult extends Hold {
    */
   readonly detectionPower: { readonly grants: number; readonly violationsPer1000: number } | null;
   readonly faults: readonly FaultRecord[];
+  /** The worst round under the fault `failover`. Missing without that fault. */
+  readonly failover?: FailoverResult;
   /**
    * Result of the option `--trials`: the number of repetitions, and the number of repetitions in which the lock failed.
    * Null without this option.

@@ -115,6 +115,14 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
       also: ([{ faults }]) => expect(faults[0].what).toContain(' stored the lock'),
     },
   ],
+  failover: [
+    {
+      says: 'moves a hosted address, and a client whose connection has broken follows it',
+      plan: { strategy: 'failover@downAfter=500ms', fault: 'failover@300ms,how=kill', duration: '5s' },
+      fails: [null],
+      also: ([{ failover }]) => expect(failover).toMatchObject({ how: 'crash', recovery: 'recovered' }),
+    },
+  ],
   freeze: [minority('does not stop Redlock if a minority of nodes is hit', 'freeze:2@50ms')],
   'cut-replies': [
     { ...minority('does not break Redlock if a minority of nodes is hit', 'cut-replies:2/all@100ms'), also: () => {} },

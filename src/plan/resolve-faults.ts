@@ -17,6 +17,7 @@ import { faultKinds } from '../judge/stories/faults.js';
 import { parseField } from './read-options.js';
 import type { Problems } from './problems.js';
 import { clusterConnects } from './resolve-zones.js';
+import { isFailover } from '../base/failover-runs.js';
 
 /** Default start of a fault, in ms after the start of the measurement. The load is stable by then. */
 const defaultStartMs = 1000;
@@ -100,7 +101,7 @@ interface FaultedPlan extends Pick<
 
 export function checkFaults(chosen: readonly ChosenFault[], plan: FaultedPlan, problems: Problems): void {
   for (const chosenFault of chosen) checkFault(chosenFault, plan, problems);
-  const promotion = chosen.find(({ fault }) => fault.hits === 'replication');
+  const promotion = chosen.find(({ fault }) => fault.hits === 'replication' || isFailover(fault));
   const other = chosen.find((chosenFault) => chosenFault !== promotion && chosenFault.fault.hits !== 'contender');
   if (promotion !== undefined && other !== undefined)
     problems.refuse(
@@ -163,6 +164,7 @@ function checkTargets(
       continue;
     }
     if (fault.hits === 'contender' || fault.hits === 'replication') continue;
+    if (isFailover(fault) && topology.replicas === 0) continue;
     const target = targetOf(plan.target, topology, usedServers, (indices) => indices, zonesMs?.length);
     if ('wrong' in target) problems.add('--fault', plan.text, `${target.wrong} (strategy: ${label})`);
     else if (target.servers !== 'leader') for (const index of target.servers) usedServers.add(index);

@@ -26,6 +26,8 @@ import { resolveThresholds } from './resolve-thresholds.js';
 import type { RawOptions, RunValues } from './options.js';
 import { readLoadOptions, resolveLoad, withEnoughClients } from './resolve-load.js';
 import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
+import { checkFailover, failoverDurationMs, failoverEnding } from './resolve-failover.js';
+import { isFailover } from '../base/failover-runs.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
@@ -78,6 +80,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     { strategies, namedServers: named, persistence, workers, resource, durationMs, ...zones },
     problems,
   );
+  checkFailover(faults, strategies, given, problems);
   const extendEveryMs = resolveExtensions(given, problems);
   const thresholds = resolveThresholds(options.threshold, { strategies, trials, rateHz, extendEveryMs }, problems);
   checkLimits({ ...options, workers }, strategies, problems);
@@ -103,7 +106,9 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     faults: faults.map(({ plan }) => plan),
     thresholds,
   };
-  return deepFreeze(withMeasurements(withEnoughClients(settings, given), given));
+  return deepFreeze(
+    withMeasurements(withEnoughClients({ ...settings, ...failoverEnding(settings, given) }, given), given),
+  );
 }
 
 /** Returns the settings that follow from their options without a check. */
@@ -231,6 +236,8 @@ function defaultDurationMs(
   const lastMs = Math.max(...faults.map(({ plan }) => plan.startMs + (plan.durationMs ?? 0)));
   const timerMs = Math.max(0, ...strategies.map(({ topology }) => topology.timerMs ?? 0));
   const neededMs = lastMs + 2 * timerMs + Math.max(2 * ttl + settlingMs, zones === undefined ? 0 : afterZoneFaultMs);
+  const failover = faults.find(({ plan }) => isFailover(plan));
+  if (failover !== undefined) return Math.max(neededMs, failoverDurationMs(failover.plan, strategies, ttl));
   return trials === undefined ? Math.max(defaultMs, neededMs) : neededMs;
 }
 

@@ -85,6 +85,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     strategies,
     thresholds,
     abortOnFail: stored.abortOnFail ?? false,
+    ...(stored.endsWhenDecided === true && { endsWhenDecided: true }),
     ...(Number(stored.steadyLimitMs) > 0 && { steadyLimitMs: Number(stored.steadyLimitMs) }),
   };
   const problems = differences(withoutClaims(stored), planWithEarlierNames(plan));

@@ -49,7 +49,7 @@ async function handle(question: RelayRequest): Promise<Answer> {
       relay.reset(question.midReply);
       return { kind: 'done' };
     case 'move':
-      relay.moveTo(question.upstream);
+      relay.moveTo(question.upstream, question.oldConnections);
       return { kind: 'done' };
     case 'distance':
       relay.setPermanentDelay(question.roundTripMs / 2, exactlyAfter);

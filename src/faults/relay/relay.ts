@@ -94,9 +94,10 @@ export class Relay {
     }
   }
 
-  moveTo(upstream: Endpoint): void {
+  moveTo(upstream: Endpoint, oldConnections?: 'keep'): void {
     refuseTls(upstream);
     this.#upstream = upstream;
+    if (oldConnections === 'keep') return;
     for (const connection of this.#connections) connection.cut();
   }
 

@@ -21,8 +21,8 @@ export interface Route extends Pick<RelaySettings, 'redials'> {
 export interface RelayLink extends FaultLink {
   /** Address to which clients connect. It stays the same if `moveTo` selects another server. */
   readonly endpoint: NodeEndpoint;
-  /** Forwards new connections to the server `upstream`, and closes the existing connections. */
-  moveTo(upstream: NodeEndpoint): Promise<void>;
+  /** Forwards new connections to the server `upstream`. Default: closes the old connections */
+  moveTo(upstream: NodeEndpoint, oldConnections?: 'keep'): Promise<void>;
   /** Replaces the permanent delay. */
   setRoundTrip(ms: number): Promise<void>;
 }
@@ -108,8 +108,8 @@ export class RelayThread {
       reset: async (midReply = false) => {
         await this.#request({ kind: 'reset', link, midReply });
       },
-      moveTo: async (to) => {
-        await this.#request({ kind: 'move', link, upstream: addressOf(to) });
+      moveTo: async (to, oldConnections) => {
+        await this.#request({ kind: 'move', link, upstream: addressOf(to), oldConnections });
       },
       setRoundTrip: async (roundTripMs) => {
         await this.#request({ kind: 'distance', link, roundTripMs });
@@ -161,7 +161,12 @@ export type RelayRequest =
   | { readonly kind: 'open'; readonly routes: readonly RelayRoute[]; readonly seed: number }
   | { readonly kind: 'set'; readonly link: number; readonly state: Partial<LinkState> }
   | { readonly kind: 'reset'; readonly link: number; readonly midReply: boolean }
-  | { readonly kind: 'move'; readonly link: number; readonly upstream: Endpoint }
+  | {
+      readonly kind: 'move';
+      readonly link: number;
+      readonly oldConnections: 'keep' | undefined;
+      readonly upstream: Endpoint;
+    }
   | { readonly kind: 'distance'; readonly link: number; readonly roundTripMs: number }
   | { readonly kind: 'open switch' }
   /** The rule names the proxies by their ports. */

@@ -10,6 +10,7 @@ import {
   type FaultLink,
   type FaultPlan,
   type FaultServer,
+  type InjectedFault,
   type Plan,
   type StrategyPlan,
 } from '../../contract/index.js';
@@ -30,6 +31,7 @@ export interface World {
   readonly contendersFor: (random: () => number) => FaultContenders;
   readonly attempts: FaultLab['attempts'];
   readonly ending: CancelSource;
+  readonly onInjected?: (fault: FaultPlan, injected: InjectedFault) => void;
 }
 
 /**
@@ -189,7 +191,7 @@ function newFaultRun(
       Array.from({ length: plan.workers }, (_, worker) => worker)
         .filter((worker) => workers.includes(worker) === (whose === undefined))
         .flatMap((worker) => to.map((server) => requireLink(serverLinks.link(worker, server.index)))),
-    movePrimary: (to) => serverLinks.movePrimary(to.index),
+    movePrimary: (to, oldConnections) => serverLinks.movePrimary(to.index, oldConnections),
     follow: async (replica, leader) => {
       const { host, port } = serverLinks.addressForPeers(leader.index);
       await replica.call('REPLICAOF', host, port);
@@ -198,6 +200,7 @@ function newFaultRun(
     replicationLink: (replica: FaultServer) => requireLink(serverLinks.replicationLink(replica.index)),
     contenders: { ...contenders, affectAt: catchOne },
     attempts,
+    hasEnded: () => ending.cancelled,
     nowMs,
     sleep: (ms) => sleep(ms, ending),
     random: random('chance'),

@@ -93,7 +93,7 @@ export class FaultSchedule {
     closeMs: number,
     onOpen: (run: FaultRun) => void,
   ): Promise<CompletedFault> {
-    const { ending, strategy } = this.world;
+    const { ending } = this.world;
     const empty = this.#emptyRecord(fault, plan);
     await sleep(openMs + plan.startMs - nowMs(), ending);
     if (ending.cancelled) return { record: empty, preparationStartMs: plan.startMs };
@@ -108,7 +108,7 @@ export class FaultSchedule {
     try {
       const isEmptyZone = lab.zone !== undefined && lab.targets.length === 0;
       const strike = isEmptyZone ? inEmptyZone(lab.zone) : await this.#withinRun(() => fault.strike(lab, plan.options));
-      this.observer.event?.(`${strategy.label}: fault ${plan.name}: ${strike.what}`);
+      this.#announce(plan, strike);
       if (fault.instant !== true) await this.#waitForEnd(strike, plan);
       const whyNoEffect = await this.#withinRun(() => strike.probe()).catch(
         (error: unknown) => `lockbench could not check whether the fault had an effect: ${reason(error)}`,
@@ -145,6 +145,11 @@ export class FaultSchedule {
         preparationStartMs,
       };
     }
+  }
+
+  #announce(plan: FaultPlan, strike: InjectedFault): void {
+    this.observer.event?.(`${this.world.strategy.label}: fault ${plan.name}: ${strike.what}`);
+    this.world.onInjected?.(plan, strike);
   }
 
   #emptyRecord(fault: Fault, { name, startMs, event }: FaultPlan): FaultRecordBase {

@@ -130,7 +130,7 @@ function primaryAccordingTo(sentinels: readonly FaultServer[]): Promise<readonly
   );
 }
 
-function isMaster(server: FaultServer): Promise<boolean> {
+export function isMaster(server: FaultServer): Promise<boolean> {
   return server.call('ROLE').then(
     (role) => Array.isArray(role) && role[0] === 'master',
     () => false,

@@ -23,8 +23,8 @@ export interface ServerLinks {
   peerLinks(server: number): readonly FaultLink[];
   /** Returns the address at which the other servers reach a server. */
   addressForPeers(server: number): Endpoint;
-  /** Redirects all clients from the old primary to the server with the given index. Closes their old connections. */
-  movePrimary(server: number): Promise<void>;
+  /** Redirects all clients from the old primary to the server with the given index. Default: closes old connections */
+  movePrimary(server: number, oldConnections?: 'keep'): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -42,7 +42,10 @@ export async function openServerLinks(
     topology.replicas > 0 &&
     shared.length === 0 &&
     (zonesMs !== undefined || needs.some((one) => one.replicationRelay));
-  const needsRelays = zonesMs !== undefined || latencyMs.length > 0 || needs.some((need) => need.relay === true);
+  const needsRelays =
+    zonesMs !== undefined ||
+    latencyMs.length > 0 ||
+    needs.some((need) => need.relay === true || (need.movingAddress === true && topology.kind === 'replicated'));
   if (servers.endpoints.length === 0 || (!needsRelays && !needsReplicationRelays)) return direct(servers.endpoints);
   const thread = await openRelayThread();
   try {
@@ -69,9 +72,9 @@ export async function openServerLinks(
         ...replication.filter((_, at) => server === 0 || server === at + 1),
       ],
       addressForPeers: (server) => shared[server] ?? endpoints[server],
-      async movePrimary(server) {
+      async movePrimary(server, oldConnections) {
         if (zonesMs !== undefined) await Promise.all(links.map(([link]) => link.setRoundTrip(roundTripsMs[server])));
-        await Promise.all(links.map(([link]) => link.moveTo(endpoints[server])));
+        await Promise.all(links.map(([link]) => link.moveTo(endpoints[server], oldConnections)));
       },
       close: () => thread.close(),
     };

@@ -3,6 +3,7 @@ import type { Check, CheckContext, Evidence, History, StallEvidence } from '../.
 import { GapFinder, type Gap } from './shared/gaps.js';
 import { serversDown, type ServersDown } from './shared/servers-down.js';
 import { because, judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
+import { isFailover } from '../../base/failover-runs.js';
 
 const name = 'deadlock-freedom';
 const busyMachineMs = 1000;
@@ -11,6 +12,8 @@ export default {
   name,
   help: 'if clients wait for a free lock, one of them soon gets it',
   open(history, context) {
+    // The fault `failover` has a verdict of its own about recovery, which only a threshold turns into a failure.
+    if (history.faults.some(isFailover)) return null;
     const { claims } = context;
     const { windowNs, rows } = history;
     const limitMs = stallLimitMs(context, history);

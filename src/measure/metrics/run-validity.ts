@@ -117,16 +117,34 @@ export function hasNoFreeRate({ freeKey }: RunResult): boolean {
   return freeKey !== null && freeKey.grants > 0 && !freeKey.throughputHz;
 }
 
+/** Returns true if the outage of a failover explains a missed rate. That is a result, so the run is valid. */
+export function fellBehindInFailover(run: RunResult): boolean {
+  return run.failover !== undefined && run.failover.worksMs !== 0 && !missedRateBeforeFault(run);
+}
+
+function missedRate(run: RunResult): Evidence[] {
+  if (rateReached(run) || fellBehindInFailover(run)) return [];
+  if (startedOnTime(run))
+    return [
+      { kind: 'text', text: `the ${run.calls === undefined ? 'requests' : 'calls'} began faster than they ended` },
+    ];
+  return [
+    { kind: 'count', what: 'arrivals-per-second', seen: run.load.achievedHz ?? 0, expected: dueHzOf(run), key: null },
+  ];
+}
+
+function undecidedFailover({ failover, faults }: RunResult): Evidence[] {
+  if (failover?.recovery !== 'not decided' || faults.some(({ effective }) => !effective)) return [];
+  return [{ kind: 'text', text: 'it ended too early to decide whether the lock recovers from the failover' }];
+}
+
 export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {
-  const { load, verdicts, faults, unreachable, grants, grantsInWindow, operations, repeats, freeKey } = run;
+  const { verdicts, faults, unreachable, grants, grantsInWindow, operations, repeats, freeKey } = run;
   const count = (what: CountName, seen: number, expected: number): Evidence => {
     return { kind: 'count', what, seen, expected, key: null };
   };
   const empty = repeats.filter(({ throughputHz }) => throughputHz === 0).map(({ round }) => String(round));
   const wanted = (operations ?? 0) * repeats.length;
-  const behind: Evidence = startedOnTime(run)
-    ? { kind: 'text', text: `the ${run.calls === undefined ? 'requests' : 'calls'} began faster than they ended` }
-    : count('arrivals-per-second', load.achievedHz!, dueHzOf(run));
   // With a long backlog, all grants go to requests of the warm-up.
   const servedOnlyBacklog = grantsInWindow > 0 && !startedOnTime(run);
   const reasons = [
@@ -136,7 +154,8 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
         ({ check, verdict, evidence }) => evidence.at(0) ?? ({ kind: 'text', text: `${check}: ${verdict}` } as const),
       ),
     ...[standstillEvidence(freeKey?.standstillMs ?? 0) ?? []].flat(),
-    ...(rateReached(run) ? [] : [behind]),
+    ...missedRate(run),
+    ...undecidedFailover(run),
     // The run is invalid if no client got a lock. Exception: the run was interrupted after the phase without contention
     // (`freeKey`), and that phase worked.
     ...(grants === 0 && !servedOnlyBacklog && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)

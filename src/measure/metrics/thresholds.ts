@@ -7,13 +7,16 @@ import { omit } from '../../base/omit.js';
 import { formatMs } from '../../base/units.js';
 import { longestOutage } from './outage.js';
 import { metricNamed, valueOrReason, type Metric } from './metrics.js';
+import { lockLabelOf } from '../../base/failover-runs.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
   { thresholds }: Pick<Plan, 'thresholds'>,
-  { label, topology }: Pick<StrategyPlan, 'label' | 'topology'>,
+  lock: Pick<StrategyPlan, 'label' | 'topology' | 'failover'>,
 ): readonly ThresholdPlan[] {
-  return thresholds.filter(({ strategy }) => (strategy === null ? topology.kind !== 'none' : strategy === label));
+  return thresholds.filter(({ strategy }) =>
+    strategy === null ? lock.topology.kind !== 'none' : strategy === lockLabelOf(lock),
+  );
 }
 
 function valueOfCall(metric: Metric, run: RunResult, call: string): number | string {
@@ -34,6 +37,7 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
   if (!['<', '<=', '=='].includes(operator)) return null;
   const isCutShort = run.faults.length > 0 && run.waitUs.atLeast?.some((name) => metric === `wait.${name}`) === true;
   if (!isCutShort && metric !== 'outage' && metric !== 'failed') return null;
+  if (run.failover?.recovery === 'not decided') return 'the run ended before the recovery was decided';
   const outage = longestOutage(run);
   if (outage === null || outage.untilMs !== null) return null;
   return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this figure has no upper limit`;

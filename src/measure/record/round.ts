@@ -20,6 +20,7 @@ import {
   type SeriesPoint,
 } from '../../contract/index.js';
 import { mergedHistogram } from './histogram.js';
+import type { FailoverResult } from '../../contract/failover.js';
 
 export interface Round {
   readonly strategy: string;
@@ -65,6 +66,7 @@ export interface Round {
   /** Timeline of the measurement, such as its start time and outages. Missing in results of older versions. */
   readonly course?: Course;
   readonly afterFault?: NonNullable<NonNullable<RunResult['zones']>['afterFault']>;
+  readonly failover?: FailoverResult;
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly interrupted: boolean;

@@ -42,6 +42,7 @@ import { placeContestants, provisionAll, type ServersInUse } from './servers-in-
 import { subjectOf, type Subject } from './subject.js';
 import { windowOf, UncontendedResults } from './window.js';
 import type { JudgedRound } from './summarise.js';
+import { lockLabelOf, runsOfPlan } from '../../base/failover-runs.js';
 
 export interface RunOptions {
   /** Path of the folder in which a new folder for this run is created. */
@@ -87,7 +88,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   store.writeJson('plan.json', planWithEarlierNames(given));
   const keys = keysOfRun(given.strategies, given.keyPrefix);
   const context: BenchmarkContext = {
-    plan: { ...given, keyPrefix: keys.keyPrefix },
+    plan: { ...given, strategies: runsOfPlan(given), keyPrefix: keys.keyPrefix },
     store,
     observer,
     signal: options.signal ?? new AbortController().signal,
@@ -288,7 +289,7 @@ class Benchmark {
     const disturbances = disturbed.flatMap(({ changes }) => changes);
     const doubts = disturbed.flatMap((one) => one.doubts);
     for (const { strategy, servers, keyPrefix } of contestants) {
-      const test = this.lockTests.get(strategy.label);
+      const test = this.lockTests.get(lockLabelOf(strategy));
       const measured = rounds.get(strategy.label)!.map((round) => ({
         ...round,
         measured: {
@@ -306,9 +307,9 @@ class Benchmark {
       this.serversOf.set(strategy.label, [...servers.servers, ...(second?.servers.servers ?? [])]);
       for (const round of measured) {
         // Keys that the lock left on the servers are counted only once, after the last measurement. Clients that
-        // have stopped while a zone was lost could not remove their keys there.
+        // have stopped while a zone or the primary was lost could not remove their keys there.
         const left: ServersAfterRun = {
-          keysLeft: round === measured.at(-1) && round.afterFault === undefined ? keysLeft : null,
+          keysLeft: round === measured.at(-1) && round.afterFault === undefined && !strategy.failover ? keysLeft : null,
           hasWaiters,
           unreachable,
           disturbances,

@@ -19,6 +19,7 @@ import { omit } from '../../base/omit.js';
 import { windowOf } from './window.js';
 import { withAfterFault } from './after-fault.js';
 import { measureLightLoad } from './light-load.js';
+import { withFailover } from './failover/failover-watch.js';
 
 export interface Contestant {
   readonly strategy: StrategyPlan;
@@ -161,7 +162,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
                 : store.historyFolder(`${keyPrefix.replace(':', '')}-${strategy.name}-${measurement.name}-${round}`),
             doubleGrantLimit: turns.doubleGrantLimit(strategy),
           };
-          const measured = await runRound(withAfterFault(spec));
+          const measured = await runRound(withFailover(withAfterFault(spec)));
           clock.finished(measurement.name, nowMs() - startMs);
           turns.onRound(contestant, measured);
           if (window === measurement.windows - 1) await addLightLoad(turns, contestant, measured);

@@ -68,19 +68,22 @@ export function collect(
   const unheld = new WorstKeyGaps(read, { ttlMs: spec.plan.ttlMs, retryMaxMs: spec.strategy.retry.maxMs });
   const series = new ViolationSeries(read.rows.keys, otherFields.series, openNs);
   const paused = measured.faults.flatMap(({ sleep }) => sleep ?? []);
-  const gaps = new GrantGaps(windowNs, paused);
+  const gaps = new GrantGaps(windowNs, paused, spec.plan.workers * spec.plan.contenders);
   readRows(read, [...recoveries, gaps, handoffs, orphans, unheld, series]);
   const logs = reports.flatMap(({ requests }) => requests);
   const faults = recoveries.map((recovery) => recovery.result());
   const history: History = { ...read, faults };
   const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
   // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
-  const alive = columns.filter((_, worker) => !dead.has(worker));
+  const alive = columns.filter((_, worker) => worker < spec.plan.workers && !dead.has(worker));
+  // In a failover, the connections also carry the requests for each worker's own keys.
   const sent = (what: 'commands' | 'roundTrips'): number | null =>
-    sumOfSent(
-      reports.map((report) => report[what]),
-      stored.history.counters.grants,
-    );
+    measured.failover !== undefined
+      ? null
+      : sumOfSent(
+          reports.map((report) => report[what]),
+          stored.history.counters.grants,
+        );
   const round: Round = {
     strategy: spec.strategy.label,
     measurement: spec.measurement,

@@ -22,7 +22,13 @@ import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
 import { contextOf, judgeHistory, isViolation } from '../../judge/checks/shared/run-checks.js';
-import { dueHzOf, hasLostTooManyServers, invalidity, startedOnTime } from '../metrics/run-validity.js';
+import {
+  dueHzOf,
+  fellBehindInFailover,
+  hasLostTooManyServers,
+  invalidity,
+  startedOnTime,
+} from '../metrics/run-validity.js';
 import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import type { Round } from '../record/round.js';
 import type { CollectedRound } from './collect.js';
@@ -40,6 +46,7 @@ import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
 import { longestOutage } from '../metrics/outage.js';
 import { capacityOfRamp } from '../metrics/capacity.js';
+import { lockLabelOf } from '../../base/failover-runs.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
@@ -116,7 +123,7 @@ export function resultOf(
   const detection = strategy.name === 'none' ? null : power;
   const tested = withTest(strategy, lockTests);
   const summary = summarise(plan, tested, { rounds, free: freeKeys }, detection, durability, workload.harm);
-  const lockTest = lockTests.get(strategy.label) ?? null;
+  const lockTest = lockTests.get(lockLabelOf(strategy)) ?? null;
   const judgedRun =
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
@@ -176,7 +183,10 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
       ...warningsOf(plan, runs),
     ],
     runs,
-    comparisons: comparisonsOf(runs, plan.measurements),
+    comparisons: comparisonsOf(
+      runs.filter(({ failover }) => failover === undefined),
+      plan.measurements,
+    ),
   };
   return writeResult(store, ending.amend?.(result) ?? result, judged, rounds.free);
 }
@@ -208,7 +218,7 @@ function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult
 function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
   if (plan.strategies[0].calls !== undefined) return [];
   const unreached = runs
-    .filter((run) => !startedOnTime(run))
+    .filter((run) => !startedOnTime(run) && !fellBehindInFailover(run))
     .map(
       (run) =>
         `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${dueHzOf(run)} ` +

@@ -12,6 +12,8 @@ import { busiestServerMs, sampleUsage, type UsageSample } from './usage.js';
 import { watchLeader } from './live/leader-watch.js';
 import type { Watcher } from './live/watcher.js';
 import { isUnanswered } from '../record/counters.js';
+import type { FailoverWatch } from './failover/failover-watch.js';
+import type { FailoverRecords } from './failover/recovery-verdict.js';
 
 const pollMs = 20;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
@@ -43,6 +45,7 @@ export interface Measured {
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
   /** True if `--abort-on-fail` ended the measurement early. */
   readonly reachedLimit: boolean;
+  readonly failover?: FailoverRecords;
 }
 
 export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series' | 'course' | 'afterFault'> {
@@ -57,6 +60,7 @@ export async function measure(
   workerPool: WorkerPool,
   watcher: Watcher,
   schedule: FaultSchedule,
+  failover: FailoverWatch | null,
 ): Promise<Measured & Pick<Round, 'series' | 'course' | 'afterFault'>> {
   const { plan, servers, signal } = spec;
   const { window } = controlOf(shared);
@@ -77,6 +81,7 @@ export async function measure(
   const leader = watchLeader(spec);
   const columns = shared.workers.map(workerColumns);
   const total = (index: number): number => columns.reduce((sum, { live }) => sum + live[index], 0);
+  const isOver = (): boolean => signal.aborted || allGranted(plan, shared) || failover?.mayEnd === true;
   let ended = false;
   let reachedLimit = false;
   while (nowNs() < window[windowIndex.closeNs] && !workerPool.allWorkersEnded) {
@@ -88,7 +93,7 @@ export async function measure(
     leader?.look(nowNs(), total(liveIndex.grantsInWindow), total(liveIndex.pending) > 0);
     if (ended) continue;
     reachedLimit = hasReachedLimit(spec, watcher, window);
-    if (!reachedLimit && !signal.aborted && !allGranted(plan, shared)) continue;
+    if (!reachedLimit && !isOver()) continue;
     ended = true;
     closeWindow(plan, window, workerPool);
   }
@@ -100,9 +105,11 @@ export async function measure(
   const { overTime, answers } = await standstill.during(async () => {
     await workerPool.waitForCounters(window[windowIndex.closeNs]);
     const results = { overTime: watcher.end() };
-    if (spec.beforeHealing === undefined) await schedule.end();
+    // An old primary that came back now would grant locks to the clients that still wait for it.
+    if (spec.beforeHealing === undefined && failover === null) await schedule.end();
     if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
-    return { ...results, answers: await workerPool.stop() };
+    const stopped = await Promise.all([workerPool.stop(), failover?.lateWorker.stop() ?? []]);
+    return { ...results, answers: stopped.flat() };
   });
   // A pause after the measurement counts only if it is long, because it can then end the leases of the last holders.
   const longestMs = standstill.look();
@@ -127,6 +134,9 @@ export async function measure(
     disturbances: clock.disturbances,
     faults,
     reachedLimit,
+    ...(failover && {
+      failover: failover.records(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6),
+    }),
   };
 }
 

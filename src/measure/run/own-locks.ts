@@ -14,6 +14,7 @@ import { serverUseText } from '../../base/user-code/server-use.js';
 import { testLock } from '../../judge/own-lock/lock-test.js';
 import type { Contestant } from './by-turns.js';
 import { growthKinds } from '../../contract/growth.js';
+import { lockLabelOf } from '../../base/failover-runs.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;
@@ -25,37 +26,41 @@ export async function testOwnLocks(
   observer: Observer,
   signal: AbortSignal,
 ): Promise<LockTests> {
-  const own = contestants.filter(({ strategy: { label, env } }) => env !== undefined && !known.has(label));
+  const own = contestants.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
   if (own.length === 0) return known;
   const tested = await Promise.all(
     own.map(async ({ strategy, servers, keyPrefix }) => {
+      const label = lockLabelOf(strategy);
       const test = await testLock({
-        strategy,
+        strategy: { ...strategy, label },
         endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
         hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
         hasGrowth: true,
-        onPhase: (text) => observer.phase(`${strategy.label}: ${text}`),
+        onPhase: (text) => observer.phase(`${label}: ${text}`),
       });
-      for (const text of test.findings.map(serverUseText))
-        if (text !== null) observer.note(`${strategy.label}: ${text}`);
-      return [strategy.label, test] as const;
+      for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);
+      return [label, test] as const;
     }),
   );
   return new Map([...known, ...tested]);
 }
 
 /** Returns the correctness test results from earlier runs, so that the same locks are not tested again. */
-export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTest'>[]): LockTests {
-  return new Map(runs.flatMap(({ strategy, lockTest }) => (lockTest === undefined ? [] : [[strategy, lockTest]])));
+export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTest' | 'failover'>[]): LockTests {
+  return new Map(
+    runs.flatMap(({ strategy, lockTest, failover }) =>
+      lockTest === undefined ? [] : [[failover?.lock ?? strategy, lockTest]],
+    ),
+  );
 }
 
 /**
  * Adds the behaviour that the correctness test observed, such as automatic lease renewal, to the settings of a lock.
  */
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
-  const test = tests.get(strategy.label);
+  const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
   const { standingSuffixes = [], renews, keyParts, findings } = test;
   const handOverMs = test.handOverMs ?? findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;

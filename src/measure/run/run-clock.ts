@@ -3,6 +3,7 @@ import type { Measurement, Plan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
 import type { Observer, Tick } from '../../base/observer.js';
 import { lockTestMs } from '../../judge/own-lock/lock-test.js';
+import { runsOfPlan } from '../../base/failover-runs.js';
 
 type Name = Measurement['name'] | 'warmup';
 
@@ -35,6 +36,7 @@ export function expectedMs({
   repeat,
   generations,
   operations,
+  faults,
   steadyLimitMs = 0,
 }: Plan): number | null {
   if (operations !== null) return null;
@@ -44,7 +46,7 @@ export function expectedMs({
     generations * (usualStartMs + Math.min(usualWarmupMs, steadyLimitMs)),
   );
   const testMs = Math.max(...strategies.map(lockTestMs));
-  return usualRestMs + testMs + lockMs * strategies.length * repeat;
+  return usualRestMs + testMs + lockMs * runsOfPlan({ strategies, faults }).length * repeat;
 }
 
 interface Progress {

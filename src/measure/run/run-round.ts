@@ -27,6 +27,8 @@ import { Watcher } from './live/watcher.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 import { slotMsOf } from '../record/request-log.js';
 import { withRequests } from '../record/request-series.js';
+import { FailoverWatch } from './failover/failover-watch.js';
+import { LateWorker } from './failover/late-worker.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
@@ -43,9 +45,13 @@ export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   }
 }
 
+const hasFailover = ({ strategy, plan }: RoundSpec): boolean =>
+  strategy.failover !== undefined && plan.faults.length > 0;
+
 async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Promise<MeasuredRound> {
   const { plan, servers, serverLinks } = spec;
-  const shared = allocateShared(plan);
+  const withLateWorker = allocateShared({ ...plan, workers: plan.workers + (hasFailover(spec) ? 1 : 0) });
+  const shared = { ...withLateWorker, workers: withLateWorker.workers.slice(0, plan.workers) };
   const { window, words } = controlOf(shared);
   window.set([Infinity, Infinity, nowNs()]);
   words[controlIndex.grantsLeft] = plan.operations ?? 0;
@@ -58,10 +64,13 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     spec.observer[planned ? 'event' : 'note']?.(`${spec.strategy.label}: ${text}`);
   };
   const stopListening = servers.onIncident(addIncident);
-  const workerPool = new WorkerPool(tasksOf(spec, shared, resource), spec.startedWorkers, addIncident);
+  const tasks = tasksOf(spec, withLateWorker, resource);
+  const workerPool = new WorkerPool(tasks.slice(0, plan.workers), spec.startedWorkers, addIncident);
+  const lateWorker = hasFailover(spec) ? new LateWorker(tasks[plan.workers], addIncident) : null;
+  const failover = lateWorker && new FailoverWatch(plan, workerPool, lateWorker);
   let schedule: FaultSchedule | null = null;
   try {
-    schedule = scheduleOf(spec, shared, serverLinks, workerPool);
+    schedule = scheduleOf(spec, shared, serverLinks, workerPool, failover);
     const clientOptions = await workerPool.ready();
     // Import the threshold code only for runs with a rising request rate, so that other runs start faster.
     const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
@@ -73,6 +82,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
       workerPool,
       new Watcher(shared, spec, ramp),
       schedule,
+      failover,
     );
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
     // writes.
@@ -81,7 +91,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const logs = measured.reports.flatMap(({ requests }) => requests);
     return {
       spec,
-      shared,
+      shared: withLateWorker,
       measured: { ...measured, lost: [...measured.lost, ...lost] },
       incidents,
       clientOptions,
@@ -91,6 +101,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     };
   } finally {
     stopListening();
+    await lateWorker?.kill();
     await schedule?.end();
   }
 }
@@ -100,6 +111,7 @@ function scheduleOf(
   shared: SharedBuffers,
   serverLinks: ServerLinks,
   workerPool: WorkerPool,
+  failover: FailoverWatch | null,
 ): FaultSchedule {
   const { plan, strategy, round, servers } = spec;
   const columns = shared.workers.map(workerColumns);
@@ -113,6 +125,7 @@ function scheduleOf(
       contendersFor: contenderFaults(workerPool),
       attempts: () => attemptsOf(sumCounters(columns.map(({ all }) => all))),
       ending: new CancelSource(),
+      onInjected: (fault, injected) => failover?.onInjected(fault, injected),
     },
     spec.faults,
     spec.observer,
@@ -130,11 +143,12 @@ function attemptsOf(counters: Counters): { begun: number; underWay: number } {
 function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProcess | null): WorkerTask[] {
   const { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile } = spec;
   const { endsDuringFault, mostContenders } = spec;
-  return Array.from({ length: plan.workers }, (_, index) => ({
+  return shared.workers.map((_, index) => ({
     index,
     plan,
     strategy,
-    endpoints: serverLinks.endpointsOf(index),
+    // The worker that connects after a failover uses the addresses of the first one.
+    endpoints: serverLinks.endpointsOf(index % plan.workers),
     shared,
     historyFile: historyFolder === null ? null : chunkFile(historyFolder, index),
     resource: resource?.address ?? null,
@@ -147,6 +161,7 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
     measurement,
     round,
     isTracedLater: measurement === 'free' && faults.length > 0,
+    ...(hasFailover(spec) && { probesOwnKeys: true }),
     ...(endsDuringFault && { endsDuringFault }),
     ...(mostContenders !== undefined && { mostContenders }),
   }));

@@ -30,6 +30,7 @@ import { combineRounds } from '../metrics/metrics.js';
 import { failureTimerOf } from '../../backends/registry.js';
 import { zonesOf } from '../../base/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
+import { worstFailover } from './failover/recovery-verdict.js';
 
 export interface JudgedRound {
   readonly round: Round;
@@ -148,6 +149,7 @@ export function summarise(
     verdicts: combineVerdicts(judged.map(({ verdicts }) => verdicts)),
     detectionPower,
     faults,
+    ...worstFailover(rounds.map(({ round }) => round)),
     trials: plan.trials
       ? { count: rounds.length, violated: repeats.filter(({ violations }) => violations > 0).length }
       : null,

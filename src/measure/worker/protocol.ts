@@ -53,6 +53,10 @@ export interface WorkerTask {
   readonly endsDuringFault?: boolean;
   /** See `RoundSpec.mostContenders`. */
   readonly mostContenders?: number;
+  /** True if the worker shows on keys of its own whether its client works. Default: false */
+  readonly probesOwnKeys?: boolean;
+  /** True for the worker that connects after a failover. Its requests are not measured. Default: false */
+  readonly isLate?: boolean;
 }
 
 export type ProcessTask = Omit<WorkerTask, 'shared'>;
@@ -96,7 +100,16 @@ export interface FaultTarget {
   readonly atMs: number;
 }
 
+/** The end of a request for a key that only this worker uses. */
+export interface Probed {
+  readonly kind: 'probed';
+  readonly atMs: number;
+  readonly isGranted: boolean;
+  readonly error: string | null;
+}
+
 export type FromWorker =
+  | Probed
   | { readonly kind: 'ready'; readonly clientOptions: Readonly<Record<string, unknown>> }
   | { readonly kind: 'failed'; readonly error: ErrorData }
   | { readonly kind: 'frame'; readonly frame: Frame }

@@ -24,6 +24,7 @@ export class Tally {
     private readonly columns: WorkerColumns,
     private readonly control: Control,
     private readonly mix: CallMix | null = null,
+    private readonly isMeasured = true,
   ) {
     this.requests = new RequestLog(slotMsOf(plan), control.window, mix?.names);
   }
@@ -34,7 +35,7 @@ export class Tally {
 
   inWindow(ns: number): boolean {
     const { window } = this.control;
-    return ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs];
+    return this.isMeasured && ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs];
   }
 
   /**

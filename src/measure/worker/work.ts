@@ -17,12 +17,15 @@ import type { Tally } from './tally.js';
 import { Triggers } from './triggers.js';
 import { watchThread, type ThreadUsage } from './watch.js';
 import { countRoundTrips } from './count-round-trips.js';
+import { probeOwnKeys } from './own-key-probe.js';
 
 /**
  * After the end of the run, calls to the lock strategy have this much time to return. After that, they are reported as
  * hung.
  */
 const hungLimitMs = 6000;
+/** After a failover, calls that never return are an expected result. */
+const stuckLimitMs = 1000;
 
 export class WorkerRound {
   readonly #started = new CancelSource();
@@ -177,6 +180,7 @@ export class WorkerRound {
       live[liveIndex.busyMs] = busyMs;
       live[liveIndex.failedCommands] = this.#takeUsage!().nodeFailures.reduce((sum, { count }) => sum + count, 0);
     });
+    if (task.probesOwnKeys) void probeOwnKeys(context, index, this.port);
     await this.#waitForContenders(context.tally);
     return (untilMs) => oneSchedule?.missed(untilMs) ?? [];
   }
@@ -192,10 +196,12 @@ export class WorkerRound {
         }),
       ),
     );
+    const mayBeStuck = this.task.probesOwnKeys === true;
     const timeLimit = new Promise<void>((resolve) =>
-      this.#cancel.onCancel(() => void backgroundDelay(hungLimitMs).then(resolve)),
+      this.#cancel.onCancel(() => void backgroundDelay(mayBeStuck ? stuckLimitMs : hungLimitMs).then(resolve)),
     );
     await Promise.race([all, timeLimit]);
+    if (mayBeStuck) return unfinished.forEach((contender) => contender.abandon());
     // Some locks ignore the wait timeout and cannot be cancelled. Their waiting clients are not reported as hung.
     const waitsByItself = this.task.strategy.claims.honoursWaitTime === false;
     const hung = [...unfinished].filter(({ isWaiting }) => !(waitsByItself && isWaiting));

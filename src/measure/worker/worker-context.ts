@@ -87,7 +87,7 @@ export async function openWorkerContext(
     cells: new ConflictDetector(shared, plan.holder === 'guarded'),
     columns,
     control,
-    tally: new Tally(plan, columns, control, mix),
+    tally: new Tally(plan, columns, control, mix, task.isLate !== true),
     waits: new WaitLog(),
     writer: task.historyFile === null ? noHistory : await HistoryWriter.open(task.historyFile, index, lowestOpenNs),
     maxExtensions: typeof task.strategy.options['maxExtensions'] === 'number' ? Infinity : plan.maxExtensions,
@@ -128,7 +128,7 @@ export function realEnv(task: WorkerTask): StrategyEnv {
     random: randomOf(task, 'strategy'),
     token: tokenSource(),
     retry: retryPolicy(task.strategy.retry),
-    clients: task.plan.contenders,
+    clients: task.plan.contenders + (task.strategy.failover === undefined ? 0 : 1),
     keyPrefix: task.plan.keyPrefix,
     ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey }),
   };

@@ -10,6 +10,7 @@ import type { MeasuredRound } from '../measure.js';
 import { findOutages, outagesToStore, withSilentServers } from './find-outages.js';
 import type { GrantGaps } from './grant-gaps.js';
 import { correctionOf } from './unsent.js';
+import { judgeFailover } from '../failover/recovery-verdict.js';
 
 /** @param histograms Receives the added waits. */
 export function withOutages(
@@ -25,7 +26,9 @@ export function withOutages(
   const quickNs = quantileNs(histograms.service, strategy.calls === undefined ? 0.001 : 0.5);
   const quickMs = round.grantsInWindow === 0 ? 0 : (quickNs ?? 0) / 1e6;
   const failures = measured.reports.flatMap((report) => report.failures);
-  const isPlannedSwitch = plan.faults.every(({ options }) => options['how'] === 'command');
+  const isPlannedSwitch = plan.faults.every(
+    ({ options }) => options['how'] === 'command' || options['how'] === 'planned',
+  );
   const facts = { isPlannedSwitch, round: round.round, strategy, faults: history.faults, silences, quickMs };
   const outages = findOutages(gaps.close(failures), facts);
 
@@ -38,9 +41,15 @@ export function withOutages(
   if (correction !== null) addHistogram(histograms.wait, correction.waits);
   const allLogs = [...logs, { call: null, slots: correction?.slots ?? [], responseNs: null }];
 
-  const stored = outagesToStore(outages);
+  const run = strategy.failover;
+  const judged =
+    run &&
+    measured.failover &&
+    judgeFailover(measured.failover, { ...facts, run, ttlMs: plan.ttlMs, sharedOutages: outages });
+  const stored = outagesToStore(judged?.outages ?? outages);
   return {
     ...round,
+    ...judged,
     outages: stored,
     history: { ...history, faults: history.faults.map((fault) => withMedians(fault, allLogs, slotMs)) },
     ...(course && { course: { ...course, outages: stored.map((outage) => withSilentServers(outage, silences)) } }),

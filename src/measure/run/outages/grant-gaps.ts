@@ -17,6 +17,10 @@ interface OpenGap extends GrantGap {
   readonly heldUntilMs: ReadonlyMap<number, number>;
 }
 
+/** A long job of an unmeasured client explains why the others wait. */
+const isLongJob = (rows: GrantRows, row: number): boolean =>
+  rows.leaveNs[row] - rows.enterNs[row] > shortestOutageMs * 1e6;
+
 export class GrantGaps {
   /** The grants of the warm-up, and the time of the first one. */
   readonly warmup = { grants: 0, fromMs: 0 };
@@ -30,6 +34,8 @@ export class GrantGaps {
   constructor(
     [openNs, closeNs]: readonly [openNs: number, closeNs: number],
     private readonly paused: readonly AffectedHolder[] = [],
+    /** Number of measured clients. The client that connects after a failover must not hide their outage. */
+    private readonly clients = Infinity,
   ) {
     this.#openNs = openNs;
     this.#closeMs = (closeNs - openNs) / 1e6;
@@ -42,11 +48,11 @@ export class GrantGaps {
       if (enterMs < 0) {
         this.warmup.grants += 1;
         this.warmup.fromMs = Math.min(this.warmup.fromMs, enterMs);
-      } else {
+      } else if (rows.contender[row] < this.clients) {
         this.#endGap(Math.min(enterMs, this.#closeMs));
         this.#addDemand(rows.key[row], enterMs - rows.acquireUs[row] / 1000, enterMs, false);
       }
-      this.#addHolder(rows, row, enterMs);
+      if (rows.contender[row] < this.clients || isLongJob(rows, row)) this.#addHolder(rows, row, enterMs);
     }
   }
 

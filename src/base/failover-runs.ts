@@ -1,0 +1,44 @@
+/** Turns a plan with the fault `failover` into its runs: one for each lock and each kind of failover. */
+import { failoverKinds, type FailoverKind } from '../contract/failover.js';
+import type { FaultPlan, Plan, StrategyPlan, Topology } from '../contract/index.js';
+
+const hostedTimerMs = 3000;
+/** A sentinel can need a second to connect to a new primary. With a shorter timer, it starts another failover. */
+const electionTimerMs = 1200;
+
+export const isFailover = ({ name }: Pick<FaultPlan, 'name'>): boolean => name === 'failover';
+
+/** Returns how long a lock must fail on working servers before it counts as not recovered. */
+export const recoveryLimitMs = (ttlMs: number): number => ttlMs + 10_000;
+
+export function failoverTimerMs({ kind, timerMs }: Topology): number {
+  return timerMs ?? (kind === 'replicated' ? hostedTimerMs : electionTimerMs);
+}
+
+export function failoverKindsOf(how: unknown): readonly FailoverKind[] {
+  if (how === 'kill') return ['crash'];
+  if (how === 'command') return ['planned'];
+  return failoverKinds.filter((kind) => how === 'all' || how === kind);
+}
+
+/** Returns the label that the user knows. It is the same in all runs of one lock. */
+export function lockLabelOf({ label, failover }: Pick<StrategyPlan, 'label' | 'failover'>): string {
+  return failover?.lock ?? label;
+}
+
+/** Returns one entry for each item of `Result.runs`. */
+export function runsOfPlan({ strategies, faults = [] }: Pick<Plan, 'strategies'> & Partial<Plan>): Plan['strategies'] {
+  const fault = faults.find(isFailover);
+  if (fault === undefined) return strategies;
+  const kinds = failoverKindsOf(fault.options['how']);
+  return strategies.flatMap((strategy) => {
+    const { label, topology } = strategy;
+    if (topology.kind === 'none') return strategy;
+    return kinds.map((how) => ({
+      ...strategy,
+      label: kinds.length === 1 ? label : `${label} (${how})`,
+      topology: { ...topology, timerMs: failoverTimerMs(topology) },
+      failover: { lock: label, how },
+    }));
+  });
+}

@@ -1,0 +1,60 @@
+/** Replaces the primary as it happens in production. No connection is closed for a client, and no lock is made to get lost. */
+import { failoverKindsOf } from '../base/failover-runs.js';
+import { failoverKinds } from '../contract/failover.js';
+import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
+import { names } from './shared/held-lock.js';
+import { killUntilFaultEnds } from './shared/restart-servers.js';
+import { prepareSwitch } from './shared/switches.js';
+
+async function crash(lab: FaultLab, servers: readonly FaultServer[]): Promise<string> {
+  await Promise.all(servers.map((server) => killUntilFaultEnds(lab, server)));
+  return `lockbench killed ${names(servers)}`;
+}
+
+async function silence(lab: FaultLab, servers: readonly FaultServer[]): Promise<string> {
+  lab.onHeal(() => Promise.all(servers.map((server) => server.thaw())));
+  await Promise.all(servers.map((server) => server.freeze()));
+  return `lockbench paused ${names(servers)} (SIGSTOP)`;
+}
+
+export default {
+  name: 'failover',
+  help: 'replaces the primary, starts a new process, and shows whether the client of the lock recovers',
+  hits: 'servers',
+  defaultTarget: 'primary',
+  takesZones: true,
+  options: {
+    how: {
+      kind: 'choice',
+      default: 'all',
+      choices: ['all', ...failoverKinds, 'kill', 'command'],
+      help: 'crash (or kill): the primary dies; silent: it stops answering; planned (or command): it becomes a replica; all: one run for each',
+    },
+  },
+  scorecard: {
+    options: { fault: 'failover,how=crash', ttl: '2s', duration: '20s' },
+    predictions: [{ outcome: 'held', why: 'The client connects to the new primary.' }],
+  },
+  backends: ['redis'],
+  needs: { ownServers: true, movingAddress: true },
+  async strike(lab, options) {
+    const [how] = failoverKindsOf(options.how);
+    const { hit, request, complete } = await prepareSwitch(lab, how);
+    const atMs = lab.nowMs();
+    const begin = { crash, silent: silence, planned: request }[how];
+    const what = await begin(lab, hit);
+    const promoted = await complete();
+    if (promoted === null) return { what, atMs, hit, probe: () => Promise.resolve('no replica took over in this run') };
+    const ready = { atMs: lab.nowMs(), what: `${promoted.name} became the new primary`, server: promoted };
+    return {
+      what: `${what}; ${ready.what} after ${Math.round(ready.atMs - atMs)} ms`,
+      atMs,
+      hit,
+      steps: [
+        { atMs, what, server: hit[0] },
+        { ...ready, ...(lab.topology.kind === 'replicated' && { isPromoted: true }) },
+      ],
+      probe: () => Promise.resolve(null),
+    };
+  },
+} satisfies Fault<{ readonly how: string }>;

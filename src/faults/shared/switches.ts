@@ -1,0 +1,112 @@
+/** The way in which each topology replaces its primary, for the fault `failover`. */
+import { failoverTimerMs } from '../../base/failover-runs.js';
+import type { FailoverKind } from '../../contract/failover.js';
+import type { FaultLab, FaultServer } from '../../contract/index.js';
+import { eventTimeout, keepHolderInside, serversWithLock } from './held-lock.js';
+import { offsetOf } from './promotion.js';
+import { isMaster, masterNameOf, watchPromotion } from './sentinel.js';
+
+export interface PrimarySwitch {
+  /** The old primary, and the other servers of its zone if they fail too. */
+  readonly hit: readonly FaultServer[];
+  /** Starts a planned switch. Returns a text for the report. */
+  readonly request: () => Promise<string>;
+  /** Resolves with the new primary when clients can find it, or with null if no replica takes over. */
+  readonly complete: () => Promise<FaultServer | null>;
+}
+
+const pollMs = 20;
+
+export async function prepareSwitch(lab: FaultLab, how: FailoverKind): Promise<PrimarySwitch> {
+  if (lab.topology.kind === 'redis-cluster') return clusterSwitch(lab);
+  const hit = how === 'planned' ? [lab.servers[0]] : lab.targets;
+  return lab.topology.kind === 'sentinel' ? sentinelSwitch(lab, hit) : hostedSwitch(lab, hit, how);
+}
+
+const without = (all: readonly FaultServer[], hit: readonly FaultServer[]): FaultServer[] =>
+  all.filter((server) => !hit.includes(server));
+
+/** Waits until one of the servers passes the test. Returns null if the run ends first. */
+async function waitForServer(
+  lab: FaultLab,
+  servers: readonly FaultServer[],
+  test: (server: FaultServer) => Promise<boolean>,
+): Promise<FaultServer | null> {
+  while (!lab.hasEnded()) {
+    for (const server of servers) if (await test(server)) return server;
+    await lab.sleep(pollMs);
+  }
+  return null;
+}
+
+async function promoteAfterTimer(lab: FaultLab, replicas: readonly FaultServer[]): Promise<void> {
+  await lab.sleep(failoverTimerMs(lab.topology));
+  if (lab.hasEnded()) return;
+  const offsets = await Promise.all(replicas.map((replica) => offsetOf(replica, 'slave_repl_offset')));
+  const newest = replicas.at(offsets.indexOf(Math.max(...offsets)));
+  await newest?.call('REPLICAOF', 'NO', 'ONE');
+}
+
+/** Models a hosted service: one address moves to the new primary, and old connections stay where they are. */
+function hostedSwitch(lab: FaultLab, hit: readonly FaultServer[], how: FailoverKind): PrimarySwitch {
+  const replicas = without(lab.servers, hit);
+  return {
+    hit,
+    async request() {
+      await lab.servers[0].call('FAILOVER');
+      return 'lockbench ran FAILOVER on the primary';
+    },
+    async complete() {
+      if (how !== 'planned') await promoteAfterTimer(lab, replicas);
+      const promoted = await waitForServer(lab, replicas, isMaster);
+      if (promoted === null) return null;
+      await Promise.all(without(replicas, [promoted]).map((replica) => lab.follow(replica, promoted)));
+      await lab.movePrimary(promoted, 'keep');
+      return promoted;
+    },
+  };
+}
+
+async function sentinelSwitch(lab: FaultLab, hit: readonly FaultServer[]): Promise<PrimarySwitch> {
+  const sentinels = without(lab.sentinels, hit);
+  const promotion = await watchPromotion({
+    ...lab,
+    sentinels,
+    servers: [lab.servers[0], ...without(lab.servers, hit)],
+  });
+  return {
+    hit,
+    async request() {
+      const [sentinel] = sentinels;
+      await sentinel.call('SENTINEL', 'FAILOVER', await masterNameOf(sentinel));
+      return `lockbench ran SENTINEL FAILOVER on ${sentinel.name}`;
+    },
+    complete: async () => (await promotion())?.server ?? null,
+  };
+}
+
+async function primaryOfLock(lab: FaultLab): Promise<FaultServer> {
+  const holder = await keepHolderInside(lab);
+  if (holder === null) throw eventTimeout('granted', lab.eventTimeoutMs);
+  const primary = (await serversWithLock(lab, holder)).at(0);
+  holder.letGo();
+  if (primary === undefined) throw new Error('no primary has a key that contains the name of the lock');
+  return primary;
+}
+
+async function clusterSwitch(lab: FaultLab): Promise<PrimarySwitch> {
+  const primary = await primaryOfLock(lab);
+  const id = String(await primary.call('CLUSTER', 'MYID'));
+  const views = await Promise.all(lab.servers.map((server) => server.call('CLUSTER', 'NODES')));
+  const replicas = lab.servers.filter((_, at) => String(views[at]).includes(`myself,slave ${id}`));
+  const isServing = async (server: FaultServer): Promise<boolean> =>
+    (await isMaster(server)) && String(await server.call('CLUSTER', 'INFO')).includes('cluster_state:ok');
+  return {
+    hit: [primary],
+    async request() {
+      await replicas[0].call('CLUSTER', 'FAILOVER');
+      return `lockbench ran CLUSTER FAILOVER on ${replicas[0].name}`;
+    },
+    complete: () => waitForServer(lab, replicas, isServing),
+  };
+}

@@ -1,0 +1,59 @@
+/** Checks the fault `failover`, and chooses the length of its runs. */
+import { commandLine } from '../base/command-line.js';
+import { failoverTimerMs, isFailover, recoveryLimitMs } from '../base/failover-runs.js';
+import { shellQuoted } from '../base/shell-text.js';
+import type { FaultPlan, Plan, StrategyPlan } from '../contract/index.js';
+import type { Problems } from './problems.js';
+import type { GivenOptions } from './read-options.js';
+import type { ChosenFault } from './resolve-faults.js';
+import { isPath, parseStrategies } from './strategy-text.js';
+
+/** Time for several elections, or for Sentinel to demote the old primary after a planned switch. */
+const switchLimitMs = 15_000;
+
+/** Returns the longest time that a verdict can need. */
+export function failoverDurationMs({ startMs }: FaultPlan, strategies: readonly StrategyPlan[], ttlMs: number): number {
+  const timerMs = Math.max(0, ...strategies.map(({ topology }) => failoverTimerMs(topology)));
+  return startMs + 2 * timerMs + switchLimitMs + recoveryLimitMs(ttlMs);
+}
+
+export function failoverEnding(
+  { faults, rampToHz, operations }: Pick<Plan, 'faults' | 'rampToHz' | 'operations'>,
+  { duration }: GivenOptions,
+): Pick<Plan, 'endsWhenDecided'> {
+  const hasLength = duration !== undefined || operations !== null || rampToHz !== undefined;
+  return faults.length === 1 && isFailover(faults[0]) && !hasLength ? { endsWhenDecided: true } : {};
+}
+
+function workingCommand({ name, library, env, calls }: StrategyPlan, given: GivenOptions, fault: string): string {
+  const file = parseStrategies(given.strategy ?? []).find((one) => isPath(one.name) && one.name.includes(name));
+  if (env === undefined || file === undefined || calls !== undefined) {
+    const lock = library === null ? 'failover' : `${name} --topology replicated`;
+    return commandLine(`--strategy ${lock} --fault ${fault}`);
+  }
+  const variables = env.length === 0 ? '' : ` --env ${env.join()}`;
+  return commandLine(`--strategy ${shellQuoted(file.name)}${variables} --topology replicated --fault ${fault}`);
+}
+
+export function checkFailover(
+  faults: readonly ChosenFault[],
+  strategies: readonly StrategyPlan[],
+  given: GivenOptions,
+  problems: Problems,
+): void {
+  const failover = faults.find(({ plan }) => isFailover(plan));
+  if (failover === undefined) return;
+  const { text, target, durationMs } = failover.plan;
+  const refuse = (reason: string): void => problems.refuse('--fault', text, reason);
+  if (durationMs !== null) refuse('a failover is never undone. Remove the part after the plus sign');
+  if (target !== 'primary' && target !== 'zone-1')
+    refuse(`a failover hits the primary, or zone-1 with it. Remove :${target}`);
+  for (const strategy of strategies) {
+    const { backend, topology, label } = strategy;
+    if (backend !== 'redis' || topology.kind === 'none' || topology.replicas > 0) continue;
+    const command = workingCommand(strategy, given, text);
+    refuse(
+      `${label} has no replica that could take over. That needs the topology replicated (one address, as hosted services have), sentinel or redis-cluster: ${command}`,
+    );
+  }
+}
