@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { codeLike } from '../src/cli/code-to-keep.js';
+import { codeLike, type Design } from '../src/cli/code-to-keep.js';
 
 /** Writes the lock of `lockbench init --like` to `results/code/`, compiled like a library, and returns its path. */
-export function codeFile(design: 'single' | 'redlock', client: 'ioredis' | 'node-redis'): string {
+export function codeFile(design: Design, client: 'ioredis' | 'node-redis'): string {
   const folder = join(import.meta.dirname, '..', '..', 'results', 'code');
   mkdirSync(folder, { recursive: true });
   const file = join(folder, `like-${design}-on-${client}.mjs`);

@@ -9,6 +9,7 @@ export function connect(url: string, onError: (error: Error) => void) {
     ready: redis.connect(),
     setIfFree: (key: string, value: string, ttlMs: number) => redis.set(key, value, 'PX', ttlMs, 'NX'),
     run: (script: string, key: string, ...values: string[]) => redis.eval(script, 1, key, ...values),
+    call: (command: string, values: string[]) => redis.call(command, ...values), // Sentinel only
     destroy: () => redis.disconnect(),
   };
 }

@@ -17,6 +17,7 @@ export function connect(url: string, onError: (error: Error) => void) {
     setIfFree: (key: string, value: string, ttlMs: number) =>
       redis.sendCommand(['SET', key, value, 'PX', String(ttlMs), 'NX']),
     run: (script: string, key: string, ...values: string[]) => redis.sendCommand(['EVAL', script, '1', key, ...values]),
+    call: (command: string, values: string[]) => redis.sendCommand([command, ...values]), // Sentinel only
     destroy() {
       end.abort();
       // Removes the client from the metrics of node-redis. Older versions throw if it is already closed.

@@ -4,8 +4,6 @@ import { connect } from './ioredis.js';
 const keyPrefix = 'lock:';
 /** The limit for one command, with the time to connect. The server can still run a command that has timed out. */
 const timeoutMs = 1_000;
-/** The shortest time between two new connections to one server. */
-const reconnectMs = 100;
 // After a pause, the key can belong to the next holder. Each script checks the owner in the same step.
 const extendScript = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('pexpire', KEYS[1], ARGV[2])";
 const releaseScript = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
@@ -14,8 +12,8 @@ const releaseScript = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.ca
 export class PermanentError extends Error {}
 const permanent = /WRONGPASS|NOAUTH|NOPERM|password|certificate|DB index|unknown command|^MOVED/;
 
-/** Connects for the first command, and again after a failure. `variable` is the source of `url`, for messages. */
-export function serverAt(url: string, variable: string) {
+/** Connects when a command needs it, at most once in `reconnectMs`. `variable` is the source of `url`, for messages. */
+export function serverAt(url: string, variable: string, reconnectMs = 100) {
   if (!/^rediss?:\/\/[^/]+(\/\d*)?(\?.*)?$/.test(url) || /%(?![\da-f]{2})/i.test(url) || !URL.canParse(url))
     throw new PermanentError(
       `${variable} must be set to redis[s]://[:PASSWORD@]HOST:PORT, with a URL-encoded password`,
@@ -64,6 +62,9 @@ export function serverAt(url: string, variable: string) {
     extend: async (name: string, owner: string, ttlMs: number) =>
       (await send((client) => client.run(extendScript, keyPrefix + name, owner, String(ttlMs)))) === 1,
     release: (name: string, owner: string) => send((client) => client.run(releaseScript, keyPrefix + name, owner)),
+    call: (command: string, ...values: string[]) => send((client) => client.call(command, values)), // Sentinel only
+    isBroken: () => current?.broken.aborted === true, // Sentinel only
+    fail: (error: Error) => current?.fail(error), // Sentinel only
     close: () => current?.fail(new Error('close() was called')),
   };
 }

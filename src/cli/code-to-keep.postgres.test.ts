@@ -31,7 +31,7 @@ async function projectWith(design: string, client: string): Promise<string> {
 /** Resolves with the output of a program of this repository, also if it fails. */
 function run(cwd: string, command: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
   const [program, ...words] = command.split(' ');
-  const options = { cwd, env: { ...process.env, REDIS_URL: '', REDIS_URLS: '', ...env } };
+  const options = { cwd, env: { ...process.env, REDIS_URL: '', REDIS_URLS: '', REDIS_SENTINELS: '', ...env } };
   return promisify(execFile)(join(root, 'node_modules', '.bin', program!), words, options).then(
     ({ stdout }) => stdout,
     (error: Error & { stdout: string }) => `${error.message}${error.stdout}`,
@@ -48,6 +48,8 @@ eachCase(
     ...(runsPostgres ? ([['postgres-lease', 'pg']] as const) : []).map((one) => long(one)),
     long(['single', 'redis']),
     long(['redlock', 'redis']),
+    long(['failover-sentinel', 'ioredis']),
+    long(['failover-sentinel', 'redis']),
   ],
   'lockbench finds no mistake in %s with %s',
   async (design, client) => {

@@ -5,6 +5,7 @@ import { basename } from 'node:path';
 /** Options for testing each generated lock with lockbench. `unique-key` has none, because it uses no lock. */
 const testOptions = {
   single: { env: 'REDIS_URL' },
+  'failover-sentinel': { env: 'REDIS_SENTINELS,REDIS_MASTER_NAME', topology: 'sentinel' },
   redlock: { env: 'REDIS_URLS', nodes: 3 },
   'postgres-lease': { env: 'DATABASE_URL' },
   'unique-key': null,
@@ -33,6 +34,15 @@ const readCompiled = (part: string): string =>
     '',
   );
 
+/** Ends a line of a shared part that the other designs do not get. */
+const sentinelMark = ' // Sentinel only';
+
+function linesFor(design: Design, code: string): readonly string[] {
+  const lines = code.split(/\r?\n/);
+  if (design === 'failover-sentinel') return lines.map((line) => line.replace(sentinelMark, ''));
+  return lines.filter((line) => !line.endsWith(sentinelMark));
+}
+
 export const isDesign = (name: string): name is Design => Object.hasOwn(testOptions, name);
 
 /**
@@ -47,7 +57,8 @@ export function codeLike(
 ): Code {
   const readPart = file.endsWith('js') ? readCompiled : read;
   const options = testOptions[design];
-  const isRedis = design === 'single' || design === 'redlock';
+  const hasVitest = installed.has('vitest');
+  const isRedis = design === 'single' || design === 'redlock' || design === 'failover-sentinel';
   const client = !isRedis ? 'pg' : installed.has('redis') && !installed.has('ioredis') ? 'redis' : 'ioredis';
   const [, title, main] = /^((?:\/\/.*\n)*)([^]*)$/.exec(readPart(design).replaceAll('\r\n', '\n'))!;
   const parts = [
@@ -56,7 +67,7 @@ export function codeLike(
     main!,
     ...(options === null ? [] : [readPart('with-lock')]),
   ];
-  const lines = parts.join('\n').split(/\r?\n/);
+  const lines = linesFor(design, parts.join('\n'));
   const isImport = (line: string): boolean => line.startsWith('import ');
   const imports = lines.filter((line) => isImport(line) && !line.includes("'./"));
   const body = lines
@@ -69,17 +80,25 @@ export function codeLike(
   return {
     // The reference declares `cause` of errors for projects whose target is older than ES2022.
     lock: `${title}/// <reference lib="es2022.error" />\n${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),
-    test: (isRedis ? redisTestOf : testOf)(file, options, installed.has('vitest')),
+    test: isRedis ? redisTestOf(file, testOptions[design], hasVitest) : testOf(file, options, hasVitest),
     packages: [client, ...(isRedis ? [] : ['@types/pg']), '@types/node', 'tsx'],
     options,
   };
 }
 
-function redisTestOf(file: string, options: Code['options'], hasVitest: boolean): string {
-  const fields = Object.entries(options!).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+/** Adapts a lock to ioredis 4, which has only a default export, and whose types know `call` by its older name. */
+export function forIoredis4(lock: string): string {
+  return lock.replace('import { Redis }', 'import Redis').replace('redis.call(command', 'redis.send_command(command');
+}
+
+function redisTestOf(file: string, options: NonNullable<Code['options']>, hasVitest: boolean): string {
+  const fields = Object.entries(options).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+  // Sentinel does not run in virtual time, so real failovers replace the search for mistakes.
+  const faultTest = (search: string): string => ('topology' in options ? `${read('failover-test')}\n` : search);
   return read('redis-test')
+    .replace(/\/\/ Starts its own Redis[^]*?(?=\/\/ The other tests)/, faultTest)
     .replace("{ afterAll, test } from 'vitest'", hasVitest ? '$&' : "{ after as afterAll, test } from 'node:test'")
-    .replaceAll('REDIS_URL', options!.env)
+    .replaceAll('REDIS_URL', options.env.replace(/,.*/, ''))
     .replace(/\{ env: .*? \}/, `{ ${fields.join(', ').replaceAll('"', "'")} }`)
     .replace(/'\.\/with-lock\.([jt])s'/g, (_, letter) =>
       JSON.stringify(letter === 't' ? file : `./${basename(file).replace(/ts$/, 'js')}`),

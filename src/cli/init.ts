@@ -7,7 +7,7 @@ import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
 import { parseDurationMs } from '../base/units.js';
 import { parsedOption, type Args } from './args.js';
-import { codeLike, type CodeSettings, type Design } from './code-to-keep.js';
+import { codeLike, forIoredis4, type CodeSettings, type Design } from './code-to-keep.js';
 import { writeNewFile } from './new-file.js';
 import { print } from './terminal.js';
 
@@ -111,9 +111,9 @@ function writeCode(file: string, design: Design, settings: CodeSettings): string
   const versions = packagesAbove(dirname(resolve(file)));
   const installed = new Set(Object.keys(versions));
   const { lock, test, packages, options } = codeLike(design, pathOf(file), installed, settings);
-  // ioredis 4 has only a default export. In later versions, TypeScript refuses to construct it in an ES module.
+  // After ioredis 4, TypeScript refuses to construct the default export in an ES module.
   const isIoredis4 = /^\D*4\b/.test(String(versions['ioredis']));
-  writeNewFile(file, isIoredis4 ? lock.replace('import { Redis }', 'import Redis') : lock);
+  writeNewFile(file, isIoredis4 ? forIoredis4(lock) : lock);
   writeNewFile(testFile, test);
   const missing = packages.filter((name) => !installed.has(name));
   const words = Object.entries(options ?? {}).map(([name, value]) => `--${name} ${value}`);
@@ -127,7 +127,7 @@ function writeCode(file: string, design: Design, settings: CodeSettings): string
   ];
   const note =
     options !== null
-      ? `\nThe test starts its own server for faults. To run its other cases too, set ${options.env} as for your app.\n`
+      ? `\nThe test starts its own server for faults. To run its other cases too, set ${options.env.replace(',', ' and ')} as for your app.\n`
       : '';
   return `Wrote ${printable(file)}, which uses ${packages[0]}, and ${printable(testFile)}. Try them:\n\n${commands.map((line) => `  ${line}\n`).join('')}${note}`;
 }

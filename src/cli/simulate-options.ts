@@ -1,5 +1,5 @@
 /** Validates the options of `lockbench simulate` and of the API function `simulate()`. */
-import { LockbenchError, type Simulation } from '../contract/index.js';
+import { LockbenchError, type Simulation, type StrategyPlan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { catalogueFor } from '../plan/catalogue.js';
@@ -81,4 +81,18 @@ export function simulateCommand(lock: string, given: RawOptions): string {
     ([name, value]) => [value ?? []].flat().map((one) => `--${name} ${shellQuoted(String(one))}`),
   );
   return commandLine(['simulate', shellQuoted(lock), ...options, ...time].join(' '));
+}
+
+/** Returns the command that tests a user's lock in a failover. Null if the lock is built in, or has no Redis primary. */
+export function failoverCommand(
+  lock: string,
+  { backend, file, topology }: StrategyPlan,
+  given: RawOptions,
+): string | null {
+  if (file === undefined || backend !== 'redis' || ['quorum', 'none'].includes(topology.kind)) return null;
+  const env = [given['env'] ?? []].flat().flatMap((names) => ['--env', String(names)]);
+  const kind = topology.kind === 'single' ? 'replicated' : topology.kind;
+  return commandLine(
+    ['--strategy', lock, ...env, '--topology', kind, '--fault', 'failover'].map(shellQuoted).join(' '),
+  );
 }

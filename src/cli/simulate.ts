@@ -7,7 +7,7 @@ import { formatCount, formatSettingMs } from '../base/units.js';
 import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { realTimePhase } from '../judge/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
-import { planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
+import { failoverCommand, planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { Args } from './args.js';
 import { planCalls } from './calls-options.js';
@@ -53,7 +53,13 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const exitCode = exitCodeOf(simulation, interruption);
       const wayOut =
         strategy.env === undefined || plan.asked != null ? [] : codeHint(strategy.backend, strategy.topology.kind);
-      const page = simulationPage(simulation, exitCode, simulateCommand(lock, args), wayOut);
+      const page = simulationPage(
+        simulation,
+        exitCode,
+        simulateCommand(lock, args),
+        wayOut,
+        failoverCommand(lock, strategy, args),
+      );
       return publish(reports, page, exitCode, (text) => progress.note(text));
     },
   };

@@ -743,7 +743,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   like: {
     kind: 'choice',
     default: 'single',
-    choices: ['single', 'redlock', 'postgres-lease', 'unique-key'],
+    choices: ['single', 'failover-sentinel', 'redlock', 'postgres-lease', 'unique-key'],
     help: 'write a lock for your app with this design, in TypeScript and with a test',
     defaultText: 'a small example',
     commands: ['init'],

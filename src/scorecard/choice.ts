@@ -20,7 +20,7 @@ export const mostNamed = 3;
 
 /** Returns the first lock for which `init --like` has code. */
 export function withCode(rows: readonly ScorecardRow[]): ScorecardRow | undefined {
-  return rows.find(({ strategy }) => ['single', 'redlock', 'postgres-lease'].includes(strategy));
+  return rows.find(({ strategy }) => ['single', 'failover-sentinel', 'redlock', 'postgres-lease'].includes(strategy));
 }
 
 /** Test results in which two clients never changed the same data. */

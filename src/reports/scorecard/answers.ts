@@ -43,10 +43,10 @@ function named(row: ScorecardRow): string {
   return `${row.strategy} (${parts.join('; ')})`;
 }
 
-function codeFor(rows: readonly ScorecardRow[]): readonly string[] {
+function codeFor(rows: readonly ScorecardRow[], title = 'Code for your app'): readonly string[] {
   const row = withCode(rows);
   if (row === undefined) return [];
-  return [`Code for your app: ${row.confirmation?.code ?? commandLine(`init lock.ts --like ${row.strategy}`)}`];
+  return [`${title}: ${row.confirmation?.code ?? commandLine(`init lock.ts --like ${row.strategy}`)}`];
 }
 
 function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly string[] {
@@ -89,6 +89,7 @@ function duplicateWork({ simplest, fast, available }: Choice): Question {
           : ` If clients must still get the lock when a server dies, use ${inWords(others.map(named), 'or')}.`),
       ...fast.flatMap((row) => (row.lockTest === undefined || row === simplest ? [] : keepText(row, simplest))),
       ...codeFor([simplest]),
+      ...codeFor(others, 'Code that outlasts a dead server'),
       ...librariesFor(simplest),
     ],
   };
@@ -170,4 +171,13 @@ export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined
         ]),
     ...(lockTest === undefined || hasMistake ? [] : lockNotes(strategy, lockTest)),
   ]);
+}
+
+/** Returns a note if an outage was measured with the Sentinel client of lockbench. */
+export function sentinelNote(rows: readonly ScorecardRow[]): readonly string[] {
+  const row = rows.find(({ strategy, lockTest }) => lockTest === undefined && /^failover-sentinel(@|$)/.test(strategy));
+  if (row === undefined) return [];
+  return [
+    `The outage of ${row.strategy} is the best case, because its client asks the sentinels ten times a second. Test your own client with --fault failover.`,
+  ];
 }

@@ -11,7 +11,7 @@ import { cellOf, choose, isOpen, isOutOfReach } from '../../scorecard/choice.js'
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { situations } from '../../scorecard/tests.js';
 import { numberCell, type Block, type Cell, type Fact, type Page, type TestCase } from '../shared/page.js';
-import { aboutLock, brokenTexts, notesOf, questionsOf, rejectedTexts } from './answers.js';
+import { aboutLock, brokenTexts, notesOf, sentinelNote, questionsOf, rejectedTexts } from './answers.js';
 import { cellFor, isGood, isUnexpected, outcomeTexts, wordsOf } from './cells.js';
 import { carryText, impossibleTexts, loadBlocks, settingsTexts } from './load.js';
 import { groupBy } from '../shared/text.js';
@@ -55,6 +55,7 @@ export function scorecardPage(
               ? 'Each lock was tested once with each fault. If an expected error did not occur, the test was repeated up to two times.'
               : `Each lock was tested ${trials} times with each fault.`,
             'Outage is the longest time in which no client could get the lock, while one server was dead for 3s.',
+            ...sentinelNote(shown),
           ],
     blocks: [
       ...(shown.length === 0 ? [] : [faultTable(shown, trials)]),

@@ -111,9 +111,9 @@ export function mistakeText(finding: LockFinding): string {
 
 /** Returns the `lockbench init` command that generates a correct lock for these servers. Empty if there is none. */
 export function codeHint(backend: BackendName, topology: TopologyKind): readonly string[] {
-  const design = backend === 'postgres' ? 'postgres-lease' : topology === 'quorum' ? 'redlock' : 'single';
-  const hasCode =
-    backend === 'postgres' || (backend === 'redis' && topology !== 'sentinel' && topology !== 'redis-cluster');
+  const onRedis: Partial<Record<TopologyKind, string>> = { quorum: 'redlock', sentinel: 'failover-sentinel' };
+  const design = backend === 'postgres' ? 'postgres-lease' : (onRedis[topology] ?? 'single');
+  const hasCode = backend === 'postgres' || (backend === 'redis' && topology !== 'redis-cluster');
   return hasCode ? [`To get a correct lock for your app: ${commandLine(`init lock.ts --like ${design}`)}`] : [];
 }
 
@@ -135,7 +135,7 @@ export function untestedText(untested: readonly LockTestPart[]): string {
 }
 
 const topologies: Readonly<Record<string, string>> = {
-  sentinel: 'a failover (run with --topology sentinel --fault kill:primary@1s)',
+  sentinel: 'a failover (run with --topology replicated --fault failover)',
   'redis-cluster': 'a Redis Cluster (--topology redis-cluster)',
 };
 

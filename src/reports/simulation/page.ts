@@ -91,11 +91,16 @@ export function simulationText(simulation: Simulation, command: string): string 
   return [first, ...(mistake === undefined ? [] : storyOf(mistake).events.map(eventText)), ...rest].join('\n');
 }
 
+function failoverHint(command: string | null = null): readonly string[] {
+  return command === null ? [] : [`To test your client in a failover: ${command}`];
+}
+
 export function simulationPage(
   simulation: Simulation,
   exitCode: number,
   command: string,
   wayOut: readonly string[] = [],
+  failoverCommand?: string | null,
 ): Page {
   const { strategy, found, findings, refusal, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
   const list = Object.entries(versions).map(([name, version]) => (name in backends ? version : `${name} ${version}`));
@@ -110,6 +115,7 @@ export function simulationPage(
       `Played in ${coverage.time} time (${list.join(', ')}).`,
       ...(first === undefined || coverage.steps === 0 ? [] : [`${strategy}: ${coverageText(coverage, true)}.`]),
       `Lost data and wrong clocks of servers need ${coverage.time === 'real' ? '--strategy with ' : ''}--fault.`,
+      ...failoverHint(failoverCommand),
       ...(runsCronJobsTwice === true ? [cronNote] : []),
     ],
     blocks: [

@@ -1,0 +1,74 @@
+/** The lock of `init --like failover-sentinel` with both clients. They share one failover, because it takes seconds. */
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { openServers, type RunningServers, type ServerHost } from '../backends/open-servers.js';
+import { codeLike } from './code-to-keep.js';
+import { makeTempFolder, removeTempFolders } from './testing.js';
+
+interface Lock {
+  withLock(name: string, ttlMs: number, job: () => Promise<string>, waitMs: number): Promise<string>;
+  close(): Promise<void>;
+}
+
+const patienceMs = 60_000;
+const locks: Lock[] = [];
+let host: ServerHost;
+let servers: RunningServers;
+
+/** Runs one job with each client, and returns "done" or the error for each. */
+function runJobs(name: string, waitMs = patienceMs): Promise<string[]> {
+  return Promise.all(
+    locks.map((lock, at) => lock.withLock(name + at, 10_000, async () => 'done', waitMs).catch(String)),
+  );
+}
+
+beforeAll(async () => {
+  host = await openServers('redis', { kind: 'auto', image: '', persistence: 'none', keyPrefix: 'test:' });
+  servers = await host.provision({ kind: 'sentinel', nodes: 1, replicas: 2 });
+  const project = makeTempFolder();
+  symlinkSync(join(import.meta.dirname, '..', '..', '..', 'node_modules'), join(project, 'node_modules'));
+  for (const client of ['ioredis', 'redis']) {
+    const file = join(project, `${client}.mjs`);
+    writeFileSync(file, codeLike('failover-sentinel', file, new Set([client])).lock);
+    locks.push((await import(pathToFileURL(file).href)) as Lock);
+  }
+});
+
+beforeEach(() => {
+  vi.stubEnv('REDIS_SENTINELS', servers.sentinels.map(({ endpoint }) => `${endpoint.host}:${endpoint.port}`).join());
+  vi.stubEnv('REDIS_MASTER_NAME', 'lockbench');
+});
+
+afterAll(async () => {
+  await Promise.all(locks.map((lock) => lock.close()));
+  await host.close();
+  vi.unstubAllEnvs();
+  removeTempFolders();
+});
+
+it.each([
+  ['REDIS_SENTINELS', ''],
+  ['REDIS_SENTINELS', 'redis://127.0.0.1'],
+  ['REDIS_MASTER_NAME', ''],
+  ['REDIS_MASTER_NAME', 'another'],
+])('names %s if it is "%s", and does not wait for the lock', async (variable, value) => {
+  vi.stubEnv(variable, value);
+  for (const outcome of await runJobs('wrong')) expect(outcome).toMatch(new RegExp(`^Error: .*${variable}`));
+});
+
+it('runs no job that no replica has confirmed', async () => {
+  expect(await runJobs('before')).toEqual(['done', 'done']);
+  const replicas = servers.controls.slice(1);
+  await Promise.all(replicas.map((replica) => replica.freeze()));
+  const outcomes = await runJobs('alone', 0);
+  await Promise.all(replicas.map((replica) => replica.thaw()));
+  for (const outcome of outcomes) expect(outcome).toMatch(/^LockTimeout: /);
+});
+
+it('leaves a silent primary', { timeout: 3 * patienceMs }, async () => {
+  expect(await runJobs('connected')).toEqual(['done', 'done']);
+  await servers.controls[0]?.freeze();
+  expect(await runJobs('after')).toEqual(['done', 'done']);
+});
