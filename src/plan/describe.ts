@@ -2,9 +2,17 @@ import type { Plan } from '../contract/index.js';
 import { holdText } from '../base/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { formatRetry } from './retry-text.js';
+import { runsOfPlan } from '../base/failover-runs.js';
+
+function durationText(plan: Plan): string {
+  const length = `${plan.endsWhenDecided ? 'at most ' : ''}${formatSettingMs(plan.durationMs)}`;
+  const runs = runsOfPlan(plan).length;
+  if (runs > plan.strategies.length) return `${length} for each of ${runs} failovers`;
+  return runs > 1 ? `${length} for each lock` : length;
+}
 
 export function describePlan(plan: Plan): string[] {
-  const duration = `${formatSettingMs(plan.durationMs)}${plan.strategies.length > 1 ? ' for each lock' : ''}`;
+  const duration = durationText(plan);
   const length = plan.operations === null ? duration : `${plan.operations} acquired locks`;
   const retries = [...new Set(plan.strategies.map((strategy) => formatRetry(strategy.retry)))].join(', ');
   const hasCalls = plan.strategies[0]!.calls !== undefined;

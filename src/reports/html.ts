@@ -16,6 +16,7 @@ import { script } from './html/script.js';
 import { colourOf, style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
 import { firstScreenOf } from './shared/first-screen.js';
+import { failoverChart } from './html/failover-chart.js';
 
 export default {
   name: 'html',
@@ -102,6 +103,7 @@ function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
   const isTimeLast = timelines.length > 0 ? page.trends !== undefined : hasSeveralLocks;
   const others = chartsOf(page, labels);
   return [
+    failoverSection(page),
     ...(page.zones === undefined ? [] : zoneSections(page.zones, labels)),
     ...(isTimeLast ? [...others, ...overTime] : [...overTime, ...others]),
   ].filter((part) => part !== nothing);
@@ -175,6 +177,13 @@ function folded(title: string, parts: readonly Part[]): Part {
         <summary><h2>${title}</h2></summary>
         ${parts}
       </details>`;
+}
+
+function failoverSection({ failovers }: Page): Part {
+  if (failovers === undefined) return nothing;
+  const hint =
+    'From the start of the failover until the servers were ready, and until the lock worked in all old processes.';
+  return section('Time to recover', failoverChart(failovers), hint);
 }
 
 function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Part[] {

@@ -37,6 +37,8 @@ function whyRealTime({ file, backend }: StrategyPlan): string | null {
 
 /** Maximum number of stories in real time, so that the search takes about a minute. */
 const mostRealStories = 130;
+/** The three runs of the fault `failover` take a minute by themselves, so their search in real time is short. */
+const storiesBeforeFailover = 22;
 
 export interface LockTestRequest extends RealSetup {
   /** True to also measure the costs of the lock, such as the commands it sends. Default: false */
@@ -73,7 +75,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
         throw error;
       reason = error.message;
     }
-  onPhase?.(realTimePhase);
+  onPhase?.(strategy.failover === undefined ? realTimePhase : 'looking for mistakes in real time');
   const { test } = await testInRealTime(request, { isCompared, ...(stories === null ? {} : { stories }) });
   signal.throwIfAborted();
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
@@ -124,7 +126,7 @@ export async function testInRealTime(
       throw await withEnvHint(withAdvice(error, strategy, others), strategy);
     });
     const search = new Search(runner, {
-      stories: stories ?? mostRealStories,
+      stories: stories ?? (strategy.failover === undefined ? mostRealStories : storiesBeforeFailover),
       isBrief: stories === undefined,
       ...(troubles === undefined ? {} : { troubles }),
       ...(kinds === undefined ? {} : { kinds }),

@@ -37,7 +37,7 @@ export async function testOwnLocks(
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
         hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
-        hasGrowth: true,
+        hasGrowth: strategy.failover === undefined || plan.thresholds.some(({ metric }) => metric in growthKinds),
         onPhase: (text) => observer.phase(`${label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);

@@ -3,9 +3,17 @@
  * The search doubles the rate until the lock fails, and then continues as a binary search. If several locks need a test
  * at the same rate, one run measures all of them.
  */
-import { exitCodes, mostSeriousExitCode, type Plan, type Result, type RunResult } from '../../contract/index.js';
+import {
+  exitCodes,
+  LockbenchError,
+  mostSeriousExitCode,
+  type Plan,
+  type Result,
+  type RunResult,
+} from '../../contract/index.js';
 import { invalidity, overloadOfRun } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
+import { runsOfPlan } from '../../base/failover-runs.js';
 
 /** Initial request rate, per second. At this rate, a run of ten seconds has enough samples for the 99th percentile. */
 export const firstHz = 200;
@@ -85,6 +93,12 @@ function runsLeft(range: RateRange): number | null {
  */
 export function rateSearch(id: string, plan: Plan, contendersAt?: (rateHz: number) => number): PlannedStudy {
   const labels = plan.strategies.map(({ label }) => label);
+  if (runsOfPlan(plan).length > labels.length)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      '--rate max can search for only one kind of failover',
+      'Choose one, such as --fault failover,how=crash.',
+    );
   return {
     id,
     seed: plan.seed,

@@ -226,7 +226,7 @@ function causeOf(run: RunResult, check: string): string {
     : ` During this time, the fault ${fault.name} began: ${fault.what}.`;
 }
 
-function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
+export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   // Skips runs that ended too early to measure their thresholds, for example after Ctrl-C.
   const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
   const missed = all.filter(({ ok }) => !ok).length;

@@ -51,6 +51,9 @@ import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verd
 import { survivalOf } from './survival.js';
 import { costsOf } from './costs.js';
 import { shareZones, zoneMapOf, zonesTable } from './zones.js';
+import { failoverStatements } from './failover-answer.js';
+import { failoverBars, failoverRuns, failoverTable } from './failover-table.js';
+import { groupBy } from '../shared/text.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -70,10 +73,12 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
   const servers = isElsewhere
     ? 'servers that lockbench has not named'
     : [...new Set(environment.servers.map(({ version }) => version))].join(', ');
+  const failovers = failoverRuns(runs);
   return {
     title: 'lockbench',
     outcome: outcomeOf(exitCode, !runs.some((run) => heldTwice(run) === 'not decided')),
-    ...summaryOf(statementsOf(result)),
+    ...summaryOf(failovers.length > 0 ? failoverStatements(result, failovers) : statementsOf(result)),
+    ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
     intro: planLines(result),
     blocks: blocksOf(result),
     repeat,
@@ -197,6 +202,13 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
   };
 }
 
+function mainTables({ runs, baseline }: Result): readonly Block[] {
+  const failovers = failoverRuns(runs);
+  if (failovers.length > 0) return [failoverTable(failovers)];
+  if (shareZones(runs)) return [zonesTable(runs)];
+  return [overviewOf(runs), ...(baseline ? [] : costsOf(runs))];
+}
+
 function blocksOf(result: Result): readonly Block[] {
   const { runs } = result;
   if (runs.length === 0) return findingsOf(result);
@@ -208,12 +220,7 @@ function blocksOf(result: Result): readonly Block[] {
     ...baselineTable(result),
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
-      : [
-          ...(shareZones(runs) ? [zonesTable(runs)] : [overviewOf(runs), ...(result.baseline ? [] : costsOf(runs))]),
-          ...survivalOf(runs),
-          ...machinesOf(runs),
-          { ...figuresOf(runs), isDetail: true },
-        ]),
+      : [...mainTables(result), ...survivalOf(runs), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
     ...(withFaults.length === 0
       ? []
       : [
@@ -226,7 +233,9 @@ function blocksOf(result: Result): readonly Block[] {
         ]),
     ...facts('Arrival rate', rateFacts(result)),
     ...findingsOf(result),
-    ...runs.flatMap(storiesOf),
+    ...groupBy(runs, (run) => run.failover?.lock ?? run.strategy).flatMap(([strategy, [run]]) =>
+      storiesOf({ ...run, strategy }),
+    ),
     ...facts('Thresholds', thresholdFacts(result)).map((block) => ({ ...block, isDetail: false })),
     ...facts('Faults', faultFacts(result)),
     ...(hasCalls(runs) ? [] : [...facts('Ran on', setupFacts(result)), ...facts('Checks', checkFacts(result))]),

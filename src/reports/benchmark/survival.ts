@@ -8,9 +8,9 @@ import { namesOf, runsWithoutLock } from './contestant.js';
 const no = (why: string): Cell => ({ text: `no: ${why}`, level: 'warning' });
 const hasReplicas = ({ topology }: RunResult): boolean => topology.replicas > 0;
 
-/** Returns whether a failover can promote a replica that lacks a lock. With zones, the report always says so. */
+/** Returns whether a failover can promote a replica that lacks a lock. With zones or after one, the report always says so. */
 export const canGrantTwice = (run: RunResult): boolean =>
-  run.zones !== undefined && hasReplicas(run) && run.claims.toleratesLoss === 0;
+  (run.zones ?? run.failover) !== undefined && hasReplicas(run) && run.claims.toleratesLoss === 0;
 
 function crashedHolder({ claims }: RunResult): Cell {
   return claims.expires ? { text: 'yes' } : no('locked for ever');

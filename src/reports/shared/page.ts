@@ -60,6 +60,21 @@ export interface Page {
   readonly trends?: readonly Trend[];
   /** Missing unless the servers were in zones. Only the HTML report draws them. */
   readonly zones?: ZoneMap;
+  /** Missing without the fault `failover`. Only the HTML report draws them. */
+  readonly failovers?: readonly FailoverBars[];
+}
+
+export interface FailoverBar {
+  readonly ms: number;
+  readonly text: string;
+  /** False if `ms` is only the time for which the run has watched. */
+  readonly hasEnded: boolean;
+}
+
+export interface FailoverBars {
+  readonly label: string;
+  readonly servers: FailoverBar;
+  readonly lock: FailoverBar;
 }
 
 export interface Note {

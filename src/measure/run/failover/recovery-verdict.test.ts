@@ -1,0 +1,75 @@
+import { expect, it } from 'vitest';
+import { runsOfPlan } from '../../../base/failover-runs.js';
+import type { FaultRecord, Plan } from '../../../contract/index.js';
+import { openCatalogue } from '../../../plan/catalogue.js';
+import type { RawOptions } from '../../../plan/options.js';
+import { resolvePlan } from '../../../plan/resolve.js';
+import { parseStoredPlan, restorePlan } from '../../../plan/stored-plan.js';
+import { thresholdsFor } from '../../metrics/thresholds.js';
+import { judgeFailover, type ProcessRecord } from './recovery-verdict.js';
+
+const catalogue = await openCatalogue({});
+const planOf = (more: RawOptions = {}): Plan =>
+  resolvePlan({ strategy: 'failover', fault: 'failover', ...more }, catalogue, 1);
+
+/** The failover begins at 1 s, and the servers are ready at 4 s. Each process has one gap. */
+function judge(closeMs: number, ...gaps: (readonly [fromMs: number, untilMs: number])[]) {
+  const steps = [1000, 4000].map((atMs) => ({ atMs, what: '', server: null }));
+  const fault: Partial<FaultRecord> = {
+    name: 'failover',
+    startedMs: 1000,
+    healedMs: null,
+    servers: ['primary'],
+    steps,
+  };
+  const processes = gaps.map(([fromMs, untilMs]): ProcessRecord => {
+    const demands = [{ fromMs, untilMs, heldUntilMs: -Infinity, hasFailed: false }];
+    return { gaps: [{ fromMs, untilMs, isLast: untilMs === closeMs, demands }], lastError: null, unansweredMs: 0 };
+  });
+  const round = {
+    round: 1,
+    strategy: planOf().strategies[0],
+    faults: [fault as FaultRecord],
+    silences: [],
+    quickMs: 1,
+  };
+  const run = { lock: 'failover', how: 'crash' } as const;
+  return judgeFailover({ processes, closeMs, newProcessMs: 4200 }, { ...round, run, ttlMs: 2000, sharedOutages: [] });
+}
+
+it('takes the outage of the worst process', () => {
+  expect(judge(17_000, [1000, 4100], [1000, 9000])).toMatchObject({
+    failover: { recovery: 'recovered', serversReadyMs: 3000, worksMs: 8000 },
+    outages: [{ fromMs: 1000, untilMs: 9000, hasEnded: true }],
+  });
+});
+
+it('does not let working processes hide a stuck one', () => {
+  const { failover } = judge(16_000, [1000, 4100], [1000, 16_000]);
+  expect(failover).toMatchObject({ recovery: 'no recovery', stuckProcesses: 1, worksMs: null, watchedMs: 15_000 });
+});
+
+it('needs the TTL plus 10 s on working servers for "no recovery"', () => {
+  expect(judge(15_900, [1000, 15_900]).failover.recovery).toBe('not decided');
+  expect(judge(20_000, [12_000, 20_000]).failover.recovery).toBe('not decided');
+});
+
+it('makes three runs without how, each with the thresholds of its lock', () => {
+  const plan = planOf({ threshold: 'failover:outage<10s' });
+  expect(runsOfPlan(plan).map(({ failover }) => failover?.how)).toEqual(['crash', 'silent', 'planned']);
+  for (const run of runsOfPlan(plan)) expect(thresholdsFor(plan, run)).toHaveLength(1);
+  expect(restorePlan(parseStoredPlan(JSON.stringify(plan)), catalogue)).toEqual(plan);
+});
+
+it.each([
+  ['kill', 'crash'],
+  ['command', 'planned'],
+])('takes how=%s for %s', (word, how) => {
+  expect(runsOfPlan(planOf({ fault: `failover,how=${word}` }))).toMatchObject([
+    { label: 'failover', failover: { how } },
+  ]);
+});
+
+it('names a command that works if the lock has no replica', () => {
+  expect(() => planOf({ strategy: 'single' })).toThrow('--strategy failover --fault failover');
+});

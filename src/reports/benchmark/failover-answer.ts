@@ -1,0 +1,150 @@
+/** The conclusion and the notes of a run with the fault `failover`. */
+import { failureTimerOf } from '../../backends/registry.js';
+import { documentPath } from '../../base/documents.js';
+import { recoveryLimitMs } from '../../base/failover-runs.js';
+import { formatCount, formatMs, formatSettingMs } from '../../base/units.js';
+import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
+import type { Result } from '../../contract/index.js';
+import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { noted } from '../shared/first-screen.js';
+import { lockNotes } from '../shared/lock-findings.js';
+import type { Note } from '../shared/page.js';
+import { groupBy, inWords, plural } from '../shared/text.js';
+import { failureAnswer, partialAnswer, thresholdAnswer } from './answer.js';
+import { runsWithoutLock, timesText, wasHit } from './contestant.js';
+import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
+import { waitNotes } from './waits.js';
+
+type Runs = readonly RunInFailover[];
+
+const events: Readonly<Record<FailoverKind, string>> = {
+  crash: 'a crash of the primary',
+  silent: 'a silent primary',
+  planned: 'a planned switch',
+};
+/** A call that has taken this long is named as one that did not return. */
+const hangingMs = 3000;
+
+const byLock = (runs: Runs) => groupBy(runs, ({ failover }) => failover.lock);
+const having = (recovery: FailoverResult['recovery'], runs: Runs): Runs =>
+  runs.filter(({ failover }) => failover.recovery === recovery);
+const hasTwoHolders = ({ verdicts }: RunInFailover): boolean => verdicts.filter(isExclusion).some(isViolation);
+
+function subjectOf(some: Runs): string {
+  const locks = byLock(some).map(([lock]) => lock);
+  return locks.length > 2 ? `${locks.length} locks` : inWords(locks);
+}
+
+function failoversText(some: Runs, all: Runs): string {
+  const [{ failover }] = some;
+  if (some.every((run) => run.failover.how === failover.how)) return events[failover.how];
+  return some.length === all.length ? `${all.length} failovers` : `${some.length} of ${all.length} failovers`;
+}
+
+function recoveryText(runs: Runs): string {
+  const stuck = having('no recovery', runs);
+  if (stuck.length > 0)
+    return `${subjectOf(stuck)} did not recover from ${failoversText(stuck, runs)}, although the servers did.`;
+  const open = having('not decided', runs);
+  if (open.length > 0) return `Not decided: whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
+  const slowestMs = Math.max(...runs.map(({ failover }) => failover.worksMs ?? 0));
+  const time = slowestMs === 0 ? 'without an outage' : `within ${formatMs(slowestMs)}`;
+  return `${subjectOf(runs)} recovered from ${failoversText(runs, runs)} ${time}.`;
+}
+
+function twoHoldersText(run: RunInFailover): string {
+  const { lock, how } = run.failover;
+  return `${lock}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}).`;
+}
+
+/** Says what a stuck process saw. Null if the records show nothing. */
+function symptomOf({ failover, nodeFailures, topology }: RunInFailover): string | null {
+  const { stuckProcesses, unansweredMs, lastError } = failover;
+  if (stuckProcesses === 0) return null;
+  const refused = nodeFailures.find(({ code, node }) => code === 'READONLY' && node === 0);
+  if (refused !== undefined && topology.kind === 'replicated')
+    return `it sent ${formatCount(refused.count)} ${plural(refused.count, 'command')} to the old primary, which answered READONLY`;
+  if (unansweredMs >= hangingMs) return `a call of the lock had not returned after ${formatMs(unansweredMs)}`;
+  return lastError === null
+    ? 'an old process did not get even a free lock'
+    : `its last error was "${lastError.replace(/\.$/, '')}"`;
+}
+
+function observationsOf(run: RunInFailover): readonly string[] {
+  const { recovery, watchedMs, newProcessMs } = run.failover;
+  if (!wasHit(run)) return [];
+  if (recovery === 'not decided')
+    return [
+      `watched for only ${formatMs(watchedMs)}. A verdict can need ${formatSettingMs(recoveryLimitMs(run.ttlMs))} on working servers. Use a longer -d, or none`,
+    ];
+  const texts = newProcessMs === null ? ['a new process did not get the lock'] : [];
+  if (recovery === 'recovered') return texts;
+  return [symptomOf(run) ?? 'free keys worked again, but no client got a key that was in use', ...texts];
+}
+
+function observationTexts(runs: Runs): readonly string[] {
+  const nameOf = (run: RunInFailover): string => (isOneLock(runs) ? run.failover.how : run.strategy);
+  return runs.flatMap((run) => observationsOf(run).map((text) => `${nameOf(run)}: ${text}.`));
+}
+
+function adviceText(runs: Runs): string {
+  const stuck = having('no recovery', runs);
+  const newOnesWork = stuck.length > 0 && stuck.every(({ failover }) => failover.newProcessMs !== null);
+  return `${newOnesWork ? 'A new process got the lock. ' : ''}Client settings: ${documentPath('failover.md')}`;
+}
+
+function limitsOf(run: RunInFailover): readonly string[] {
+  const { topology, timerMs = 0, design, file, failover } = run;
+  const timer = formatSettingMs(timerMs);
+  const productMs = failureTimerOf(run)?.productMs ?? null;
+  if (productMs === null)
+    return [`The hosted address is a model: it moves after ${timer} (LOCK@downAfter), or at once if planned.`];
+  const texts: string[] = [];
+  if (failover.how !== 'planned')
+    texts.push(`The servers wait for a timer of ${timer} (LOCK@downAfter; Redis has ${formatSettingMs(productMs)}).`);
+  else if (topology.kind === 'sentinel' && hasTwoHolders(run))
+    texts.push('After a planned switch, Sentinel leaves two primaries for about 10s.');
+  if (design === 'failover-sentinel' && file === undefined)
+    texts.push(`${failover.lock} is the best case: its client asks the sentinels ten times a second.`);
+  return texts;
+}
+
+/** The search for mistakes runs once for each lock, so its findings are told once. */
+function otherFailures(runs: Runs): readonly string[] {
+  const searches = byLock(runs).map(([strategy, [run]]) => ({
+    ...run,
+    strategy,
+    verdicts: run.verdicts.filter(({ check }) => check === 'real-jobs'),
+  }));
+  const measured = runs
+    .filter((run) => !hasTwoHolders(run))
+    .map((run) => ({ ...run, verdicts: run.verdicts.filter(({ check }) => check !== 'real-jobs') }));
+  const hasViolation = ({ verdicts }: RunInFailover): boolean => verdicts.some(isViolation);
+  const mayBeInvalid = measured.filter(
+    (run) => !hasViolation(run) && (run.failover.recovery !== 'not decided' || !wasHit(run)),
+  );
+  return failureAnswer([...[...searches, ...measured].filter(hasViolation), ...mayBeInvalid]);
+}
+
+export function failoverStatements(result: Result, runs: Runs): readonly Note[] {
+  const searches = byLock(runs).flatMap(([lock, [{ lockTest }]]) => (lockTest ? lockNotes(lock, lockTest) : []));
+  return [
+    ...noted('always', [
+      ...runs.filter(hasTwoHolders).map(twoHoldersText),
+      ...otherFailures(runs),
+      ...partialAnswer(result),
+      ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : []),
+      recoveryText(runs),
+      ...observationTexts(runs),
+      ...failureAnswer(result.runs.filter(runsWithoutLock)),
+      adviceText(runs),
+      ...new Set(runs.flatMap(limitsOf)),
+      'A failover can grant a lock twice, even with the best settings.',
+    ]),
+    ...noted('in full report', [
+      'Times count from the start of the failover, and are those of the worst process.',
+      ...waitNotes(runs, []).map(({ text }) => text),
+      ...searches,
+    ]),
+  ];
+}
