@@ -9,6 +9,7 @@ import type { LockStrategy } from '../contract/index.js';
 import { listPlugins } from '../base/plugins.js';
 import { runOptions, type Option } from '../plan/options.js';
 import { describeField, showDefault } from '../plan/read-options.js';
+import { listedOptions } from '../plan/timer-option.js';
 import { prepareCalibration, prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
 import { parseArguments } from './parse.js';
@@ -155,7 +156,7 @@ describe('the documents', { timeout: 180_000 }, () => {
 
 function strategiesPage(strategies: readonly LockStrategy[]): string {
   const [ours, libraries] = [false, true].map((isLibrary) =>
-    strategies.filter(({ library }) => (library !== undefined) === isLibrary),
+    strategies.filter(({ library }) => (library !== undefined) === isLibrary).map((one) => ({ ...one, options: listedOptions(one) })),
   );
   const entry = ({ name, help, options }: LockStrategy): string =>
     [

@@ -11,6 +11,7 @@ import { installedPackage } from '../base/packages.js';
 import { listPlugins, nearest, type Named, type PluginKind } from '../base/plugins.js';
 import { formatSettingMs } from '../base/units.js';
 import { describeField, showDefault } from '../plan/read-options.js';
+import { listedOptions } from '../plan/timer-option.js';
 import { isLatency, latencyHelp, metrics, statistics } from '../measure/metrics/metrics.js';
 import type { Args } from './args.js';
 import { print } from './terminal.js';
@@ -82,7 +83,7 @@ function isPeer(plugin: Listed): plugin is Peer {
 function peerLines(peer: Peer): string[] {
   const installed = installedPackage(peer.library);
   const package_ = installed === null ? 'not installed' : `version ${installed.version}, licence ${installed.licence}`;
-  return [line(peer), `      package ${installed?.name ?? peer.library}: ${package_}`, ...optionLines(peer.options)];
+  return [line(peer), `      package ${installed?.name ?? peer.library}: ${package_}`, ...optionLines(listedOptions(peer))];
 }
 
 function line({ name, help }: Listed): string {
@@ -90,7 +91,7 @@ function line({ name, help }: Listed): string {
 }
 
 function linesOf(kind: PluginKind, plugin: Listed): string[] {
-  if (kind === 'strategy') return [line(plugin), ...optionLines((plugin as unknown as LockStrategy).options)];
+  if (kind === 'strategy') return [line(plugin), ...optionLines(listedOptions(plugin as unknown as LockStrategy))];
   if (kind !== 'fault') return [line(plugin)];
   const fault = plugin as unknown as Fault;
   return [line(plugin), `      ${faultFacts(fault)}`, ...optionLines(fault.options)];

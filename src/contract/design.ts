@@ -32,7 +32,7 @@ export interface Topology {
   readonly nodes: number;
   /** Number of all replicas. In a Redis Cluster, this is the sum for all primaries. */
   readonly replicas: number;
-  /** Time in ms after which the servers replace a silent primary or leader. Default: see `Backend.failureTimer` */
+  /** Time in ms after which the servers replace a silent primary or leader. Default: see `Backend.failureTimers` */
   readonly timerMs?: number;
 }
 

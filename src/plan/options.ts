@@ -166,7 +166,7 @@ const table = {
       kind: 'choice',
       default: 'single',
       choices: ['single', 'quorum', 'replicated', 'sentinel', 'redis-cluster'],
-      help: 'servers for a lock that you wrote yourself: single (one server), quorum (independent servers), replicated (a primary with replicas), sentinel (a primary with replicas and sentinels) or redis-cluster (a Redis Cluster)',
+      help: 'servers for your own lock or a library: single (one server), quorum (independent servers), replicated (a primary with replicas), sentinel (a primary with replicas and sentinels) or redis-cluster (a Redis Cluster)',
       defaultText: 'single, or quorum if --nodes is more than 1',
       commands: ['run', 'scorecard', 'simulate'],
       severalValues: 'commas',

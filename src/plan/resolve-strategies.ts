@@ -26,6 +26,7 @@ import { backends, failureTimerOf } from '../backends/registry.js';
 import { parseRetry } from './retry-text.js';
 import type { StrategyDescription } from './strategy-file.js';
 import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
+import { timerField } from './timer-option.js';
 import { checkSentinelVariables, whyNoTimer, whyNoTopology } from './wrong-topology.js';
 import { serverVariables } from '../base/user-code/server-variables.js';
 import { growthNames } from '../contract/growth.js';
@@ -230,9 +231,6 @@ function raisedTimeouts(
   );
 }
 
-/** etcd accepts no longer election timeout. */
-const timerField = { kind: 'duration', default: 0, minMs: 100, maxMs: 50_000, help: '' } as const;
-
 /** Adds the timer of a failover, if the user has set it with an option of the lock. */
 function withTimer(
   text: StrategyText,
@@ -249,11 +247,6 @@ function withTimer(
   else if ('value' in parsed) return { ...topology, timerMs: Number(parsed.value) };
   else problems.add(option, value, parsed.expected);
   return topology;
-}
-
-function needsIoredis({ library, clients, topology: usual }: StrategyDescription, { kind }: Topology): boolean {
-  if (clients?.length === 0) return false;
-  return kind === 'redis-cluster' || (kind === 'sentinel' && usual !== kind && library !== undefined);
 }
 
 export interface Settings extends Pick<StrategyPlan, 'client' | 'topology' | 'retry' | 'fencing'> {
@@ -302,9 +295,7 @@ export function settingsOf(
       String(topology.nodes),
       'at least 3 primaries. With fewer, a Redis Cluster cannot replace a failed primary',
     );
-  // lockbench can connect a library to Sentinel or a Redis Cluster only with ioredis.
-  const usable = needsIoredis(strategy, topology) ? { ...strategy, clients: ['ioredis'] as const } : strategy;
-  const client = clientFor(usable, options.client ?? null, Object.hasOwn(own, 'client'));
+  const client = clientFor(strategy, options.client ?? null, Object.hasOwn(own, 'client'));
   if ('refused' in client) problems.refuse(where('client'), options.client ?? '', client.refused);
   const retry = options.retry ?? defaultValues.retry;
   return {

@@ -44,6 +44,17 @@ export interface ServerAddress {
   readonly node: number;
 }
 
+export const hostAndPortOf = ({ host, port }: Endpoint): { host: string; port: number } => ({ host, port });
+
+/**
+ * Maps each `host:port` that a sentinel may report to the address in `endpoints`. A client with this map stays inside
+ * the proxies that add latency and network faults.
+ */
+export function reportedAddresses({ addresses }: SentinelRole, endpoints: readonly Endpoint[]) {
+  const known = addresses.filter(({ node }) => node < endpoints.length);
+  return Object.fromEntries(known.map(({ host, port, node }) => [`${host}:${port}`, hostAndPortOf(endpoints[node])]));
+}
+
 /** Values of `sslmode` in the address of a PostgreSQL server. They mean the same as for `psql`. */
 export const sslModes = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type SslMode = (typeof sslModes)[number];

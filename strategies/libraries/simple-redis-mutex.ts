@@ -167,7 +167,7 @@ export default {
   help: 'npm package simple-redis-mutex 3.0.0: one Redis server, pub/sub for waiting clients, and fencing tokens',
   backend: 'redis',
   topology: 'single',
-  topologies: ['replicated'],
+  topologies: ['replicated', 'sentinel', 'redis-cluster'],
   library: 'simple-redis-mutex',
   clients: ['node-redis'],
   options: peerOptions(500),

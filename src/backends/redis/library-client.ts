@@ -13,7 +13,7 @@ import {
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { type ClientRequest, type BackendClient } from '../shared/client.js';
-import { LibraryMeter, type CountedClient } from './library-meter.js';
+import { LibraryMeter, type CountedClient, type WatchedEvents } from './library-meter.js';
 import { libraryVersion } from './client/client-options.js';
 import { accessError } from './server-errors.js';
 
@@ -37,18 +37,18 @@ export async function openLibraryClient(request: ClientRequest): Promise<Backend
 
 interface Factory {
   readonly open: typeof import('./library-ioredis.js').createCountedIoredis;
-  /** Null if the client library cannot connect to a Redis Cluster. */
-  readonly openCluster: typeof import('./library-ioredis.js').createCountedCluster | null;
+  readonly openSentinel: typeof import('./library-ioredis.js').createCountedSentinel;
+  readonly openCluster: typeof import('./library-node-redis.js').createCountedCluster;
   readonly failureOf: (error: unknown) => Failure | null;
 }
 
 async function clientFactory(request: ClientRequest): Promise<Factory> {
   if (libraryClientOf(request) === 'ioredis') {
-    const { createCountedIoredis, createCountedCluster, ioredisFailure } = await import('./library-ioredis.js');
-    return { open: createCountedIoredis, openCluster: createCountedCluster, failureOf: ioredisFailure };
+    const { createCountedIoredis, createCountedSentinel, createCountedCluster, ioredisFailure } = await import('./library-ioredis.js');
+    return { open: createCountedIoredis, openSentinel: createCountedSentinel, openCluster: createCountedCluster, failureOf: ioredisFailure };
   }
-  const { createCountedNodeRedis, nodeRedisFailure } = await import('./library-node-redis.js');
-  return { open: createCountedNodeRedis, openCluster: null, failureOf: nodeRedisFailure };
+  const { createCountedNodeRedis, createCountedSentinel, createCountedCluster, nodeRedisFailure } = await import('./library-node-redis.js');
+  return { open: createCountedNodeRedis, openSentinel: createCountedSentinel, openCluster: createCountedCluster, failureOf: nodeRedisFailure };
 }
 
 function libraryClientOf(request: ClientRequest): LibraryClientName {
@@ -59,27 +59,6 @@ function libraryClientOf(request: ClientRequest): LibraryClientName {
     'BAD_PLAN',
     'lock libraries from npm do not work with --client pipelined. Use --client ioredis or --client node-redis',
   );
-}
-
-/** Adds the options with which ioredis itself asks the sentinels, if there are any. None of them speeds up a failover. */
-function withSentinels(options: LibraryClientOptions, endpoints: readonly NodeEndpoint[]): LibraryClientOptions {
-  const role = endpoints[0].sentinel;
-  if (role === undefined) return options;
-  const placeOf = ({ host, port }: NodeEndpoint) => ({ host, port });
-  const [{ username, password, tls }] = role.sentinels;
-  const known = role.addresses.filter(({ node }) => node < endpoints.length);
-  const ioredis = {
-    ...options.ioredis,
-    name: role.masterName,
-    sentinels: role.sentinels.map(placeOf),
-    sentinelUsername: username,
-    sentinelPassword: password,
-    enableTLSForSentinelMode: endpoints[0].tls,
-    ...(tls && { sentinelTLS: {} }),
-    // Keeps the connections inside the proxies that add latency and network faults.
-    natMap: Object.fromEntries(known.map(({ host, port, node }) => [`${host}:${port}`, placeOf(endpoints[node])])),
-  };
-  return { ...options, ioredis };
 }
 
 class Servers implements LibraryServers {
@@ -105,31 +84,33 @@ class Servers implements LibraryServers {
     this.#options = options;
     await new Promise<void>((resolve, reject: (error: LockbenchError) => void) => {
       const stopTimer = after(this.request.readyWaitMs, resolve);
-      const { endpoints } = this;
-      const openCluster = this.isRedisCluster ? this.factory.openCluster : null;
-      const { isPrimaryOnly = false } = this.request;
-      const clientCount = openCluster === null && !isPrimaryOnly ? endpoints.length : 1;
-      const settings = isPrimaryOnly ? withSentinels(options, endpoints) : options;
       const up = (): void => {
-        if (this.#clients.length < clientCount || !this.isUp()) return;
+        if (!this.isUp()) return;
         stopTimer();
         resolve();
       };
-      const refusedBy = (endpoint: NodeEndpoint) => (reason: string) => {
-        stopTimer();
-        reject(accessError(endpoint, reason));
-      };
-      for (const [node, endpoint] of endpoints.entries()) {
-        this.watch.addNode();
-        if (openCluster !== null || node >= clientCount) continue;
-        const refused = refusedBy(endpoint);
-        this.#clients.push(this.factory.open(node, endpoint, settings, this.watch, { up, refused }));
-      }
-      if (openCluster !== null)
-        this.#clients.push(openCluster(endpoints, options, this.watch, { up, refused: refusedBy(endpoints[0]!) }));
+      const eventsOf = (endpoint: NodeEndpoint): WatchedEvents => ({
+        up,
+        refused(reason) {
+          stopTimer();
+          reject(accessError(endpoint, reason));
+        },
+      });
+      this.endpoints.forEach(() => this.watch.addNode());
+      this.#clients.push(...this.#open(options, eventsOf));
       up();
     });
     return this.#clients.map(({ client }) => client);
+  }
+
+  #open(options: LibraryClientOptions, eventsOf: (endpoint: NodeEndpoint) => WatchedEvents): readonly CountedClient[] {
+    const { endpoints, factory, watch } = this;
+    const [first] = endpoints;
+    if (this.isRedisCluster) return [factory.openCluster(endpoints, options, watch, eventsOf(first))];
+    if (this.request.isPrimaryOnly !== true)
+      return endpoints.map((endpoint, node) => factory.open(node, endpoint, options, watch, eventsOf(endpoint)));
+    if (first.sentinel === undefined) return [factory.open(0, first, options, watch, eventsOf(first))];
+    return [factory.openSentinel(first.sentinel, endpoints, options, watch, eventsOf(first))];
   }
 
   options(): Readonly<Record<string, unknown>> {

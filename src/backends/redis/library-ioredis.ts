@@ -2,7 +2,7 @@
 import { Cluster, Redis } from 'ioredis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
 import { socketsOfLockbench } from '../../base/user-code/connections.js';
-import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
+import { hostAndPortOf, reportedAddresses, serverNameOption, type NodeEndpoint, type SentinelRole } from '../../servers/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
   backoffMs,
@@ -58,6 +58,29 @@ function accessOptions({ host, tls, username, password, database }: NodeEndpoint
     ...(password === undefined ? {} : { password }),
     ...(tls ? { tls: serverNameOption(host) } : {}),
   };
+}
+
+/** Creates an ioredis client that asks the sentinels. It gets no setting that speeds up a failover. */
+export function createCountedSentinel(
+  role: SentinelRole,
+  endpoints: readonly NodeEndpoint[],
+  options: LibraryClientOptions,
+  watch: LibraryMeter,
+  events: WatchedEvents,
+): CountedClient {
+  const [primary] = endpoints;
+  const [{ username, password, tls }] = role.sentinels;
+  const ioredis = {
+    ...options.ioredis,
+    name: role.masterName,
+    sentinels: role.sentinels.map(hostAndPortOf),
+    sentinelUsername: username,
+    sentinelPassword: password,
+    enableTLSForSentinelMode: primary.tls,
+    ...(tls && { sentinelTLS: {} }),
+    natMap: reportedAddresses(role, endpoints),
+  };
+  return createCountedIoredis(0, primary, { ...options, ioredis }, watch, events);
 }
 
 /** Creates an ioredis `Cluster` client whose commands are counted. It connects to each server on first use. */

@@ -3,6 +3,8 @@ import {
   ClientOfflineError,
   ConnectionTimeoutError,
   createClient,
+  createCluster,
+  createSentinel,
   DisconnectsClientError,
   ErrorReply,
   SocketClosedUnexpectedlyError,
@@ -10,7 +12,7 @@ import {
   TimeoutReadError,
 } from 'redis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
-import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
+import { hostAndPortOf, reportedAddresses, serverNameOption, type NodeEndpoint, type SentinelRole } from '../../servers/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
   backoffMs,
@@ -23,43 +25,119 @@ import {
 type Client = ReturnType<typeof createClient>;
 type Send = Client['sendCommand'];
 
-export function createCountedNodeRedis(
-  node: number,
-  endpoint: NodeEndpoint,
-  { nodeRedis, reconnectMs }: LibraryClientOptions,
-  watch: LibraryMeter,
-  events: WatchedEvents,
-): CountedClient {
-  const { host, port, tls, username, password } = endpoint;
+/** Returns the options for the connection to one server, without its address. */
+function connectionOptions(endpoint: NodeEndpoint, { nodeRedis, reconnectMs }: LibraryClientOptions) {
+  const { host, tls, username, password } = endpoint;
   const { socket, ...options } = nodeRedis as { readonly socket?: Readonly<Record<string, unknown>> };
-  const client = createClient({
+  return {
     ...options,
     ...(username === undefined ? {} : { username }),
     ...(password === undefined ? {} : { password }),
     ...(endpoint.database === undefined ? {} : { database: Number(endpoint.database) }),
     socket: {
       ...socket,
-      host,
-      port,
-      ...(tls ? { tls: true, ...serverNameOption(host) } : {}),
+      ...(tls ? { tls: true as const, ...serverNameOption(host) } : {}),
       ...(reconnectMs === null ? {} : { reconnectStrategy: (retries: number) => backoffMs(reconnectMs, retries) }),
     },
-  }) as Client;
-  client.on('ready', () => events.up());
+  };
+}
+
+export function createCountedNodeRedis(
+  node: number,
+  endpoint: NodeEndpoint,
+  options: LibraryClientOptions,
+  watch: LibraryMeter,
+  events: WatchedEvents,
+): CountedClient {
+  const { socket, ...others } = connectionOptions(endpoint, options);
+  const client = createClient({ ...others, socket: { ...socket, ...hostAndPortOf(endpoint) } }) as Client;
+  countCommands(client, node, watch);
+  return connect(client, [client], watch, events);
+}
+
+/** Creates a node-redis client that asks the sentinels. It gets no setting that speeds up a failover. */
+export function createCountedSentinel(
+  role: SentinelRole,
+  endpoints: readonly NodeEndpoint[],
+  options: LibraryClientOptions,
+  watch: LibraryMeter,
+  events: WatchedEvents,
+): CountedClient {
+  const client = createSentinel({
+    ...options.nodeRedis,
+    name: role.masterName,
+    sentinelRootNodes: role.sentinels.map(hostAndPortOf),
+    nodeAddressMap: reportedAddresses(role, endpoints),
+    nodeClientOptions: connectionOptions(endpoints[0], { ...options, reconnectMs: null }),
+    sentinelClientOptions: connectionOptions(role.sentinels[0], { ...options, nodeRedis: {}, reconnectMs: null }),
+  });
+  return connect(client, countRoutedCommands(client, endpoints, watch), watch, events);
+}
+
+export function createCountedCluster(
+  endpoints: readonly NodeEndpoint[],
+  options: LibraryClientOptions,
+  watch: LibraryMeter,
+  events: WatchedEvents,
+): CountedClient {
+  const client = createCluster({
+    ...options.nodeRedis,
+    rootNodes: endpoints.map((endpoint) => ({ socket: hostAndPortOf(endpoint) })),
+    defaults: connectionOptions(endpoints[0], { ...options, reconnectMs: null }),
+  });
+  return connect(client, countRoutedCommands(client, endpoints, watch), watch, events);
+}
+
+/** The part that the clients for one server, for Sentinel and for a Cluster have in common. */
+interface AnyClient {
+  readonly isOpen: boolean;
+  readonly isReady: boolean;
+  on(event: 'error', listener: (error: Error) => void): unknown;
+  connect(): Promise<unknown>;
+  destroy(): unknown;
+}
+
+/** @param connections The connections on which `client` sends its commands. */
+function connect(client: AnyClient, connections: Iterable<Client>, watch: LibraryMeter, events: WatchedEvents): CountedClient {
   // Without a listener for 'error', Node would end this process when the connection fails.
-  client.on('error', (error: Error) => {
+  client.on('error', (error) => {
     if (credentialErrors.test(error.message)) events.refused(error.message);
   });
-  countCommands(client, node, watch);
-  client.connect().catch(() => {});
+  client.connect().then(() => events.up(), () => {});
   return {
     client,
     isUp: () => client.isReady,
-    ping: () => watch.uncounted(() => client.ping()),
+    ping() {
+      const ready = [...connections].filter(({ isReady }) => isReady);
+      return Promise.all(ready.map((connection) => watch.uncounted(() => connection.ping())));
+    },
     destroy() {
       if (client.isOpen) client.destroy();
     },
   };
+}
+
+type Routed = (connection: Client, ...rest: unknown[]) => unknown;
+
+/**
+ * Counts the commands of a client for Sentinel or a Cluster. Its method `_execute` chooses a connection for each
+ * command, and passes it to a callback. Returns the connections that were used. The set grows with each new one.
+ */
+function countRoutedCommands(client: unknown, endpoints: readonly NodeEndpoint[], watch: LibraryMeter): ReadonlySet<Client> {
+  const connections = new Set<Client>();
+  const counting = (send: Routed): Routed => (connection, ...rest) => {
+      if (!connections.has(connection)) {
+        connections.add(connection);
+        const { host, port } = connection.options.socket as Partial<NodeEndpoint>;
+        const node = endpoints.findIndex((endpoint) => endpoint.host === host && endpoint.port === port);
+        countCommands(connection, Math.max(0, node), watch);
+      }
+      return send(connection, ...rest);
+    };
+  const inner = (client as { readonly _self: { _execute: (...args: unknown[]) => unknown } })._self;
+  const execute = inner._execute.bind(inner);
+  inner._execute = (...args) => execute(...args.map((arg) => (typeof arg === 'function' ? counting(arg as Routed) : arg)));
+  return connections;
 }
 
 /**
@@ -80,7 +158,8 @@ function countCommands(client: Client, node: number, watch: LibraryMeter): void 
       },
       (error: unknown) => {
         const failure = nodeRedisFailure(error);
-        if (failure !== null) watch.failedWith(node, failure);
+        // A Cluster client follows redirections, so they are no failures.
+        if (failure !== null && !/^(MOVED|ASK) /.test(failure.message)) watch.failedWith(node, failure);
         if (failure === null || error instanceof ErrorReply) watch.answered();
         throw error;
       },

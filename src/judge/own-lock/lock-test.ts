@@ -122,7 +122,10 @@ export async function testInRealTime(
   const stored = await openStoredLocks(request);
   const runner = new RealRunner(request, stored, servers, strictRulesOf(options));
   try {
+    const countMoved = async (): Promise<number> => (await stored.countMoved?.()) ?? 0;
+    const movedBefore = await countMoved();
     await runner.prepare().catch(async (error: unknown) => {
+      if ((await countMoved()) > movedBefore) throw withMovedHint(error);
       throw await withEnvHint(withAdvice(error, strategy, others), strategy);
     });
     const search = new Search(runner, {
@@ -150,6 +153,15 @@ export async function testInRealTime(
     await runner.close();
     await stored.close?.();
   }
+}
+
+/** Names the answer MOVED in a BAD_PLUGIN error, because libraries hide it. Returns other errors unchanged. */
+function withMovedHint(error: unknown): unknown {
+  if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
+  const hint =
+    'The servers answered MOVED, because only one primary of a Redis Cluster stores a key. ' +
+    'Use one client for the whole cluster, such as new Redis.Cluster(urls). For independent servers, use --topology quorum.';
+  return new LockbenchError(error.code, error.message, hint, { cause: error });
 }
 
 /** Adds a troubleshooting hint to a BAD_PLUGIN error. Returns other errors unchanged. */

@@ -28,6 +28,16 @@ export async function requireSentinels(lock: LockSource): Promise<void> {
   );
 }
 
+/** Throws if the lock asks the sentinels for its server, and so would bypass the proxies of `--latency`. */
+export async function refuseLatency(lock: LockSource): Promise<void> {
+  if (lock.topology.kind !== 'sentinel' || (await lookAtLock(lock)).masterName === null) return;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `--latency cannot delay ${lock.label}, because it connects to the address that the sentinels name`,
+    `Use zones: ${commandWith(lock, lock.env ?? [])} --zones 1ms,1ms,1ms`,
+  );
+}
+
 /** Returns a hint for a lock that has failed, if it lacks the sentinels or the name of the primary. */
 export async function sentinelHint(lock: LockSource): Promise<string | null> {
   const { env: given = [] } = lock;

@@ -65,6 +65,13 @@ export class LockKeys implements StoredLocks {
     return null;
   }
 
+  async countMoved(): Promise<number> {
+    const primaries = this.clients[0]?.nodes?.('master') ?? [];
+    const infos = await Promise.all(primaries.map((server) => server.call('INFO', 'errorstats').catch(() => '')));
+    const counts = infos.map((info) => Number(/errorstat_MOVED:count=(\d+)/.exec(String(info))?.[1] ?? 0));
+    return counts.reduce((sum, count) => sum + count, 0);
+  }
+
   close(): Promise<void> {
     return this.backend.close();
   }

@@ -18,6 +18,8 @@ export interface StoredLocks {
    * @param commands The SQL statements of the lock, used to find its table.
    */
   age?(name: string, commands: string): Promise<Aging['row']>;
+  /** Returns how often the servers of a Redis Cluster have answered MOVED. Returns 0 if that is unknown. */
+  countMoved?(): Promise<number>;
   close?(): Promise<void>;
 }
 

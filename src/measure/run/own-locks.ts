@@ -12,6 +12,7 @@ import {
 import type { Observer } from '../../base/observer.js';
 import { serverUseText } from '../../base/user-code/server-use.js';
 import { testLock } from '../../judge/own-lock/lock-test.js';
+import { refuseLatency } from '../../judge/own-lock/sentinel-hint.js';
 import type { Contestant } from './by-turns.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../base/failover-runs.js';
@@ -31,6 +32,7 @@ export async function testOwnLocks(
   const tested = await Promise.all(
     own.map(async ({ strategy, servers, keyPrefix }) => {
       const label = lockLabelOf(strategy);
+      if (plan.latencyMs.some((ms) => ms > 0)) await refuseLatency(strategy);
       const test = await testLock({
         strategy: { ...strategy, label },
         endpoints: servers.endpoints,

@@ -1,9 +1,9 @@
 /** Says what each lock of a comparison is built to survive, because a slower design usually buys something. */
 import { commandLine } from '../../base/command-line.js';
-import { shellQuoted } from '../../base/shell-text.js';
 import type { RunResult } from '../../contract/index.js';
 import type { Cell, Table } from '../shared/page.js';
 import { namesOf, runsWithoutLock } from './contestant.js';
+import { runWords, scorecardWords } from './same-locks.js';
 
 const no = (why: string): Cell => ({ text: `no: ${why}`, level: 'warning' });
 const hasReplicas = ({ topology }: RunResult): boolean => topology.replicas > 0;
@@ -49,10 +49,6 @@ export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
   if (!comparesOnlySpeed(runs)) return [];
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const questions = { 'a crashed holder': crashedHolder, 'a lost server': lostServer, 'a failover': failover };
-  // A report of several runs adds a date to equal names.
-  const names = new Set(locks.map(({ strategy, file }) => file ?? strategy.replace(/ \(.*\)$/, '')));
-  const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
-  const words = `--strategy ${shellQuoted([...names].join())}${variables === undefined ? '' : ` --env ${variables.join()}`}`;
   return [
     {
       kind: 'table',
@@ -68,8 +64,8 @@ export function survivalOf(runs: readonly RunResult[]): readonly Table[] {
         cells: locks.map((run) => (run.lockTest === undefined ? answer(run) : { text: 'unknown' })),
       })),
       remarks: [
-        `To try a crash: ${commandLine(`${words} --fault crash-holder`)}`,
-        `To try the others: ${commandLine(`scorecard ${words}`)}`,
+        `To try a crash: ${commandLine(`${runWords(locks)} --fault crash-holder`)}`,
+        `To try the others: ${commandLine(`scorecard ${scorecardWords(locks)}`)}`,
       ],
     },
   ];
