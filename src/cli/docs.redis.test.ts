@@ -156,7 +156,9 @@ describe('the documents', { timeout: 180_000 }, () => {
 
 function strategiesPage(strategies: readonly LockStrategy[]): string {
   const [ours, libraries] = [false, true].map((isLibrary) =>
-    strategies.filter(({ library }) => (library !== undefined) === isLibrary).map((one) => ({ ...one, options: listedOptions(one) })),
+    strategies
+      .filter(({ library }) => (library !== undefined) === isLibrary)
+      .map((one) => ({ ...one, options: listedOptions(one) })),
   );
   const entry = ({ name, help, options }: LockStrategy): string =>
     [

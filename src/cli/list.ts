@@ -83,7 +83,11 @@ function isPeer(plugin: Listed): plugin is Peer {
 function peerLines(peer: Peer): string[] {
   const installed = installedPackage(peer.library);
   const package_ = installed === null ? 'not installed' : `version ${installed.version}, licence ${installed.licence}`;
-  return [line(peer), `      package ${installed?.name ?? peer.library}: ${package_}`, ...optionLines(listedOptions(peer))];
+  return [
+    line(peer),
+    `      package ${installed?.name ?? peer.library}: ${package_}`,
+    ...optionLines(listedOptions(peer)),
+  ];
 }
 
 function line({ name, help }: Listed): string {

@@ -342,6 +342,8 @@ export interface Fault<O = Options> {
    * is in ms.
    */
   readonly defaults?: { readonly ttl?: number; readonly persistence?: Persistence };
+  /** Returns whether the lease must last longer than a failover. The default TTL then grows with `downAfter`. */
+  needsLongLease?(options: O): boolean;
   readonly options: OptionSpec<O>;
   readonly scorecard: FaultTrial;
   readonly needs: FaultNeeds;

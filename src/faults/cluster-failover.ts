@@ -22,6 +22,7 @@ export default {
   },
   scorecard: { predictions: losesLock('The new primary does not know the lock.') },
   needs: { ownServers: true },
+  needsLongLease: ({ how }) => how === 'lagging',
   refuses: ({ topology }) =>
     topology.kind === 'redis-cluster'
       ? null

@@ -88,10 +88,11 @@ async function isLost(lab: FaultLab, { holder }: Failure, how: string, promoted:
  * A failover can break a lock only while the lease is valid. Returns a message for the user if the lease expired before
  * the failover ended. Otherwise returns null.
  */
-function whyTooLate({ holder }: Failure, promotedMs: number): string | null {
+function whyTooLate({ holder, atMs }: Failure, promotedMs: number): string | null {
   const { validUntilMs = null } = holder ?? {};
   if (validUntilMs === null || promotedMs < validUntilMs) return null;
-  return `the lease of the client ended ${Math.round(promotedMs - validUntilMs)} ms before the end of the failover, so this failover could not break the lock. Use a longer --ttl, such as --ttl 8s`;
+  const ttlSeconds = Math.max(8, Math.ceil((promotedMs - atMs) / 1000) + 3);
+  return `the lease of the client ended ${Math.round(promotedMs - validUntilMs)} ms before the end of the failover, so this failover could not break the lock. Use a longer --ttl, such as --ttl ${ttlSeconds}s`;
 }
 
 export default {
@@ -115,6 +116,7 @@ export default {
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   defaults: failoverDefaults,
+  needsLongLease: ({ how }) => how === 'lagging',
   refuses: refuseWithoutSentinels,
   async strike(lab, { how }) {
     const [primary] = lab.servers;

@@ -42,6 +42,8 @@ const afterZoneFaultMs = 10_000;
  * PostgreSQL truncates long names.
  */
 const maxPostgresKeyPrefix = 40;
+/** Time for the election of a new primary, after the timer of a failover has ended. */
+const electionMs = 5000;
 const maxContenders = 65_535;
 
 export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number, external: Addresses = {}): Plan {
@@ -55,7 +57,8 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const zones = readZones(typed, problems);
   const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems, 'zonesMs' in zones);
   const ofFaults: GivenOptions = Object.assign({}, ...faults.map(({ fault }) => fault.defaults));
-  const given: GivenOptions = { ...ofFaults, ...zoneDefaults(zones, ofFaults), ...chosen };
+  const fitted = { ...ofFaults, ...leaseDefaults(chosen, faults, catalogue) };
+  const given: GivenOptions = { ...fitted, ...zoneDefaults(zones, fitted), ...chosen };
   const options: RunValues = { ...defaultValues, ...given };
   const plain = plainSettings(given, options);
   const { workers, trials, persistence } = plain;
@@ -109,6 +112,21 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   return deepFreeze(
     withMeasurements(withEnoughClients({ ...settings, ...failoverEnding(settings, given) }, given), given),
   );
+}
+
+/** Returns a default for `--ttl` that is longer than the failover, if a fault needs that and the user has set a timer. */
+function leaseDefaults(
+  chosen: GivenOptions,
+  faults: ReturnType<typeof resolveFaults>,
+  catalogue: Catalogue,
+): GivenOptions {
+  if (!faults.some(({ fault, plan }) => fault.needsLongLease?.(plan.options))) return {};
+  // The caller reports wrong strategies.
+  const strategies = resolveStrategies(chosen, catalogue, new Problems(), {});
+  // A Redis Cluster can need a second node timeout to agree on a failure.
+  const waitsMs = strategies.map(({ topology: { kind, timerMs = 0 } }) => (kind === 'redis-cluster' ? 2 : 1) * timerMs);
+  const waitMs = Math.ceil(Math.max(0, ...waitsMs));
+  return waitMs === 0 ? {} : { ttl: waitMs + electionMs };
 }
 
 /** Returns the settings that follow from their options without a check. */

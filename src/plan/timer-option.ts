@@ -12,7 +12,8 @@ export function listedOptions({ options, backend, topology, topologies = [] }: L
   if (timer === undefined) return options;
   const actor = topology === 'replicated' ? '--fault failover' : 'a failover';
   const defaults = others.map((other) => `${formatSettingMs(other.defaultMs)} on ${other.topology}`);
-  const exceptions = others.length === 0 ? '' : `. The default is for --topology ${timer.topology}; it is ${defaults.join(' and ')}`;
+  const exceptions =
+    others.length === 0 ? '' : `. The default is for --topology ${timer.topology}; it is ${defaults.join(' and ')}`;
   const help = `time that ${actor} waits for a silent primary or leader${exceptions}`;
   return { ...options, [timer.option]: { ...timerField, default: timer.defaultMs, help } };
 }

@@ -167,7 +167,8 @@ export default {
   help: 'npm package simple-redis-mutex 3.0.0: one Redis server, pub/sub for waiting clients, and fencing tokens',
   backend: 'redis',
   topology: 'single',
-  topologies: ['replicated', 'sentinel', 'redis-cluster'],
+  // A Redis Cluster refuses each release with CROSSSLOT, because the script names its channel as a second key.
+  topologies: ['replicated', 'sentinel'],
   library: 'simple-redis-mutex',
   clients: ['node-redis'],
   options: peerOptions(500),

@@ -44,11 +44,23 @@ interface Factory {
 
 async function clientFactory(request: ClientRequest): Promise<Factory> {
   if (libraryClientOf(request) === 'ioredis') {
-    const { createCountedIoredis, createCountedSentinel, createCountedCluster, ioredisFailure } = await import('./library-ioredis.js');
-    return { open: createCountedIoredis, openSentinel: createCountedSentinel, openCluster: createCountedCluster, failureOf: ioredisFailure };
+    const { createCountedIoredis, createCountedSentinel, createCountedCluster, ioredisFailure } =
+      await import('./library-ioredis.js');
+    return {
+      open: createCountedIoredis,
+      openSentinel: createCountedSentinel,
+      openCluster: createCountedCluster,
+      failureOf: ioredisFailure,
+    };
   }
-  const { createCountedNodeRedis, createCountedSentinel, createCountedCluster, nodeRedisFailure } = await import('./library-node-redis.js');
-  return { open: createCountedNodeRedis, openSentinel: createCountedSentinel, openCluster: createCountedCluster, failureOf: nodeRedisFailure };
+  const { createCountedNodeRedis, createCountedSentinel, createCountedCluster, nodeRedisFailure } =
+    await import('./library-node-redis.js');
+  return {
+    open: createCountedNodeRedis,
+    openSentinel: createCountedSentinel,
+    openCluster: createCountedCluster,
+    failureOf: nodeRedisFailure,
+  };
 }
 
 function libraryClientOf(request: ClientRequest): LibraryClientName {

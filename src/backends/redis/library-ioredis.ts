@@ -2,7 +2,13 @@
 import { Cluster, Redis } from 'ioredis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
 import { socketsOfLockbench } from '../../base/user-code/connections.js';
-import { hostAndPortOf, reportedAddresses, serverNameOption, type NodeEndpoint, type SentinelRole } from '../../servers/endpoint.js';
+import {
+  hostAndPortOf,
+  reportedAddresses,
+  serverNameOption,
+  type NodeEndpoint,
+  type SentinelRole,
+} from '../../servers/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
   backoffMs,

@@ -12,7 +12,13 @@ import {
   TimeoutReadError,
 } from 'redis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
-import { hostAndPortOf, reportedAddresses, serverNameOption, type NodeEndpoint, type SentinelRole } from '../../servers/endpoint.js';
+import {
+  hostAndPortOf,
+  reportedAddresses,
+  serverNameOption,
+  type NodeEndpoint,
+  type SentinelRole,
+} from '../../servers/endpoint.js';
 import { downFailure, resetFailure, serverFailure, timeoutFailure } from '../shared/failures.js';
 import {
   backoffMs,
@@ -98,12 +104,20 @@ interface AnyClient {
 }
 
 /** @param connections The connections on which `client` sends its commands. */
-function connect(client: AnyClient, connections: Iterable<Client>, watch: LibraryMeter, events: WatchedEvents): CountedClient {
+function connect(
+  client: AnyClient,
+  connections: Iterable<Client>,
+  watch: LibraryMeter,
+  events: WatchedEvents,
+): CountedClient {
   // Without a listener for 'error', Node would end this process when the connection fails.
   client.on('error', (error) => {
     if (credentialErrors.test(error.message)) events.refused(error.message);
   });
-  client.connect().then(() => events.up(), () => {});
+  client.connect().then(
+    () => events.up(),
+    () => {},
+  );
   return {
     client,
     isUp: () => client.isReady,
@@ -123,9 +137,15 @@ type Routed = (connection: Client, ...rest: unknown[]) => unknown;
  * Counts the commands of a client for Sentinel or a Cluster. Its method `_execute` chooses a connection for each
  * command, and passes it to a callback. Returns the connections that were used. The set grows with each new one.
  */
-function countRoutedCommands(client: unknown, endpoints: readonly NodeEndpoint[], watch: LibraryMeter): ReadonlySet<Client> {
+function countRoutedCommands(
+  client: unknown,
+  endpoints: readonly NodeEndpoint[],
+  watch: LibraryMeter,
+): ReadonlySet<Client> {
   const connections = new Set<Client>();
-  const counting = (send: Routed): Routed => (connection, ...rest) => {
+  const counting =
+    (send: Routed): Routed =>
+    (connection, ...rest) => {
       if (!connections.has(connection)) {
         connections.add(connection);
         const { host, port } = connection.options.socket as Partial<NodeEndpoint>;
@@ -136,7 +156,8 @@ function countRoutedCommands(client: unknown, endpoints: readonly NodeEndpoint[]
     };
   const inner = (client as { readonly _self: { _execute: (...args: unknown[]) => unknown } })._self;
   const execute = inner._execute.bind(inner);
-  inner._execute = (...args) => execute(...args.map((arg) => (typeof arg === 'function' ? counting(arg as Routed) : arg)));
+  inner._execute = (...args) =>
+    execute(...args.map((arg) => (typeof arg === 'function' ? counting(arg as Routed) : arg)));
   return connections;
 }
 

@@ -4,7 +4,7 @@ import type { Topology } from '../../contract/index.js';
 import { openServers, type RunningServers, type ServerHost } from '../open-servers.js';
 
 const keyPrefix = 'lockbench:cluster:';
-const topology: Topology = { kind: 'redis-cluster', nodes: 3, replicas: 3 };
+const topology: Topology = { kind: 'redis-cluster', nodes: 3, replicas: 3, timerMs: 600 };
 const settings = { kind: 'auto', image: '', persistence: 'none', keyPrefix } as const;
 const failoverLimitMs = 20_000;
 const keys = Array.from({ length: 20 }, (_, i) => `${keyPrefix}${i}`);
@@ -40,6 +40,11 @@ describe('a Redis Cluster', { timeout: 180_000 }, () => {
     expect([...(await servers.keysLeft())].sort()).toEqual([...keys].sort());
     await servers.removeKeys();
     expect(await servers.keysLeft()).toEqual([]);
+  });
+
+  test('has the node timeout of its topology', async () => {
+    for (const server of servers.controls)
+      expect(await server.call('CONFIG', 'GET', 'cluster-node-timeout')).toEqual(['cluster-node-timeout', '600']);
   });
 
   test('can be external, and changes on every primary are detected', async () => {

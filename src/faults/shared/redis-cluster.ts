@@ -42,7 +42,8 @@ export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Pr
   if (promotion === null) return { what: `${what}; no replica took over`, atMs, hit: hitServers, probe };
   const { server: promoted, promotedMs, value } = promotion;
   const lateMs = promotedMs - (holder.validUntilMs ?? Infinity);
-  const tooLate = `the lease had ended ${Math.round(lateMs)} ms before a replica took over, so the failover could not break the lock. Use a longer --ttl, such as --ttl 5s`;
+  const ttlSeconds = Math.max(5, Math.ceil((promotedMs - atMs) / 1000) + 3);
+  const tooLate = `the lease had ended ${Math.round(lateMs)} ms before a replica took over, so the failover could not break the lock. Use a longer --ttl, such as --ttl ${ttlSeconds}s`;
   const isLost = lateMs < 0 && value !== lock;
   const result = lateMs >= 0 ? '' : `; ${promoted.name} ${isLost ? 'did not store' : 'stored'} the lock`;
   return {

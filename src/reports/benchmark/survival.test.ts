@@ -22,6 +22,13 @@ it('a comparison says what each design is built to survive, and how to try it', 
   ]);
 });
 
+it('the commands keep the topology', () => {
+  const topology = { kind: 'redis-cluster', nodes: 3, replicas: 3 } as const;
+  const [{ remarks }] = survivalOf([run('redlock-v5', { topology }), run('own', { topology, file: './own.mjs' })]);
+  expect(remarks?.[0]).toContain('--strategy redlock-v5,./own.mjs --topology redis-cluster');
+  expect(remarks?.[1]).toContain('redlock-v5@topology=redis-cluster,./own.mjs@topology=redis-cluster');
+});
+
 it('one lock, or a run that has tried a fault, gets no such table', () => {
   expect([runs.slice(0, 1), runs.map((one) => ({ ...one, faults: [fault()] }))].flatMap(survivalOf)).toEqual([]);
 });

@@ -64,6 +64,22 @@ it('an outage without an end is not as long as --wait, and a design without fail
   expect(told).toContain('nothing in this design promotes a replica');
 });
 
+it.each([
+  [3, true],
+  [2, false],
+])('%i lost servers of 5 explain that Redlock does not recover: %s', (length, isReason) => {
+  const servers = Array.from({ length }, (_, at) => `master ${at + 1}`);
+  const faults = [lost({ ms: 9000, untilMs: null }, { servers })];
+  const redlock = run('redlock', { faults, topology: { kind: 'quorum', nodes: 5, replicas: 0 } });
+  expect(text([redlock]).includes('the others are no majority')).toBe(isReason);
+});
+
+it('names the node timeout of a Redis Cluster', () => {
+  const topology = { kind: 'redis-cluster', nodes: 3, replicas: 3 } as const;
+  const own = run('own', { topology, timerMs: 500, faults: [lost({ ms: 2500, untilMs: 3500 })] });
+  expect(text([own])).toContain('own 500ms (default 15s)');
+});
+
 it('says that --latency leaves the servers next to each other', () => {
   const etcd = run('etcd', { latencyMs: [2, 35], topology: { kind: 'cluster', nodes: 3, replicas: 0 } });
   expect(text([etcd, run('single', { latencyMs: [2, 35] })])).toContain('the servers of etcd are next to each other');
