@@ -31,8 +31,9 @@ function workingCommand({ name, library, env, calls }: StrategyPlan, given: Give
     const lock = library === null ? 'failover' : `${name} --topology replicated`;
     return commandLine(`--strategy ${lock} --fault ${fault}`);
   }
+  const topology = env.some((variable) => /SENTINEL/i.test(variable)) ? 'sentinel' : 'replicated';
   const variables = env.length === 0 ? '' : ` --env ${env.join()}`;
-  return commandLine(`--strategy ${shellQuoted(file.name)}${variables} --topology replicated --fault ${fault}`);
+  return commandLine(`--strategy ${shellQuoted(file.name)}${variables} --topology ${topology} --fault ${fault}`);
 }
 
 export function checkFailover(

@@ -144,6 +144,12 @@ function checkFault(
     problems.refuse('--workers', workerText, `${fault.name} needs at least one worker on each side of the partition`);
 }
 
+/** A failover without replicas has its own message. */
+function hasTarget(fault: Fault, { replicas }: StrategyPlan['topology']): boolean {
+  if (isFailover(fault)) return replicas > 0;
+  return fault.hits !== 'contender' && fault.hits !== 'replication';
+}
+
 function checkTargets(
   chosen: readonly ChosenFault[],
   { backend, topology, label, claims }: StrategyPlan,
@@ -163,8 +169,7 @@ function checkTargets(
       problems.refuse('--fault', plan.text, reason, label);
       continue;
     }
-    if (fault.hits === 'contender' || fault.hits === 'replication') continue;
-    if (isFailover(fault) && topology.replicas === 0) continue;
+    if (!hasTarget(fault, topology)) continue;
     const target = targetOf(plan.target, topology, usedServers, (indices) => indices, zonesMs?.length);
     if ('wrong' in target) problems.add('--fault', plan.text, `${target.wrong} (strategy: ${label})`);
     else if (target.servers !== 'leader') for (const index of target.servers) usedServers.add(index);

@@ -65,10 +65,11 @@ export class FailoverWatch {
     void this.lateWorker.connect();
   }
 
-  /** True if the run has no fixed length, and each worker works or has failed for long enough. */
+  /** True if the run has no fixed length, the new worker works, and each other one works or has failed for long enough. */
   get mayEnd(): boolean {
     const sinceMs = nowMs() - recoveryLimitMs(this.plan.ttlMs) - marginMs;
     if (this.plan.endsWhenDecided !== true || this.#readyMs > sinceMs) return false;
+    if (this.lateWorker.grantedMs === null) return false;
     return this.#grantedMs.every((ms) => ms < sinceMs || ms > nowMs() - 2 * shortestOutageMs);
   }
 

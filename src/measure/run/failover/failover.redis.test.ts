@@ -38,7 +38,7 @@ it.concurrent.for([
 });
 
 it.concurrent('finds two primaries after a planned Sentinel failover', { timeout }, async ({ expect }) => {
-  const { exitCode, runs } = await run('sentinel-stuck', 'sentinel', 'planned', { hold: '30ms', duration: '10s' });
+  const { exitCode, runs } = await run('sentinel-stuck', 'sentinel', 'planned', { hold: '30ms' });
   expect(runs[0].verdicts).toContainEqual(expect.objectContaining({ check: 'mutual-exclusion', verdict: 'fail' }));
   expect(exitCode).toBe(exitCodes.violation);
 });

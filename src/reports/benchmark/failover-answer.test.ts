@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
+import { exitCodes, type RunResult } from '../../contract/index.js';
+import { exitCodeOf } from '../../measure/run/conclude.js';
+import table from '../table.js';
+import { runPage } from './page.js';
+import { failed, fault, rendered, result, run } from './testing.js';
+
+const recovered = {
+  recovery: 'recovered',
+  serversReadyMs: 3000,
+  worksMs: 3400,
+  watchedMs: 15_200,
+  newProcessMs: 3200,
+} as const;
+const stuck = { recovery: 'no recovery', worksMs: null, stuckProcesses: 2 } as const;
+
+function after(how: FailoverKind, changes: Partial<FailoverResult> = {}): RunResult {
+  return run(`ours (${how})`, {
+    topology: { kind: 'replicated', nodes: 1, replicas: 2 },
+    timerMs: 3000,
+    faults: [fault({ name: 'failover' })],
+    failover: { lock: 'ours', how, ...recovered, stuckProcesses: 0, lastError: null, unansweredMs: 0, ...changes },
+  });
+}
+
+it('says which failovers a lock did not survive, and what it saw', () => {
+  const planned: RunResult = { ...after('planned', stuck), nodeFailures: [{ node: 0, code: 'READONLY', count: 212 }] };
+  const runs = [after('crash'), after('silent', { ...stuck, unansweredMs: 15_000 }), planned];
+  expect(runPage(result(runs)).answer).toEqual([
+    'ours did not recover from 2 of 3 failovers, although the servers did.',
+  ]);
+  const text = rendered(table, result(runs));
+  expect(text).toMatch(/primary is silent +3.00s +not within 15s .* not seen/);
+  expect(text).toContain('silent: a call of the lock had not returned after 15.0s.');
+  expect(text).toContain('planned: it sent 212 commands to the old primary, which answered READONLY.');
+  expect(exitCodeOf(runs, false)).toBe(exitCodes.ok);
+});
+
+it('does not pass a run that was too short', () => {
+  const runs = [after('silent', { ...stuck, recovery: 'not decided' })];
+  expect(runPage(result(runs)).answer).toEqual(['Not decided: whether ours can recover from a silent primary.']);
+  expect(exitCodeOf(runs, false)).toBe(exitCodes.invalid);
+});
+
+it('names two holders first', () => {
+  const runs = [after('silent', stuck), { ...after('planned'), verdicts: [failed('mutual-exclusion', 93)] }];
+  expect(runPage(result(runs)).answer[0]).toMatch(/^ours: two clients held .* a planned switch \(93 times\)/);
+});
