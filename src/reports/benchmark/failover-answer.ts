@@ -89,7 +89,7 @@ function observationTexts(runs: Runs): readonly string[] {
 
 function adviceText(runs: Runs): string {
   const stuck = having('no recovery', runs);
-  const newOnesWork = stuck.length > 0 && stuck.every(({ failover }) => failover.newProcessMs !== null);
+  const newOnesWork = stuck.length > 0 && runs.every(({ failover }) => failover.newProcessMs !== null);
   return `${newOnesWork ? 'A new process got the lock. ' : ''}Client settings: ${documentPath('failover.md')}`;
 }
 
@@ -107,6 +107,12 @@ function limitsOf(run: RunInFailover): readonly string[] {
   if (design === 'failover-sentinel' && file === undefined)
     texts.push(`${failover.lock} is the best case: its client asks the sentinels ten times a second.`);
   return texts;
+}
+
+function heldTwiceText(runs: Runs): string {
+  if (runs[0].detectionPower?.violationsPer1000 === 0 && !runs.some(hasTwoHolders))
+    return 'Held twice is not decided: here, no jobs overlap even without a lock. Use a longer --hold.';
+  return 'A failover can grant a lock twice, even with the best settings.';
 }
 
 /** The search for mistakes runs once for each lock, so its findings are told once. */
@@ -139,7 +145,7 @@ export function failoverStatements(result: Result, runs: Runs): readonly Note[] 
       ...failureAnswer(result.runs.filter(runsWithoutLock)),
       adviceText(runs),
       ...new Set(runs.flatMap(limitsOf)),
-      'A failover can grant a lock twice, even with the best settings.',
+      heldTwiceText(runs),
     ]),
     ...noted('in full report', [
       'Times count from the start of the failover, and are those of the worst process.',
