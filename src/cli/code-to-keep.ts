@@ -93,7 +93,7 @@ export function forIoredis4(lock: string): string {
 
 function redisTestOf(file: string, options: NonNullable<Code['options']>, hasVitest: boolean): string {
   const fields = Object.entries(options).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
-  // Sentinel does not run in virtual time, so real failovers replace the search for mistakes.
+  // Sentinel does not run in virtual time, so a real run with failovers replaces `simulate`.
   const faultTest = (search: string): string => ('topology' in options ? `${read('failover-test')}\n` : search);
   return read('redis-test')
     .replace(/\/\/ Starts its own Redis[^]*?(?=\/\/ The other tests)/, faultTest)
