@@ -43,7 +43,12 @@ export function scorecardPage(
   return {
     title: 'Scorecard',
     outcome: exitCode === exitCodes.ok ? 'passed' : 'failed',
-    answer: [...first, ...questions.flatMap(({ lines }) => lines), ...notesOf(rows, tuning?.strategy)],
+    answer: [
+      ...first,
+      ...questions.flatMap(({ lines }) => lines),
+      ...notesOf(rows, tuning?.strategy),
+      ...sentinelNote(shown),
+    ],
     ...(questions.length === 0
       ? {}
       : { questions: { headline: first.length > 0 ? null : 'Which lock should you use?', all: questions } }),
@@ -55,7 +60,6 @@ export function scorecardPage(
               ? 'Each lock was tested once with each fault. If an expected error did not occur, the test was repeated up to two times.'
               : `Each lock was tested ${trials} times with each fault.`,
             'Outage is the longest time in which no client could get the lock, while one server was dead for 3s.',
-            ...sentinelNote(shown),
           ],
     blocks: [
       ...(shown.length === 0 ? [] : [faultTable(shown, trials)]),

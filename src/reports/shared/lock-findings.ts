@@ -135,7 +135,7 @@ export function untestedText(untested: readonly LockTestPart[]): string {
 }
 
 const topologies: Readonly<Record<string, string>> = {
-  sentinel: 'a failover (run with --topology replicated --fault failover)',
+  sentinel: 'a failover (a benchmark with --topology replicated --fault failover)',
   'redis-cluster': 'a Redis Cluster (--topology redis-cluster)',
 };
 

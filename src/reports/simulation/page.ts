@@ -91,8 +91,9 @@ export function simulationText(simulation: Simulation, command: string): string 
   return [first, ...(mistake === undefined ? [] : storyOf(mistake).events.map(eventText)), ...rest].join('\n');
 }
 
-function failoverHint(command: string | null = null): readonly string[] {
-  return command === null ? [] : [`To test your client in a failover: ${command}`];
+function failoverHint({ isDecided, stories }: Simulation, command: string | null = null): readonly string[] {
+  if (command === null || !isDecided || stories <= 1) return [];
+  return [`To test your client in a failover: ${command}`];
 }
 
 export function simulationPage(
@@ -110,12 +111,14 @@ export function simulationPage(
   return {
     title: 'Simulation',
     outcome: outcomeOf(exitCode, exitCode === exitCodes.ok),
-    answer: [...answerOf(simulation, command), ...(first === undefined ? [] : [namesHint(mistakes), ...wayOut])],
+    answer: [
+      ...answerOf(simulation, command),
+      ...(first === undefined ? failoverHint(simulation, failoverCommand) : [namesHint(mistakes), ...wayOut]),
+    ],
     intro: [
       `Played in ${coverage.time} time (${list.join(', ')}).`,
       ...(first === undefined || coverage.steps === 0 ? [] : [`${strategy}: ${coverageText(coverage, true)}.`]),
       `Lost data and wrong clocks of servers need ${coverage.time === 'real' ? '--strategy with ' : ''}--fault.`,
-      ...failoverHint(failoverCommand),
       ...(runsCronJobsTwice === true ? [cronNote] : []),
     ],
     blocks: [
