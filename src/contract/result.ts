@@ -102,7 +102,14 @@ export interface RepeatResult {
 }
 
 export interface FreeKey {
-  /** The round trips that one client needs to get a free lock. Null if they were not counted. Missing in older results. */
+  /**
+   * Round trips to get a free lock: how often one client waits for a server. Requests that are under way at the same
+   * time count once. Null if they were not counted. Missing in older results.
+   */
+  readonly acquireWaits?: number | null;
+  /** Round trips to release the lock, counted like `acquireWaits`. */
+  readonly releaseWaits?: number | null;
+  /** Writes to each server to get a free lock. Prefer `acquireWaits`. Null if not counted. Missing in older results. */
   readonly acquireRoundTrips?: number | null;
   /** CPU time in microseconds to get and release one lock. Null if it was not measured. Missing in older results. */
   readonly clientCpuUs?: number | null;
