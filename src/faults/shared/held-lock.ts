@@ -137,13 +137,17 @@ function mastersOf({ topology, servers }: FaultLab): readonly FaultServer[] {
 }
 
 /** Returns the servers that store the given lock. Servers that do not answer in time are left out. */
-export async function serversWithLock(lab: FaultLab, holder: AffectedContender): Promise<readonly FaultServer[]> {
+export async function serversWithLock(
+  lab: FaultLab,
+  holder: AffectedContender,
+  timeoutMs = queryTimeoutMs,
+): Promise<readonly FaultServer[]> {
   const stores = (server: FaultServer): Promise<boolean> =>
     lab.isModule === true && lab.backend === 'postgres'
       ? storesOwnLock(holder, lab)
       : server.storesLock(lab.keyPrefix + holder.key, holder.token);
   const masters = mastersOf(lab);
-  const timeout = lab.sleep(queryTimeoutMs).then(() => false);
+  const timeout = lab.sleep(timeoutMs).then(() => false);
   const known = await Promise.all(masters.map((server) => Promise.race([stores(server).catch(() => false), timeout])));
   return masters.filter((_, i) => known[i]);
 }

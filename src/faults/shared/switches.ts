@@ -88,7 +88,8 @@ async function sentinelSwitch(lab: FaultLab, hit: readonly FaultServer[]): Promi
 async function primaryOfLock(lab: FaultLab): Promise<FaultServer> {
   const holder = await keepHolderInside(lab);
   if (holder === null) throw eventTimeout('granted', lab.eventTimeoutMs);
-  const primary = (await serversWithLock(lab, holder)).at(0);
+  // The failover needs no holder, so the query may use up the lease.
+  const primary = (await serversWithLock(lab, holder, lab.ttlMs)).at(0);
   holder.letGo();
   if (primary === undefined) throw new Error('no primary has a key that contains the name of the lock');
   return primary;

@@ -3,6 +3,7 @@ import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, LatencySummary, RunResult } from '../../contract/index.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
 import { noted } from '../shared/first-screen.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
@@ -25,6 +26,7 @@ export function isLowerBound(latency: LatencySummary | null, statistic: string):
 
 /** Returns whether the value of a metric, such as `wait.p99`, is only a lower bound. */
 export function isMetricLowerBound(metric: string, run: RunResult): boolean {
+  if (metric === 'outage') return longestOutage(run)?.untilMs === null;
   const [latency, statistic] = metric.split('.');
   return latency === 'wait' && isLowerBound(run.waitUs, statistic);
 }
