@@ -10,6 +10,8 @@ import { callFaults, callsOf, parseCallStory, type CallFault } from '../judge/ca
 import type { RawOptions } from '../plan/options.js';
 import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
 import { parsedOption } from './args.js';
+import { parseLimit, splitSize } from '../base/limits.js';
+import { callCostKinds } from '../contract/costs.js';
 
 export type CallsSettings = Omit<CallsRequest, 'signal' | 'onNote' | 'onProgress'>;
 
@@ -42,16 +44,30 @@ function checked<Name extends string>(option: string, name: string, known: reado
   );
 }
 
+/** Returns a text such as `=24ms`. Throws if the size does not fit the unit of the cost. */
+function sizeSuffix(name: string, size: string | null): string {
+  const kind = Object.entries(callCostKinds).find(([cost]) => cost === name)?.[1];
+  if (size === null) return '';
+  const limit = kind === undefined ? { expected: 'no size' } : parseLimit(size, kind.unit);
+  if ('value' in limit) return `=${size}`;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `--accept ${name} takes ${limit.expected}, but got "${size}"`,
+    'Example: --accept cost.hold:pay=24ms',
+  );
+}
+
 /** Parses a value of `--accept`. The name of a call may have spaces and commas, or be encoded as in a URL. */
 function acceptedIn(value: string, known: readonly string[]): readonly string[] {
   const beforeFinding = new RegExp(`[\\s,]+(?:and\\s+)?(?=\\[?(?:${known.join('|')})\\b)`, 'i');
   const parts = value.replaceAll('`', ' ').split(beforeFinding);
   return parts
     .flatMap((part) => (part.includes(':') ? part.replace(/^\s+|[\s,]+$/g, '') : wordsOf(part)))
-    .map((text) => {
+    .map(splitSize)
+    .map(({ name: text, size }) => {
       const [, name, names, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/s.exec(text)!;
       const calls = names?.split('+').map((one) => ({ name: unescape(one) }));
-      return `${checked('--accept', name!, known)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}`;
+      return `${checked('--accept', name!, known)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}${sizeSuffix(name, size)}`;
     });
 }
 

@@ -1,7 +1,7 @@
 /** `lockbench compare FILE --against REVISION` for a file of calls. */
 import { dirname, resolve } from 'node:path';
 import { compareCalls, type CallsAgainstPlan } from '../measure/compare/calls/compare-calls.js';
-import { callCosts, gatedCosts } from '../measure/compare/calls/document.js';
+import { callCosts } from '../measure/compare/calls/document.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolveCostThresholds } from '../plan/resolve-thresholds.js';
@@ -16,6 +16,7 @@ import { simulateCommand } from './simulate-options.js';
 import { showStories } from './simulate.js';
 import type { PreparedCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
+import { callCostKinds } from '../contract/index.js';
 
 export async function prepareCallsAgainst(
   path: string,
@@ -25,7 +26,7 @@ export async function prepareCallsAgainst(
 ): Promise<PreparedCommand> {
   const reports = await chooseReports(args, false);
   const forMs = Number(parsedOption(args, 'budget') ?? 0);
-  const candidate = { ...planCalls(path, args, gatedCosts), ...(forMs > 0 && { forMs }) };
+  const candidate = { ...planCalls(path, args, Object.keys(callCostKinds)), ...(forMs > 0 && { forMs }) };
   const problems = new Problems();
   const thresholds = resolveCostThresholds(
     readOptions({ threshold: args['threshold'] }, problems).threshold ?? [],

@@ -191,7 +191,10 @@ async function applicable(strategy: string, resolving: Resolving): Promise<RawOp
   );
 }
 
-async function designOf(strategy: string, { raw, catalogue }: Resolving): Promise<StrategyDescription | null> {
+export async function designOf(
+  strategy: string,
+  { raw, catalogue }: Pick<Resolving, 'raw' | 'catalogue'>,
+): Promise<StrategyDescription | null> {
   const [text] = parseStrategies([strategy]);
   const { name } = text;
   const { files, strategies } =

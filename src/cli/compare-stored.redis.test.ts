@@ -22,7 +22,10 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
   };
   git('init -q');
   const first = commit();
-  const stored = await json('--strategy redlock --nodes 3 --duration 1s --warmup 100ms -c 2 --hold 3ms', 0);
+  const stored = await json(
+    '--strategy redlock --nodes 3 --duration 1s --warmup 100ms -c 2 --hold 3ms --retry fixed:7ms --client node-redis',
+    0,
+  );
   const planFile = join(stored.folder!.startsWith('/') ? '' : room, stored.folder!, 'plan.json');
   const plan = JSON.parse(readFileSync(planFile, 'utf8')) as { strategies: object[] };
   const strategies = [{ ...plan.strategies[0], file: '/missing/lock.mjs' }];
@@ -31,7 +34,13 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
     JSON.stringify({ ...plan, strategies, external: { redis: [{ host: '127.0.0.1', port: 1 }] } }),
   );
   const same = await json(`compare --baseline ${stored.folder} --candidate redlock`, 0);
-  expect(same.runs[0]).toMatchObject({ nodes: 3, contenders: 2, holdMs: 3 });
+  expect(same.runs[0]).toMatchObject({
+    nodes: 3,
+    contenders: 2,
+    holdMs: 3,
+    client: 'node-redis',
+    retry: stored.runs[0].retry,
+  });
 
   writeFileSync(join(room, 'night.json'), JSON.stringify(stored));
   const second = commit();

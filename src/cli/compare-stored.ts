@@ -13,12 +13,14 @@ import { currentResult } from '../measure/record/stored-run.js';
 import type { RawOptions } from '../plan/options.js';
 import { parseJson } from '../plan/parse-json.js';
 import { topologiesByOption } from '../plan/resolve-strategies.js';
-import { parseStoredPlan, storedOptions } from '../plan/stored-plan.js';
+import { parseStoredPlan, retryOption, storedOptions } from '../plan/stored-plan.js';
 import { isPath, parseStrategies } from '../plan/strategy-text.js';
 import { parsedOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
 import { prepareBenchmark } from './run.js';
 import type { PreparedCommand } from './step.js';
+import { clientsOf } from '../plan/resolve-client.js';
+import { designOf } from './compare-options.js';
 
 const summaryFile = 'summary.json';
 const loadOptions = [
@@ -119,7 +121,18 @@ function serversOf({ file, topology: { kind, nodes, replicas } }: RunResult): Ra
   };
 }
 
-export function prepareStored(args: Args): Promise<PreparedCommand> {
+function retryOf({ retry }: RunResult): RawOptions {
+  return { retry: retryOption(retry), ...(retry.limit != null && { retries: retry.limit }) };
+}
+
+/** Returns the stored client, unless the candidate cannot use it. */
+async function clientOf(candidate: string, { client }: RunResult, args: Args): Promise<RawOptions> {
+  if (client === null) return {};
+  const design = await designOf(candidate, { raw: givenOptions(args), catalogue: undefined });
+  return design !== null && design.topology !== 'none' && clientsOf(design).includes(client) ? { client } : {};
+}
+
+export async function prepareStored(args: Args): Promise<PreparedCommand> {
   const path = String(args['baseline']);
   const texts = typeof args['candidate'] === 'string' ? parseStrategies([args['candidate']]) : [];
   if (texts.length !== 1) refuse('a comparison with a stored run needs one lock as --candidate');
@@ -133,12 +146,19 @@ export function prepareStored(args: Args): Promise<PreparedCommand> {
     ([option, value]) => loadOptions.includes(option) && String(value ?? '') !== '',
   );
   const isSameLock = isPath(name) ? run.file !== undefined : run.design === name;
-  const options = { ...Object.fromEntries(load), ...(isSameLock && serversOf(run)), ...givenOptions(args) };
+  const client = await clientOf(candidate, run, args);
+  const options = {
+    ...Object.fromEntries(load),
+    ...retryOf(run),
+    ...(isSameLock && serversOf(run)),
+    ...client,
+    ...givenOptions(args),
+  };
   const baseline = {
     path,
     result,
     run,
-    accepted: [args['accept'] ?? []].flat().flatMap((one) => String(one).split(',')),
+    accepted: [args['accept'] ?? []].flat().flatMap((one) => String(one).split(/[\s,]+/)),
     inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
   };
   return prepareBenchmark({ ...args, ...options, strategy: candidate }, (now) => withBaseline(now, baseline));

@@ -2,7 +2,8 @@
 import type { CostName } from './costs.js';
 
 export interface CountChange {
-  readonly name: 'acquireRoundTrips' | 'roundTripsPerGrant' | 'commandsPerGrant';
+  /** `roundTripsPerGrant` is the sum of the other two counts of round trips. */
+  readonly name: 'acquireRoundTrips' | 'releaseRoundTrips' | 'roundTripsPerGrant' | 'commandsPerGrant';
   /** `--accept` with this cost accepts the change. */
   readonly cost: CostName;
   readonly baseline: number | null;

@@ -4,22 +4,43 @@
  */
 import type { MetricUnit } from './plan.js';
 
+export interface CostKind {
+  readonly title: string;
+  readonly unit: MetricUnit;
+  /** A change counts if it reaches both the factor `times` and the difference `by`. */
+  readonly times: number;
+  readonly by: number;
+}
+
+/** Returns whether `high` is far enough above `low` to count as a change. All comparisons use this rule. */
+export function isRise({ times, by }: Pick<CostKind, 'times' | 'by'>, low: number, high: number): boolean {
+  return high >= times * low && high - low >= by;
+}
+
 /** The overhead metrics of a lock, keyed by their names in `--threshold` and `--accept`. Lower is always better. */
 export const costKinds = {
-  'cost.roundTrips': { title: 'round trips for a free lock', unit: 'number' },
-  'cost.releaseRoundTrips': { title: 'round trips for its release', unit: 'number' },
-  'cost.acquire': { title: 'time for a free lock', unit: 'us' },
-  'cost.connections': { title: 'new connections for each job', unit: 'number' },
-  'cost.commands': { title: 'commands for each job', unit: 'number' },
-  'cost.bytes': { title: 'bytes sent for each job', unit: 'number' },
-  'cost.wait': { title: 'wait with 8 clients, p90', unit: 'us' },
-  'cost.handOver': { title: 'from a release to the next holder', unit: 'us' },
-  'cost.overtaking': { title: 'jobs that overtake a waiting client', unit: 'ratio' },
-  'cost.waiterCommands': { title: 'commands of a waiter per second', unit: 'number' },
-  'cost.leaks': { title: 'left behind by 1,000 jobs', unit: 'number' },
-} as const satisfies Record<string, { readonly title: string; readonly unit: MetricUnit }>;
+  'cost.roundTrips': { title: 'round trips for a free lock', unit: 'number', times: 1, by: 0.5 },
+  'cost.releaseRoundTrips': { title: 'round trips for its release', unit: 'number', times: 1, by: 0.5 },
+  'cost.acquire': { title: 'time for a free lock', unit: 'us', times: 1.25, by: 500 },
+  'cost.connections': { title: 'new connections for each job', unit: 'number', times: 1, by: 0.5 },
+  'cost.commands': { title: 'commands for each job', unit: 'number', times: 1, by: 0.5 },
+  // The limit for bytes is generous, because a longer key or a comment in a Lua script hardly affects speed.
+  'cost.bytes': { title: 'bytes sent for each job', unit: 'number', times: 2, by: 1_500 },
+  'cost.wait': { title: 'wait with 8 clients, p90', unit: 'us', times: 1.25, by: 2_000 },
+  'cost.handOver': { title: 'from a release to the next holder', unit: 'us', times: 1.25, by: 1_000 },
+  'cost.overtaking': { title: 'jobs that overtake a waiting client', unit: 'ratio', times: 1.5, by: 0.1 },
+  'cost.waiterCommands': { title: 'commands of a waiter per second', unit: 'number', times: 1.5, by: 5 },
+  'cost.leaks': { title: 'left behind by 1,000 jobs', unit: 'number', times: 1.5, by: 1 },
+} as const satisfies Record<string, CostKind>;
 export type CostName = keyof typeof costKinds;
 export const costNames = Object.keys(costKinds) as readonly CostName[];
+
+/** The costs of one call of an app that can fail a comparison. */
+export const callCostKinds = {
+  'cost.hold': { title: 'longest hold', unit: 'us', times: 2, by: 5_000 },
+  'cost.heldEffects': { title: 'effects under a lock or in a transaction', unit: 'count', times: 1, by: 0.5 },
+  'cost.sharedLocks': { title: 'locks that keep out other ids', unit: 'count', times: 1, by: 0.5 },
+} as const satisfies Record<string, CostKind>;
 
 /** The line of the user's code that caused a command, a retry or a leak. */
 export interface Origin {

@@ -2,19 +2,13 @@
  * How the costs of a lock grow under the conditions of production. Each cost is counted at a small and at a large value
  * of its condition. The package does not export this file.
  */
-import type { CostName, Origin } from './costs.js';
-import type { MetricUnit } from './plan.js';
+import { isRise, type CostKind, type CostName, type Origin } from './costs.js';
 
-export interface GrowthKind {
+export interface GrowthKind extends CostKind {
   /** The large value of the condition, in words. */
   readonly condition: string;
-  readonly title: string;
-  /** `--accept` with one of these costs also accepts this growth. */
+  /** `--accept` with one of these costs, without a size, also accepts this growth. */
   readonly costs: readonly CostName[];
-  readonly unit: MetricUnit;
-  /** A figure grows if it reaches both this factor and this difference. */
-  readonly times: number;
-  readonly by: number;
   /** True if the figure comes from a real clock or heap. A second run must then confirm its growth. */
   readonly isMeasured?: true;
   /** True if the growth never fails a comparison. */
@@ -123,5 +117,5 @@ export interface Growth {
 }
 
 export function isGrowth(name: GrowthName, small: number, large: number, times = growthKinds[name].times): boolean {
-  return large >= times * small && large - small >= growthKinds[name].by;
+  return isRise({ ...growthKinds[name], times }, small, large);
 }

@@ -1,7 +1,8 @@
 import { resolve } from 'node:path';
 import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import {
-  costNames,
+  costKinds,
+  type CostKind,
   LockbenchError,
   sentinelCount,
   type Addresses,
@@ -29,7 +30,8 @@ import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } fro
 import { timerField } from './timer-option.js';
 import { checkSentinelVariables, whyNoTimer, whyNoTopology } from './wrong-topology.js';
 import { serverVariables } from '../base/user-code/server-variables.js';
-import { growthNames } from '../contract/growth.js';
+import { growthKinds } from '../contract/growth.js';
+import { parseLimit, splitSize } from '../base/limits.js';
 
 export const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
@@ -70,15 +72,7 @@ export function resolveStrategies(
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
       problems.add('--env', name, 'only the name of an environment variable, such as REDIS_URL');
-  const findings: readonly string[] = [
-    ...Object.keys(mistakeRules),
-    ...noteNames,
-    ...costNames,
-    ...growthNames,
-    'real-time',
-  ];
-  for (const name of given.accept ?? [])
-    if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);
+  for (const text of given.accept ?? []) checkAccepted(text, problems);
   const labels = plans.map((plan) => plan.label);
   const duplicate = labels.find((label, index) => labels.indexOf(label) !== index);
   if (duplicate !== undefined)
@@ -88,6 +82,17 @@ export function resolveStrategies(
       'the same strategy is listed twice. To measure every strategy several times, use --repeat',
     );
   return plans.map((plan) => withFittingTimer(plan, farthestMs));
+}
+
+function checkAccepted(text: string, problems: Problems): void {
+  const kinds: Readonly<Record<string, CostKind>> = { ...costKinds, ...growthKinds };
+  const findings = [...Object.keys(mistakeRules), ...noteNames, ...Object.keys(kinds), 'real-time'];
+  const { name, size } = splitSize(text);
+  if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);
+  else if (size !== null) {
+    const limit = parseLimit(size, kinds[name].unit);
+    if ('expected' in limit) problems.add('--accept', text, `${limit.expected} after ${name}=`);
+  }
 }
 
 function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems: Problems): void {

@@ -8,9 +8,8 @@ import {
 } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { nearest } from '../base/plugins.js';
-import { parseDurationMs } from '../base/units.js';
+import { parseLimit } from '../base/limits.js';
 import { metricNamed, metrics, type Metric } from '../measure/metrics/metrics.js';
-import type { Parsed } from './read-options.js';
 import type { Problems } from './problems.js';
 
 export interface MeasuredPlan {
@@ -171,33 +170,4 @@ function parseThreshold(text: string): ThresholdText | null {
     operator: thresholdOperators.find((one) => one === operator)!,
     value: value.trim(),
   };
-}
-
-function parseLimit(text: string, unit: MetricUnit): Parsed<number> {
-  switch (unit) {
-    case 'us': {
-      const ms = parseDurationMs(text);
-      // Round to whole nanoseconds, because 1.001 * 1000 is 1000.9999999999999 in JavaScript.
-      return ms === null ? { expected: 'a time such as 250us or 5ms' } : { value: Math.round(ms * 1e6) / 1e3 };
-    }
-    case 'count':
-      return /^\d{1,15}$/.test(text) ? { value: Number(text) } : { expected: 'a whole number' };
-    case 'hz':
-      return plain(text.replace(/ ?\/s$/, '')) ?? { expected: 'a number per second such as 1000 or 1000/s' };
-    case 'number':
-      return plain(text) ?? { expected: 'a number such as 10 or 2.5' };
-    case 'ratio':
-      return ratio(text) ?? { expected: 'a value from 0 to 1, such as 0.9 or 90%,' };
-  }
-}
-
-function plain(text: string): Parsed<number> | null {
-  return /^\d+(\.\d+)?$/.test(text) ? { value: Number(text) } : null;
-}
-
-function ratio(text: string): Parsed<number> | null {
-  const percent = plain(text.replace(/ ?%$/, ''));
-  if (percent === null || !('value' in percent)) return null;
-  const value = text.endsWith('%') ? percent.value / 100 : percent.value;
-  return value <= 1 ? { value } : null;
 }

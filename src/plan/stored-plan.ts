@@ -173,13 +173,16 @@ function thresholdsOf(stored: Plan): Plan['thresholds'] {
   return thresholds;
 }
 
+export function retryOption({ kind, minMs, maxMs }: StrategyPlan['retry']): string {
+  return kind === 'fixed' ? `${kind}:${minMs}ms` : `${kind}:${minMs}ms-${maxMs}ms`;
+}
+
 const portable: readonly string[] = ['single', 'quorum', 'replicated', 'sentinel', 'redis-cluster'];
 
 /** Returns text for the option `--strategy`, such as `redlock@quorum=all,client=ioredis`. */
 function strategyText(strategy: StrategyPlan): string {
   const { name, revision, options, client, topology, retry, fencing } = strategy;
   const file = revision?.file ?? strategy.file;
-  const times = retry?.kind === 'fixed' ? `${retry.minMs}ms` : `${retry?.minMs}ms-${retry?.maxMs}ms`;
   const settings = [
     ...(revision === undefined ? [] : [`git=${revision.commit}`]),
     ...(strategy.env === undefined ? [] : [`backend=${strategy.backend}`]),
@@ -189,7 +192,7 @@ function strategyText(strategy: StrategyPlan): string {
     ...(portable.includes(topology?.kind) ? [`topology=${topology?.kind}`] : []),
     ...(topology?.replicas > 0 ? [`replicas=${topology.replicas / topology.nodes}`] : []),
     ...(topology?.timerMs === undefined ? [] : [`${failureTimerOf(strategy)?.option}=${topology.timerMs}ms`]),
-    ...(retry === undefined ? [] : [`retry=${retry.kind}:${times}`]),
+    ...(retry === undefined ? [] : [`retry=${retryOption(retry)}`]),
     ...(retry?.limit == null ? [] : [`retries=${retry.limit}`]),
     ...(fencing === undefined ? [] : [`fencing=${fencing}`]),
   ];

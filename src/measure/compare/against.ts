@@ -34,6 +34,7 @@ import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
+import { allowanceOf } from './allowance.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
@@ -71,14 +72,14 @@ export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions)
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
   const judged = { isIdentical, exact, realTime, accepted, inconclusiveFails };
-  // Skip the benchmark if the simulation has already found a slowdown, even an accepted one. The benchmark would report
-  // that slowdown again.
-  const isAccepted =
-    exact.costs.some(({ verdict }) => verdict === 'worse') || exact.newGrowths?.some((one) => one.isAccepted);
-  const isOpen = exitCodeAgainst(judged) === exitCodes.ok && !isAccepted;
-  for (const part of isOpen && !isIdentical && exact.baseline !== null ? plan.realTime : [])
+  const allowance = allowanceOf(exact, accepted);
+  const isOpen = exitCodeAgainst(judged) === exitCodes.ok && !isIdentical && exact.baseline !== null;
+  // Under contention, an accepted cost can cause a slowdown of any size.
+  const parts = plan.realTime.filter(({ keys }) => allowance === null || (keys === 'free' && allowance < Infinity));
+  const limits = { inconclusiveFails, leastChange: (1 + leastChange) * (allowance ?? 1) - 1 };
+  for (const part of isOpen ? parts : [])
     if (!signal.aborted && slowerInRealTime(judged).length === 0)
-      realTime.push(await realTimePart(part, inconclusiveFails, { ...options, out: store.where }));
+      realTime.push(await realTimePart(part, limits, { ...options, out: store.where }));
   const document: AgainstDocument = {
     schemaVersion: 1,
     kind: 'against',
@@ -132,7 +133,7 @@ async function exactPart(
       baseline: before && versionOf(before, oldMistakes),
       ...(failure && { baselineFailure: { hint: failure.hint } }),
       candidate: versionOf(now, []),
-      costs: now.costs === undefined ? [] : costChanges(before?.costs ?? null, now.costs, accepted),
+      costs: costChanges(before?.costs ?? null, now.costs ?? null, accepted),
       ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
       newMistakes: withoutVariants(mistakes.filter((one) => !oldMistakes.includes(one))),
       oldMistakes: withoutVariants(oldMistakes),
@@ -174,7 +175,7 @@ function test(
 
 async function realTimePart(
   { keys, plan, ...rest }: RealTimePlan,
-  inconclusiveFails: boolean,
+  limits: Pick<ExperimentOptions, 'inconclusiveFails' | 'leastChange'>,
   options: AgainstOptions,
 ): Promise<RealTimePart> {
   options.observer.phase(`measuring ${keys} keys in real time`);
@@ -185,8 +186,7 @@ async function realTimePart(
       observer: { ...options.observer, phase() {}, note() {} },
       kind: 'compare',
       calibrations: [],
-      leastChange,
-      inconclusiveFails,
+      ...limits,
     });
     const violations = { baseline: exact.baseline.violations, candidate: exact.candidate.violations };
     const why = invalid.join('; ');

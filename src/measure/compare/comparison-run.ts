@@ -105,7 +105,7 @@ export class ComparisonRun {
     if (signal.aborted) return;
     if (
       canEndEarly &&
-      hasCollapsed(firstResults[0]?.pairs) &&
+      this.#hasCollapsed(firstResults[0]?.pairs) &&
       (await this.#confirmsCollapse(servers, planned, firstResults))
     )
       return;
@@ -143,11 +143,15 @@ export class ComparisonRun {
     this.options.observer.phase('the candidate has collapsed. Measuring again to confirm this');
     const again: WorkerSetResults[] = [];
     await this.#run(servers, { ...design, generations: 1 }, again, silent);
-    if (!hasCollapsed(again[0]?.pairs)) return false;
+    if (!this.#hasCollapsed(again[0]?.pairs)) return false;
     this.design = design;
     this.generations.push(...first);
     this.confirming.push(...again);
     return true;
+  }
+
+  #hasCollapsed(pairs: WorkerSetResults['pairs'] | undefined): boolean {
+    return hasCollapsed(pairs, this.options.floors.throughput);
   }
 
   #isOverdue(): boolean {
@@ -211,7 +215,8 @@ export class ComparisonRun {
             });
           },
           isEnough: (pairs) =>
-            this.options.floors.isStrict === true && (hasCollapsed(pairs) || (pairs.length > 0 && this.#isOverdue())),
+            this.options.floors.isStrict === true &&
+            (this.#hasCollapsed(pairs) || (pairs.length > 0 && this.#isOverdue())),
           onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
         });
         if (measured.pairs.length > 0) into.push(measured);

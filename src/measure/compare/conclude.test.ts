@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { csvTableOf } from '../../reports/comparison/columns.js';
-import { countSentences, violationSentence } from '../../reports/comparison/words.js';
+import { countRows, violationSentence } from '../../reports/comparison/words.js';
 import { conclude, type Conclusion } from './conclude.js';
 import { exitCodeOf } from './document.js';
 import type { WorkerSetResults } from './generation.js';
@@ -83,7 +83,7 @@ describe('conclude', () => {
     const generations = changed(generationsOf(still, 1), 'candidate', { commands: null, roundTrips: 0 });
     const document = documentOf(generations);
     expect(document.exact.candidate).toMatchObject({ commandsPerGrant: null, roundTripsPerGrant: null });
-    expect(countSentences(document)[0]).toContain('baseline 2.00, candidate not counted');
+    expect(countRows(document)[0]).toEqual(['commands for each job', '2.00', 'not counted', 'unknown']);
     const { columns, rows } = csvTableOf(document);
     for (const name of ['candidateCommandsPerGrant', 'candidateViolations'])
       expect(rows[0][columns.indexOf(name)], name).toBeNull();

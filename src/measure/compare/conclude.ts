@@ -53,7 +53,7 @@ export function conclude(evidence: Evidence): Conclusion {
     floors.isStrict === true &&
     all.length === 2 &&
     confirming.length === 1 &&
-    all.every(({ pairs }) => hasCollapsed(pairs));
+    all.every(({ pairs }) => hasCollapsed(pairs, floors.throughput));
   if (isCollapse && disturbance === null) return { ...collapseOf(judge(all, floors, plan.seed)), exact, noise };
   const found = overallVerdict(metrics);
   const invalid = [

@@ -2,8 +2,9 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
-import { costNames, type CostName, type Costs } from '../../contract/index.js';
+import { costKinds, costNames, isRise, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
+import { accepts } from '../../base/limits.js';
 
 export interface CostChange {
   readonly name: CostName;
@@ -14,24 +15,11 @@ export interface CostChange {
   readonly isAccepted: boolean;
 }
 
-/**
- * Thresholds for reporting a changed cost. `times` is the minimum ratio, and `by` is the minimum absolute difference. A
- * change must reach both.
- */
-const leastChanges: Readonly<Record<CostName, { readonly times: number; readonly by: number }>> = {
-  'cost.roundTrips': { times: 1, by: 0.5 },
-  'cost.releaseRoundTrips': { times: 1, by: 0.5 },
-  'cost.acquire': { times: 1.25, by: 500 },
-  'cost.connections': { times: 1, by: 0.5 },
-  'cost.commands': { times: 1, by: 0.5 },
-  // The limit for bytes is generous, because a longer key or a comment in a Lua script hardly affects speed.
-  'cost.bytes': { times: 2, by: 1_500 },
-  'cost.wait': { times: 1.25, by: 2_000 },
-  'cost.handOver': { times: 1.25, by: 1_000 },
-  'cost.overtaking': { times: 1.5, by: 0.1 },
-  'cost.waiterCommands': { times: 1.5, by: 5 },
-  'cost.leaks': { times: 1.5, by: 1 },
-};
+export function verdictOf(name: CostName, before: number | null, now: number | null): CostChange['verdict'] {
+  if (before === null || now === null) return 'unknown';
+  if (isRise(costKinds[name], before, now)) return 'worse';
+  return isRise(costKinds[name], now, before) ? 'better' : 'same';
+}
 
 /**
  * Returns whether the seeds of one version are above those of the other, by the Mann-Whitney U test. Ranks, because one
@@ -44,21 +32,20 @@ function isAbove(high: readonly number[], low: readonly number[]): boolean {
 
 export function costChanges(
   baseline: Costs | null,
-  candidate: Costs,
+  candidate: Costs | null,
   accepted: readonly string[],
 ): readonly CostChange[] {
+  if (baseline === null && candidate === null) return [];
   return costNames.map((name) => {
     const [before, now] = [baseline, candidate].map((costs) => {
       const figure = costOrReason(name, costs ?? undefined);
       return typeof figure === 'number' ? figure : null;
-    }) as [number | null, number | null];
-    const change = { name, baseline: before, candidate: now, isAccepted: accepted.includes(name) };
-    if (before === null || now === null) return { ...change, verdict: 'unknown' };
-    const { times, by } = leastChanges[name];
-    const [low, high] = [Math.min(before, now), Math.max(before, now)];
-    const seeds = [baseline!.values[name]!, candidate.values[name]!];
-    const counts =
-      high >= times * low && high - low >= by && isAbove(seeds[Number(now > before)], seeds[Number(now <= before)]);
-    return { ...change, verdict: !counts ? 'same' : now > before ? 'worse' : 'better' };
+    });
+    const [oldSeeds, newSeeds] = [baseline, candidate].map((costs) => costs?.values[name] ?? []);
+    const verdict = verdictOf(name, before, now);
+    const isChance =
+      (verdict === 'worse' && !isAbove(newSeeds, oldSeeds)) || (verdict === 'better' && !isAbove(oldSeeds, newSeeds));
+    const isAccepted = accepts(accepted, name, costKinds[name], now);
+    return { name, baseline: before, candidate: now, isAccepted, verdict: isChance ? 'same' : verdict };
   });
 }

@@ -1,21 +1,34 @@
 /** Compares the counted costs of a free lock in two runs. Counts hold on any machine, and times do not. */
 import type { CountChange } from '../../contract/baseline.js';
-import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { costKinds, exitCodes, type CostName, type Result, type RunResult } from '../../contract/index.js';
+import { accepts } from '../../base/limits.js';
+import { verdictOf } from './cost-changes.js';
 
-const costs = {
-  acquireRoundTrips: 'cost.roundTrips',
-  roundTripsPerGrant: 'cost.releaseRoundTrips',
-  commandsPerGrant: 'cost.commands',
-} as const;
-/** Half a round trip or command. Retries and reconnects add much less. */
-const leastChange = 0.5;
+type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null>>;
 
 /** Returns a count for a lock that nobody else wants. Null if the run has not measured it. */
-export function freeCountOf(run: RunResult, name: CountChange['name']): number | null {
-  // For a lock file, round trips to several servers are guessed from the order of its writes.
-  if (name === 'roundTripsPerGrant' && run.lockTest !== undefined && run.nodes > 1) return null;
+export function freeCountOf(run: RunResult, name: 'roundTripsPerGrant' | 'commandsPerGrant'): number | null {
   if (run.freeKey != null) return run.freeKey[name] ?? null;
-  return run.keyChoice === 'own' && run.faults.length === 0 && name !== 'acquireRoundTrips' ? run[name] : null;
+  return run.keyChoice === 'own' && run.faults.length === 0 ? run[name] : null;
+}
+
+function hasOwnClient({ lockTest, file, client }: RunResult): boolean {
+  return lockTest !== undefined || (file !== undefined && client === null);
+}
+
+/** Returns how often the lock waits for a server. Older results lack these counts. */
+function waitsOf({ freeKey }: RunResult): RoundTrips {
+  const acquire = freeKey?.acquireWaits ?? null;
+  const release = freeKey?.releaseWaits ?? null;
+  return { acquire, release, total: acquire === null || release === null ? null : acquire + release };
+}
+
+/** Returns the round trips that lockbench's clients report. For a user's client, these fields count socket writes. */
+function reportedTripsOf(run: RunResult): RoundTrips {
+  if (hasOwnClient(run)) return { acquire: null, release: null, total: null };
+  const acquire = run.freeKey?.acquireRoundTrips ?? null;
+  const total = freeCountOf(run, 'roundTripsPerGrant');
+  return { acquire, total, release: acquire === null || total === null ? null : Math.max(0, total - acquire) };
 }
 
 export function countChanges(
@@ -23,16 +36,41 @@ export function countChanges(
   now: RunResult,
   accepted: readonly string[] = [],
 ): readonly CountChange[] {
-  return (Object.keys(costs) as CountChange['name'][]).map((name) => {
-    const [baseline, candidate] = [freeCountOf(before, name), freeCountOf(now, name)];
-    const change = { name, cost: costs[name], baseline, candidate };
-    if (baseline === null || candidate === null) return { ...change, verdict: 'unknown' };
-    if (Math.abs(candidate - baseline) < leastChange) return { ...change, verdict: 'same' };
-    return {
-      ...change,
-      verdict: candidate < baseline ? 'better' : accepted.includes(change.cost) ? 'accepted' : 'worse',
-    };
-  });
+  const runs = [before, now];
+  // Both runs must be counted in the same way.
+  const trips = (part: keyof RoundTrips): (number | null)[] => {
+    const waits = runs.map((run) => waitsOf(run)[part]);
+    const reported = runs.map((run) => reportedTripsOf(run)[part]);
+    return waits.includes(null) && !reported.includes(null) ? reported : waits;
+  };
+  const change = (
+    name: CountChange['name'],
+    cost: CostName,
+    [baseline, candidate]: (number | null)[],
+    isExcused = false,
+  ): CountChange => {
+    const verdict = verdictOf(cost, baseline, candidate);
+    const isAccepted = verdict === 'worse' && (isExcused || accepts(accepted, cost, costKinds[cost], candidate));
+    return { name, cost, baseline, candidate, verdict: isAccepted ? 'accepted' : verdict };
+  };
+  // Earlier versions suggested this name for the sum, which was the only count of round trips for a lock file.
+  const acceptsSum = accepted.includes('cost.releaseRoundTrips');
+  const acquire = change(
+    'acquireRoundTrips',
+    'cost.roundTrips',
+    trips('acquire'),
+    acceptsSum && runs.some(hasOwnClient),
+  );
+  const release = change('releaseRoundTrips', 'cost.releaseRoundTrips', trips('release'));
+  const partsPass = [acquire, release].every(({ verdict }) => verdict !== 'worse' && verdict !== 'unknown');
+  const { cost } = acquire.verdict === 'same' ? release : acquire;
+  const commands = runs.map((run) => freeCountOf(run, 'commandsPerGrant'));
+  return [
+    acquire,
+    change('roundTripsPerGrant', cost, trips('total'), acceptsSum || partsPass),
+    change('commandsPerGrant', 'cost.commands', commands),
+    release,
+  ];
 }
 
 export interface Baseline {

@@ -58,7 +58,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
           throughput: leastChange,
           p50: leastChange,
           isStrict: true as const,
-          source: `${formatPercent(leastChange)}, as always with --against`,
+          source: `${formatPercent(leastChange)}, the limit of --against`,
         };
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
   const comparisonRun = new ComparisonRun(plan, {

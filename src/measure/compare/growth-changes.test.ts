@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { isGrowth, type Growth } from '../../contract/growth.js';
-import type { Result, RunResult } from '../../contract/index.js';
+import type { FreeKey, Result, RunResult } from '../../contract/index.js';
 import { runPage } from '../../reports/benchmark/page.js';
 import { severalRunsPage } from '../../reports/benchmark/several.js';
 import { latency, result, run } from '../../reports/benchmark/testing.js';
@@ -28,7 +28,13 @@ it('--accept covers the growth of its cost, and a baseline that was not counted 
   expect(newGrowths({ figures: [], missing: { [name]: 'it hung' } }, commands(30), [])).toEqual([]);
 });
 
-function night(day: number, commandsPerGrant: number, us = 100): Result {
+function night(
+  day: number,
+  commandsPerGrant: number,
+  us = 100,
+  counts: Partial<FreeKey> = {},
+  more: Partial<RunResult> = {},
+): Result {
   const acquireUs = latency(us, null, us);
   const freeKey = {
     throughputHz: 9,
@@ -39,8 +45,9 @@ function night(day: number, commandsPerGrant: number, us = 100): Result {
     commandsPerGrant,
     roundTripsPerGrant: 2,
     windows: [],
+    ...counts,
   };
-  const plain = result([run('redlock', { freeKey })]);
+  const plain = result([run('redlock', { freeKey, ...more })]);
   const environment = { ...plain.environment, projectCommit: String(day).repeat(12) };
   return { ...plain, environment, startedAt: `2026-03-0${day}T02:00:00.000Z` };
 }
@@ -65,4 +72,27 @@ it('a report of several runs names the commit at which a count has changed', () 
   );
   expect(JSON.stringify(page.blocks)).toContain('redlock (1111111, 2026-03-01)');
   expect(page.trends![0].curves[0].points.map(({ value }) => value)).toEqual([10, 10, 15]);
+});
+
+const ofFile = (counts: Partial<FreeKey>): Result => night(1, 4, 100, counts, { file: 'lock.mjs', client: null });
+const waits = (acquireWaits: number, writes: number): Result =>
+  ofFile({ acquireWaits, releaseWaits: 1, roundTripsPerGrant: writes });
+const builtIn = (acquireRoundTrips: number, roundTripsPerGrant: number): Result =>
+  night(1, 4, 100, { acquireRoundTrips, roundTripsPerGrant });
+
+it.each<[string, Result, Result, string[], number, RegExp]>([
+  ['more waits', waits(1, 4), waits(3, 4), [], 4, /--accept cost.roundTrips=3$/m],
+  ['more writes', waits(1, 2), waits(1, 4), [], 0, /no more round trips or commands/],
+  ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /costs less/],
+  ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /you have accepted/],
+  ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /costs more/],
+  ['the name that earlier versions suggested', waits(1, 2), waits(3, 4), ['cost.releaseRoundTrips'], 0, /accepted/],
+  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /Not judged: round trips to lock .* the stored run/],
+  ['an older acquire', builtIn(1, 2), builtIn(2, 3), [], 4, /--accept cost.roundTrips=2$/m],
+  ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],
+  ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /3 round trips to lock and unlock instead of 2/],
+])('a stored baseline judges %s', (_, old, now, accepted, exitCode, text) => {
+  const judged = withBaseline(now, { path: 'old', result: old, run: old.runs[0], accepted, inconclusiveFails: false });
+  expect(judged.exitCode).toBe(exitCode);
+  expect(runPage(judged).answer.join('\n')).toMatch(text);
 });

@@ -1,5 +1,6 @@
 /** Decides which costs of a lock grow in its new version, but not or much less in the old one. */
 import { growthKinds, isGrowth, type Growth, type GrowthFigure } from '../../contract/growth.js';
+import { accepts } from '../../base/limits.js';
 
 export interface GrowthChange {
   readonly baseline: GrowthFigure | null;
@@ -22,7 +23,9 @@ export function newGrowths(before: Growth, now: Growth, accepted: readonly strin
       baseline === null
         ? before.missing[name] === undefined && isMeasured !== true
         : baseline.isAtLeast !== true && isGrowth(name, baseline.large, large, factor);
-    const isAccepted = [name, ...costs].some((one) => accepted.includes(one));
+    const isAccepted =
+      accepts(accepted, name, growthKinds[name], candidate.isAtLeast ? null : large) ||
+      costs.some((one) => accepted.includes(one));
     return grows && isNew ? { baseline, candidate, isAccepted } : [];
   });
 }

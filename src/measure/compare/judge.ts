@@ -82,7 +82,7 @@ export function judge(
   seed: number,
 ): Metric[] {
   const metrics = metricNames.map((name) => {
-    if (name === 'acquireP99' || name === 'cycleP99') return judgeP99(generations, name, seed);
+    if (name === 'acquireP99' || name === 'cycleP99') return judgeP99(generations, name, p99FloorOf(floors), seed);
     const floor = name === 'throughput' ? floors.throughput : floors.p50;
     const random = seededRandom(seed, `bootstrap of ${name}`);
     return judgeWindows(generations, name, floor, (clusters) => {
@@ -91,6 +91,11 @@ export function judge(
     });
   });
   return floors.isStrict === true ? metrics.map(strictly) : metrics;
+}
+
+/** With `--against`, an accepted cost raises the floor of the median. The floor of the p99 stays twice as high. */
+function p99FloorOf({ isStrict, p50 }: SmallestRelevantChanges): number {
+  return isStrict === true ? Math.max(p99Floor, 2 * p50) : p99Floor;
 }
 
 function strictly(found: Metric): Metric {
@@ -129,7 +134,12 @@ function judgeWindows(
   return metric({ name, unit, gated, ...figures, floor }, intervalOf(clusters), better);
 }
 
-function judgeP99(generations: readonly WorkerSetResults[], name: 'acquireP99' | 'cycleP99', seed: number): Metric {
+function judgeP99(
+  generations: readonly WorkerSetResults[],
+  name: 'acquireP99' | 'cycleP99',
+  floor: number,
+  seed: number,
+): Metric {
   const found = generations.flatMap((generation) => generation[`${name}Us`] ?? []);
   const clusters = found.map(({ baseline, candidate }) => logRatio(baseline, candidate));
   const typical = (side: Side): number | null => medianOf(found.flatMap((p99Us) => p99Us[side] ?? []));
@@ -140,7 +150,7 @@ function judgeP99(generations: readonly WorkerSetResults[], name: 'acquireP99' |
       gated: name === 'acquireP99',
       baseline: typical('baseline'),
       candidate: typical('candidate'),
-      floor: p99Floor,
+      floor,
     },
     clusteredBootstrap(clusters, seededRandom(seed, `bootstrap of ${name}`)),
     'lower',

@@ -77,6 +77,7 @@ describe('the early end of a comparison', () => {
 it('a collapse is a regression after one set of workers and its confirmation, also on an overloaded machine', () => {
   const [first, second] = measured(200, noises.overloaded, 1);
   expect(hasCollapsed(first.pairs)).toBe(true);
+  expect(hasCollapsed(first.pairs, 1000)).toBe(false);
   expect(conclude(evidence([first], { floors, confirming: [second] })).verdict).toBe('regression');
   expect(seeds.filter((seed) => hasCollapsed(measured(2, noises.overloaded, seed)[0].pairs))).toEqual([]);
 });

@@ -30,12 +30,14 @@ const clearSlowdown = Math.log(2);
 const [collapsedShare, collapsedWindows] = [0.1, 3];
 
 /** Returns whether the candidate has collapsed in all windows of one set of workers. */
-export function hasCollapsed(pairs: WorkerSetResults['pairs'] = []): boolean {
+export function hasCollapsed(pairs: WorkerSetResults['pairs'] = [], floor = 0): boolean {
+  // An accepted cost can raise the floor so far that a tenth of the throughput is allowed.
+  const share = Math.min(collapsedShare, 0.5 / (1 + floor));
   return (
     pairs.length >= collapsedWindows &&
     pairs.every(
       ({ baseline, candidate }) =>
-        (candidate.locks + 1) / candidate.windowMs < (collapsedShare * baseline.locks) / baseline.windowMs,
+        (candidate.locks + 1) / candidate.windowMs < (share * baseline.locks) / baseline.windowMs,
     )
   );
 }

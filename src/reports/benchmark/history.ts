@@ -1,15 +1,18 @@
 /** Compares runs of different days: today's run with a stored baseline, and the trend of many stored runs. */
 import type { CountChange, StoredBaseline } from '../../contract/baseline.js';
-import type { Result, RunResult } from '../../contract/index.js';
+import { costKinds, type Result, type RunResult } from '../../contract/index.js';
 import { formatNumber, formatUs } from '../../base/units.js';
 import { countChanges, freeCountOf } from '../../measure/compare/count-changes.js';
-import { numberCell, type Cell, type Table, type TestCase, type Trend } from '../shared/page.js';
+import type { Table, TestCase, Trend } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { throughputOf } from './contestant.js';
 import { countText } from './costs.js';
+import { acceptValue } from '../../base/limits.js';
+import { acceptSentence, changeTable, endSentence, notCounted, type ChangeRow } from '../shared/changes.js';
 
 const titles: Readonly<Record<CountChange['name'], string>> = {
   acquireRoundTrips: 'round trips to lock',
+  releaseRoundTrips: 'round trips to unlock',
   roundTripsPerGrant: 'round trips to lock and unlock',
   commandsPerGrant: 'commands to lock and unlock',
 };
@@ -23,59 +26,61 @@ function baselineName({ projectCommit, startedAt }: StoredBaseline): string {
   return `the stored run (${projectCommit === null ? '' : `${shortCommit(projectCommit)}, `}${startedAt.slice(0, 10)})`;
 }
 
+/** Sorts the counts. Leaves out the sum of the round trips, unless it is known and its parts are not. */
+function shownCounts(counts: readonly CountChange[]): readonly CountChange[] {
+  const isKnown = (name: CountChange['name']): boolean =>
+    counts.some((one) => one.name === name && one.verdict !== 'unknown');
+  const hidden =
+    isKnown('roundTripsPerGrant') && !isKnown('releaseRoundTrips') ? 'releaseRoundTrips' : 'roundTripsPerGrant';
+  return Object.keys(titles).flatMap((name) => counts.filter((one) => one.name === name && name !== hidden));
+}
+
 export function baselineAnswer({ baseline, runs }: Result): readonly string[] {
   if (baseline === undefined) return [];
   const [{ strategy }] = runs;
-  const those = (verdict: CountChange['verdict']): CountChange[] =>
-    baseline.counts.filter((one) => one.verdict === verdict);
+  const counts = shownCounts(baseline.counts);
+  const [worse, accepted, better, same, unknown] = ['worse', 'accepted', 'better', 'same', 'unknown'].map((verdict) =>
+    counts.filter((one) => one.verdict === verdict),
+  );
+  if (unknown.length === counts.length)
+    return [
+      `${strategy}: not decided, because the two runs have not both counted the costs of a free lock. A run without --keys, --rate or --fault does that.`,
+    ];
   const than = `than in ${baselineName(baseline)}`;
-  const times = 'Times from another run are shown, and never judged.';
-  if (those('worse').length > 0)
-    return [
-      `${strategy} costs more ${than}: a free lock needs ${inWords(those('worse').map(changeText))}.`,
-      `If you want this, add --accept ${those('worse')
-        .map(({ cost }) => cost)
-        .join()}. ${times}`,
-    ];
-  if (those('unknown').length === baseline.counts.length)
-    return [
-      `${strategy}: not decided, because the two runs have not both counted the costs of a free lock. A run without --keys, --rate or --fault does that. ${times}`,
-    ];
-  if (those('accepted').length > 0)
-    return [
-      `${strategy}: you have accepted that a free lock needs ${inWords(those('accepted').map(changeText))}. ${times}`,
-    ];
-  const gains = those('better').length === 0 ? '' : ` It needs ${inWords(those('better').map(changeText))}.`;
-  const counted = baseline.counts
-    .filter(({ verdict }) => verdict !== 'unknown')
-    .map(({ name }) => titles[name].replace(/ to .*/, ''));
-  return [`${strategy} needs no more ${[...new Set(counted)].join(' or ')} for a free lock ${than}.${gains} ${times}`];
+  const needs = (changes: readonly CountChange[]): string => `a free lock needs ${inWords(changes.map(changeText))}`;
+  const lines: string[] = [];
+  if (worse.length > 0) lines.push(`${strategy} costs more ${than}: ${needs(worse)}`);
+  if (accepted.length > 0) lines.push(`${strategy}: you have accepted that ${needs(accepted)}`);
+  if (better.length > 0)
+    lines.push(lines.length > 0 ? `In return, ${needs(better)}` : `${strategy} costs less ${than}: ${needs(better)}`);
+  const units = new Set(same.map(({ name }) => titles[name].replace(/ to .*/, '')));
+  if (lines.length === 0) lines.push(`${strategy} needs no more ${[...units].join(' or ')} for a free lock ${than}`);
+  for (const [run, lacking] of groupBy(unknown, ({ candidate }) => (candidate === null ? "today's" : 'the stored')))
+    lines.push(
+      `Not judged: ${inWords(lacking.map(({ name }) => titles[name]))}, because ${run} run has not counted them`,
+    );
+  const values = worse.map(({ cost, candidate }) => acceptValue(cost, costKinds[cost], candidate));
+  if (values.length > 0) lines.push(acceptSentence(values));
+  // A run shows only its first paragraph above the tables.
+  return [lines.map(endSentence).join(' ')];
 }
 
 export function baselineTable({ baseline, runs: [run] }: Result): readonly Table[] {
   if (baseline === undefined) return [];
   const { counts, times } = baseline;
-  const marks: Partial<Record<CountChange['verdict'], Cell>> = {
-    worse: { text: '✗ worse', level: 'violation' },
-    better: { text: '✓ better', isGood: true },
-    accepted: { text: 'accepted' },
-    unknown: { text: 'not counted' },
-  };
-  const shown = { text: 'not judged' };
-  const rows: readonly (readonly [string, number | null, number | null, (value: number | null) => string, Cell])[] = [
-    ...counts.map(
-      (one) => [titles[one.name], one.baseline, one.candidate, countText, marks[one.verdict] ?? { text: '' }] as const,
-    ),
-    ['time for a free lock, p50', times.freeLockUs, run.freeKey?.acquireUs.p50 ?? null, formatUs, shown],
-    ['mean wait', times.meanWaitUs, run.waitUs.mean, formatUs, shown],
-    ['locks/s', times.throughputHz, throughputOf(run), formatNumber, shown],
+  const figure = (count: number | null): string => (count === null ? notCounted : countText(count));
+  const rows: readonly ChangeRow[] = [
+    ...shownCounts(counts).map((one): ChangeRow => {
+      const title = one.name === 'roundTripsPerGrant' ? titles[one.name] : costKinds[one.cost].title;
+      return [title, figure(one.baseline), figure(one.candidate), one.verdict];
+    }),
+    ['time for a free lock, p50', formatUs(times.freeLockUs), formatUs(run.freeKey?.acquireUs.p50 ?? null), 'unknown'],
+    ['mean wait', formatUs(times.meanWaitUs), formatUs(run.waitUs.mean), 'unknown'],
+    ['locks/s', formatNumber(times.throughputHz), formatNumber(throughputOf(run)), 'unknown'],
   ];
-  const columns = [
-    { title: `stored ${baseline.strategy}`, cells: rows.map(([, value, , format]) => numberCell(value, format)) },
-    { title: 'now', cells: rows.map(([, , value, format]) => numberCell(value, format)) },
-    { title: 'verdict', cells: rows.map((row) => row[4]) },
+  return [
+    changeTable(`stored ${baseline.strategy}`, 'now', rows, ['Times from another run are shown, and never judged.']),
   ];
-  return [{ kind: 'table', label: 'figure', rows: rows.map(([label]) => ({ label })), columns, remarks: [] }];
 }
 
 export function baselineCases({ baseline }: Result): readonly TestCase[] {
@@ -110,7 +115,7 @@ export function historyAnswer(results: readonly Result[]): readonly string[] {
     const points = all.filter(({ run }) => freeCountOf(run, 'commandsPerGrant') !== null);
     const changes = points.slice(1).flatMap(({ result, run }, at) => {
       const before = points[at];
-      const changed = countChanges(before.run, run).filter(
+      const changed = shownCounts(countChanges(before.run, run)).filter(
         ({ verdict }) => verdict === 'worse' || verdict === 'better',
       );
       const servers = run.nodes === before.run.nodes ? '' : `, on ${run.nodes} servers instead of ${before.run.nodes}`;

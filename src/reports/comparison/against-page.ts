@@ -1,5 +1,5 @@
 /** Builds the report of `lockbench compare --against`: the verdict, its cause, and a table of both lock versions. */
-import { commandLine, withFullStop } from '../../base/command-line.js';
+import { commandLine } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
 import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import {
@@ -24,19 +24,25 @@ import {
   originText,
   untestedText,
 } from '../shared/lock-findings.js';
-import { outcomeOf, type Cell, type Page, type Table, type TestCase } from '../shared/page.js';
+import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { storyBlock } from '../simulation/page.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
 import { figureText, gatedWords, mostSlowdownText } from './words.js';
 import {
   firstGrowth,
+  growthAcceptValue,
   growthCases,
   growthCells,
   growthChangeText,
   growthNotes,
   lostGrowthSentences,
+  mendedGrowths,
 } from './growth-words.js';
+import { acceptValue } from '../../base/limits.js';
+import { decidingMetrics } from '../../measure/compare/judge.js';
+import { acceptSentence, changeTable, endSentence, type ChangeRow } from '../shared/changes.js';
+import { gapSentences, whyUncounted } from './gap-words.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
@@ -54,7 +60,7 @@ const shownPackages = 6;
 
 export function againstPage(document: AgainstDocument): Page {
   const { strategy, revision, exact, exitCode, folder } = document;
-  const answer = answerOf(document).map(withFullStop);
+  const answer = answerOf(document).map(endSentence);
   const { coverage } = exact.candidate;
   return {
     title: 'Comparison',
@@ -138,14 +144,13 @@ function answerOf(document: AgainstDocument): readonly string[] {
         )),
     ...costSentences(document),
     ...slowerInRealTime(document).map(
-      (part) =>
-        `${strategy} is slower ${than} in real time, ${realTimeText(part)}. If you want this, add --accept ${realTimeName}`,
+      (part) => `${strategy} is slower ${than} in real time, ${realTimeText(part)}. ${acceptSentence([realTimeName])}`,
     ),
     ...exact.thresholds.filter(({ ok }) => !ok).map(thresholdText),
     ...(lostCostsOf(exact).length === 0
       ? lostGrowthSentences(document)
       : [
-          `${strategy}: not decided, because ${inWords(lostCostsOf(exact).map(({ name }) => name))} can no longer be counted: ${exact.candidate.costs!.whyMissing}`,
+          `${strategy}: not decided, because ${inWords(lostCostsOf(exact).map(({ name }) => name))} can no longer be counted: ${whyUncounted(exact.candidate)}`,
         ]),
   ];
   const undecided = undecidedInRealTime(document).map(
@@ -155,6 +160,8 @@ function answerOf(document: AgainstDocument): readonly string[] {
   const fails = exitCode === exitCodes.threshold && found.length === 0;
   return [
     ...(found.length > 0 ? found : fails || document.isIdentical === true ? [] : [passedText(document)]),
+    ...gapSentences(document),
+    ...fasterSentences(document),
     ...(document.isIdentical === true
       ? [
           `${strategy} is the same as on ${revision.name}: all files and packages are identical`,
@@ -184,10 +191,10 @@ function costSentences(document: AgainstDocument): readonly string[] {
   const growth = firstGrowth(document);
   if (first === undefined && growth === undefined) return [];
   const accept = [
-    ...worse.map(({ name }) => name),
-    ...growthRegressionsOf(exact).map(({ candidate }) => candidate.name),
+    ...worse.map(({ name, candidate }) => acceptValue(name, costKinds[name], candidate)),
+    ...growthRegressionsOf(exact).map(growthAcceptValue),
   ];
-  const better = exact.costs.filter(({ verdict }) => verdict === 'better');
+  const gains = gainsOf(document);
   const ofCost = first && ([howWorse(first.name), worseText(first, document)] as const);
   const ofGrowth = growth && (['scales worse', growthChangeText(growth)] as const);
   // A cost of one job is easier to understand, but a growth beside it often tells the real harm.
@@ -198,7 +205,8 @@ function costSentences(document: AgainstDocument): readonly string[] {
   return [
     `${strategy} ${how} than on ${revision.name}: ${text}`,
     ...(also === undefined ? [] : [`Also, ${also[1]}`]),
-    `${better.length === 0 ? '' : `This is a trade, because ${changeText(better[0]!, document)}. `}If you want this, add --accept ${accept.join(',')}`,
+    ...(gains.length === 0 ? [] : [`This is a trade, because ${inWords(gains)}`]),
+    acceptSentence(accept),
   ];
 }
 
@@ -206,30 +214,48 @@ function howWorse(name: CostName): string {
   return slowing.includes(name) ? 'is slower' : name === 'cost.overtaking' ? 'is less fair' : 'costs more';
 }
 
+/** Returns the repaired mistakes, and the first two costs that have fallen. The table has the others. */
+function gainsOf(document: AgainstDocument): readonly string[] {
+  const { baseline, candidate, costs } = document.exact;
+  const repaired = baseline?.mistakes.filter((name) => candidate.isDecided && !candidate.mistakes.includes(name)) ?? [];
+  const fallen = [
+    ...costs.filter(({ verdict }) => verdict === 'better').map((one) => changeText(one, document)),
+    ...mendedGrowths(document).map(growthChangeText),
+  ];
+  return [...(repaired.length === 0 ? [] : [`${inWords(repaired)} was not found any more`]), ...fallen.slice(0, 2)];
+}
+
+function fasterSentences({ realTime }: AgainstDocument): readonly string[] {
+  return realTime.flatMap(({ keys, verdict, metrics }) => {
+    const words = gatedWords(decidingMetrics(metrics), 'improvement');
+    return verdict === 'improvement' && words !== '' ? `It is faster in real time, with ${keys} keys: ${words}` : [];
+  });
+}
+
+/** Returns the first change that passes only because of `--accept`. */
+function acceptedText(document: AgainstDocument): string | null {
+  const { exact, realTime } = document;
+  const cost = exact.costs.find(({ verdict }) => verdict === 'worse');
+  if (cost !== undefined) return worseText(cost, document);
+  const growth = exact.newGrowths?.find(({ isAccepted }) => isAccepted);
+  if (growth !== undefined) return growthChangeText(growth);
+  return realTime.some(({ verdict }) => verdict === 'regression') ? 'it is slower in real time' : null;
+}
+
 function passedText(document: AgainstDocument): string {
   const { strategy, revision, exact, realTime } = document;
   if (exact.baseline === null) return `${strategy}: no mistake was found`;
-  const accepted = exact.costs.filter(({ verdict }) => verdict === 'worse');
-  const repaired = exact.baseline.mistakes.filter((name) => !exact.candidate.mistakes.includes(name));
-  const gains = [
-    ...(repaired.length === 0 ? [] : [`${inWords(repaired)} was not found any more`]),
-    ...exact.costs
-      .filter(({ verdict }) => verdict === 'better')
-      .slice(0, 2)
-      .map((one) => changeText(one, document)),
-  ];
+  const gains = inWords(gainsOf(document));
+  const better = gains === '' ? '' : `. It is better: ${gains}`;
+  const accepted = acceptedText(document);
+  if (accepted !== null) return `${strategy} has no new mistake. You have accepted that ${accepted}${better}`;
   const isCounted = exact.costs.some(({ verdict }) => verdict !== 'unknown');
-  const isMeasured = isCounted || (realTime.length > 0 && undecidedInRealTime(document).length === 0);
-  const growth = exact.newGrowths?.find(({ isAccepted }) => isAccepted);
-  if (growth !== undefined && accepted.length === 0)
-    return `${strategy} has no new mistake. You have accepted that ${growthChangeText(growth)}`;
-  if (accepted.length > 0 || realTime.some(({ verdict }) => verdict === 'regression'))
-    return `${strategy} has no new mistake. You have accepted that ${accepted.length === 0 ? 'it is slower in real time' : worseText(accepted[0]!, document)}`;
-  const where = undecidedInRealTime(document).length > 0 ? ' in virtual time' : '';
-  const verdict = isMeasured
-    ? `is no slower than on ${revision.name}${where}, and has no new mistake`
-    : `has no new mistake since ${revision.name}, but its speed was not decided`;
-  return `${strategy} ${verdict}${gains.length === 0 ? '' : `. It is better: ${inWords(gains)}`}`;
+  const isOpen = undecidedInRealTime(document).length > 0;
+  if (!isCounted && (isOpen || realTime.length === 0))
+    return `${strategy} has no new mistake since ${revision.name}, but its speed was not decided${better}`;
+  if (gains !== '') return `${strategy} is better than on ${revision.name}: ${gains}. It has no new mistake`;
+  const where = isOpen ? ' in virtual time' : '';
+  return `${strategy} is no slower than on ${revision.name}${where}, and has no new mistake`;
 }
 
 function realTimeText({ keys, metrics }: RealTimePart): string {
@@ -240,83 +266,75 @@ export function thresholdText({ text, observed, unit, why }: ThresholdResult): s
   return `The threshold ${text} is not met: ${observed === null ? why : `the value is ${formatFigure(observed, unit)}`}`;
 }
 
-type Row = readonly [label: string, before: string, now: string, mark: Cell];
+export function thresholdCase(one: ThresholdResult): TestCase {
+  return {
+    name: one.text,
+    group: 'threshold',
+    outcome: one.ok ? 'passed' : 'failure',
+    message: one.ok ? '' : thresholdText(one),
+  };
+}
 
-const noMark: Cell = { text: '' };
-const bad = (text: string): Cell => ({ text: `✗ ${text}`, level: 'violation' });
-const good: Cell = { text: '✓ better', isGood: true };
+const realTimeMarks = {
+  regression: 'worse',
+  improvement: 'better',
+  equivalent: 'same',
+  inconclusive: 'undecided',
+  invalid: 'undecided',
+} as const;
+
+function costRow(change: CostChange, document: AgainstDocument): ChangeRow {
+  const { name, verdict } = change;
+  const { baseline, candidate } = document.exact;
+  const cells = [
+    costKinds[name].title,
+    costFigure(name, change.baseline, baseline?.costs ?? null),
+    costFigure(name, change.candidate, candidate.costs),
+  ] as const;
+  if (verdict !== 'worse') return [...cells, baseline === null ? 'same' : verdict];
+  const origin = causeOf(change, document)?.origin;
+  return [...cells, change.isAccepted ? 'accepted' : 'worse', origin ? originText(origin) : undefined];
+}
 
 function tableOf(document: AgainstDocument): Table {
   const { revision, exact, realTime } = document;
-  const { baseline, candidate } = exact;
-  const costRow = (change: CostChange): Row => [
-    costKinds[change.name].title,
-    costFigure(change.name, change.baseline, baseline?.costs ?? null),
-    costFigure(change.name, change.candidate, candidate.costs),
-    change.verdict === 'better'
-      ? good
-      : change.verdict !== 'worse'
-        ? noMark
-        : change.isAccepted
-          ? { text: 'accepted' }
-          : bad(placeOf(change, document)),
-  ];
+  const { baseline, candidate, newMistakes, newGrowths = [] } = exact;
   const unknown = document.isIdentical === true ? 'not tested' : 'not decided';
   const mistakesOf = (version: Version | null): string =>
     version === null ? '-' : version.mistakes.join(', ') || (version.isDecided ? 'none' : unknown);
-  const realTimeRow = ({ keys, metrics, verdict }: RealTimePart): Row => {
+  const realTimeRow = ({ keys, metrics, verdict }: RealTimePart): ChangeRow => {
     const rate = metrics.find(({ name }) => name === 'throughput');
     const figure = (side: 'baseline' | 'candidate'): string =>
       rate === undefined ? '-' : figureText(rate, rate[side]);
-    const marks = { regression: bad('worse'), improvement: good, equivalent: noMark };
-    return [
-      `real time, ${keys} keys`,
-      figure('baseline'),
-      figure('candidate'),
-      verdict === 'inconclusive' || verdict === 'invalid' ? { text: 'not decided' } : marks[verdict],
-    ];
+    return [`real time, ${keys} keys`, figure('baseline'), figure('candidate'), realTimeMarks[verdict]];
   };
-  const rows: readonly Row[] = [
+  const rows: readonly ChangeRow[] = [
     ...exact.costs
+      .filter((one) => one.baseline !== null || one.candidate !== null)
       .filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better')
-      .map(costRow),
-    ...growthRegressionsOf(exact).map((one): Row => {
+      .map((one) => costRow(one, document)),
+    ...growthRegressionsOf(exact).map((one): ChangeRow => {
       const origin = one.candidate.cause?.origin;
-      return [...growthCells(one), bad(origin ? originText(origin) : 'worse')];
+      return [...growthCells(one), 'worse', origin ? originText(origin) : undefined];
     }),
+    ...newGrowths.filter(({ isAccepted }) => isAccepted).map((one): ChangeRow => [...growthCells(one), 'accepted']),
+    ...mendedGrowths(document).map((one): ChangeRow => [...growthCells(one), 'better']),
     [
       'mistakes',
       mistakesOf(baseline),
       mistakesOf(candidate),
-      exact.newMistakes.length === 0 ? noMark : bad(exact.newMistakes[0]!.place ?? 'new'),
+      newMistakes.length === 0 ? 'same' : 'worse',
+      newMistakes[0]?.place ?? 'new',
     ],
     ...realTime.map(realTimeRow),
   ];
-  return {
-    kind: 'table',
-    label: '',
-    rows: rows.map(([label]) => ({ label })),
-    columns: [
-      ...(baseline === null ? [] : [{ title: revision.name, cells: rows.map(([, text]) => ({ text })) }]),
-      { title: 'now', cells: rows.map(([, , text]) => ({ text })) },
-      ...(rows.every(([, , , mark]) => mark === noMark)
-        ? []
-        : [{ title: '', cells: rows.map(([, , , mark]) => mark) }]),
-    ],
-    remarks: [...exact.thresholds.filter(({ ok }) => ok).map(({ text }) => `✓ ${text}`), ...versionSentences(document)],
-  };
+  return changeTable(baseline && revision.name, 'now', rows, revisionRemarks(document, exact.thresholds));
 }
 
-function placeOf(change: CostChange, document: AgainstDocument): string {
-  const origin = causeOf(change, document)?.origin;
-  return origin == null ? 'worse' : originText(origin);
-}
-
-export function versionSentences({
-  revision,
-  workTree,
-  packages,
-}: Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>): readonly string[] {
+export function revisionRemarks(
+  { revision, workTree, packages }: Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>,
+  thresholds: readonly ThresholdResult[],
+): readonly string[] {
   const now = `${workTree.commit?.slice(0, 8) ?? 'no commit'}${workTree.hasChanges ? ' with uncommitted changes' : ''}`;
   const commit = revision.commit.slice(0, 8);
   // Lists updated packages before added and removed ones, because an update is more likely to explain a change.
@@ -327,6 +345,7 @@ export function versionSentences({
     .map(({ name, baseline, candidate }) => `${name} ${baseline ?? 'none'} → ${candidate ?? 'none'}`);
   const more = changes.length > shownPackages ? [`${changes.length - shownPackages} more`] : [];
   return [
+    ...thresholds.filter(({ ok }) => ok).map(({ text }) => `✓ ${text}`),
     revision.tip === undefined
       ? `${revision.name} is ${commit}. Now is ${now}.`
       : `${revision.name} means ${commit} here, the commit that your change is built on. The branch is at ${revision.tip.slice(0, 8)}. Now is ${now}.`,
@@ -409,12 +428,7 @@ function casesOf(document: AgainstDocument): readonly TestCase[] {
       : []),
     ...exact.costs.map(costCase),
     ...growthCases(document),
-    ...exact.thresholds.map((one): TestCase => ({
-      name: one.text,
-      group: 'threshold',
-      outcome: one.ok ? 'passed' : 'failure',
-      message: one.ok ? '' : thresholdText(one),
-    })),
+    ...exact.thresholds.map(thresholdCase),
     ...realTime.map(realTimeCase),
   ];
 }

@@ -1,8 +1,7 @@
 /** Builds the report of `lockbench compare --against` for a file of calls. */
-import { withFullStop } from '../../base/command-line.js';
+import { acceptValue } from '../../base/limits.js';
 import { formatCount } from '../../base/units.js';
 import { exitCodes, type LockFinding } from '../../contract/index.js';
-import { callsOf } from '../../judge/calls/story.js';
 import {
   callCosts,
   heldMs,
@@ -13,11 +12,12 @@ import {
   type Regression,
   type SourceLine,
 } from '../../measure/compare/calls/document.js';
-import { counterpartOf } from '../../measure/compare/calls/regressions.js';
-import { outcomeOf, type Cell, type Page, type Table, type TestCase } from '../shared/page.js';
+import { acceptTarget, counterpartOf, regressionsOf } from '../../measure/compare/calls/regressions.js';
+import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { lanesOf } from '../simulation/calls-page.js';
-import { thresholdText, versionSentences } from './against-page.js';
+import { revisionRemarks, thresholdCase, thresholdText } from './against-page.js';
+import { acceptSentence, changeTable, endSentence, type ChangeMark, type ChangeRow } from '../shared/changes.js';
 
 const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
 const lineText = ({ file, line }: SourceLine): string => `${file}:${line}`;
@@ -40,6 +40,22 @@ export function regressionText({ cost, call, hold, before, cause }: Regression):
         ? `, of which it sleeps ${formatCount(hold.sleepMs)}`
         : '';
   return `${call} holds ${hold.name} for ${long}${why}. With ${roundTripMs} ms for a round trip, one such lock allows ${perSecond(hold)} calls per second instead of ${perSecond(before!)}`;
+}
+
+function acceptValueOf(regression: Regression, calls: readonly CallCosts[]): string {
+  const { name, figure } = acceptTarget(regression, calls);
+  return acceptValue(name, callCosts[regression.cost], figure);
+}
+
+/** A gain is a regression from the new version to the old one. So its `hold` is old, and its `before` is new. */
+function gainsOf({ baseline, candidate }: CallsAgainstDocument): readonly Regression[] {
+  return regressionsOf(candidate, baseline ?? []);
+}
+
+function gainText({ cost, call, hold, before, cause }: Regression): string {
+  if (cost === 'cost.heldEffects') return `${call} causes "${cause?.text}" less often while it holds ${hold.name}`;
+  if (cost === 'cost.sharedLocks') return `${call} keeps out fewer calls for other ids`;
+  return `${call} holds ${hold.name} for ${holdText(before)} instead of ${holdText(hold)}`;
 }
 
 const mistakeText = ({ calls, text, name }: LockFinding): string =>
@@ -81,17 +97,14 @@ function answerOf(document: CallsAgainstDocument): readonly string[] {
     ]),
     ...(whyUndecided === null ? [] : [`${strategy}: not decided, because ${whyUndecided}`]),
     ...failing.map(regressionText),
-    ...(failing.length === 0
-      ? []
-      : [
-          `If you want this, add --accept ${failing.map(({ cost, call }) => `${cost}:${callsOf({ calls: [{ name: call }] })}`).join()}`,
-        ]),
+    ...(failing.length === 0 ? [] : [acceptSentence(failing.map((one) => acceptValueOf(one, candidate)))]),
     ...document.thresholds.filter(({ ok }) => !ok).map(thresholdText),
     ...(whyNoBaseline !== null
       ? [`${strategy}: nothing was compared, because ${whyNoBaseline}`]
       : document.exitCode === exitCodes.ok
         ? [[passed, ...untested].join('. ')]
         : untested),
+    ...gainsOf(document).map((one) => `Better than on ${revision.name}: ${gainText(one)}`),
     ...regressions.flatMap((one) =>
       one.excuse === null
         ? []
@@ -124,40 +137,27 @@ function holdText(hold: Hold | null | undefined): string {
 
 function tableOf(document: CallsAgainstDocument): Table {
   const { baseline, candidate, regressions, revision, thresholds } = document;
-  const rows = candidate.flatMap(
-    (now): (readonly [label: string, before: string, now: string, mark?: Cell | undefined])[] => {
-      const old = baseline?.find(({ name }) => name === now.name);
-      const pairs = now.holds.map((hold) => [hold, old && counterpartOf(hold, old, now)] as const);
-      const markOf = ({ name }: Hold): Cell | undefined => {
-        const own = regressions.filter(({ call, hold }) => call === now.name && hold.name === name);
-        return own.some(({ excuse }) => excuse === null)
-          ? { text: '✗ worse', level: 'violation' }
-          : own[0] && { text: own[0].excuse! };
-      };
-      return [
-        [`${now.name}: round trips`, String(old?.roundTrips ?? '-'), String(now.roundTrips)],
-        [`${now.name}: connections at once`, String(old?.connections ?? '-'), String(now.connections)],
-        ...pairs.map(
-          ([hold, before]) =>
-            [`${now.name} holds ${hold.name}`, holdText(before), holdText(hold), markOf(hold)] as const,
-        ),
-        ...(old?.holds ?? [])
-          .filter((one) => pairs.every(([, before]) => before !== one))
-          .map((one) => [`${now.name} holds ${one.name}`, holdText(one), '-'] as const),
-      ];
-    },
-  );
-  return {
-    kind: 'table',
-    label: '',
-    rows: rows.map(([label]) => ({ label })),
-    columns: [
-      ...(baseline === null ? [] : [{ title: revision.name, cells: rows.map(([, text]) => ({ text })) }]),
-      { title: 'now', cells: rows.map(([, , text]) => ({ text })) },
-      ...(regressions.length === 0 ? [] : [{ title: '', cells: rows.map(([, , , mark]) => mark ?? { text: '' }) }]),
-    ],
-    remarks: [...thresholds.filter(({ ok }) => ok).map(({ text }) => `✓ ${text}`), ...versionSentences(document)],
-  };
+  const rows = candidate.flatMap((now): ChangeRow[] => {
+    const old = baseline?.find(({ name }) => name === now.name);
+    const pairs = now.holds.map((hold) => [hold, old && counterpartOf(hold, old, now)] as const);
+    const markOf = ({ name }: Hold): ChangeMark => {
+      const own = regressions.filter(({ call, hold }) => call === now.name && hold.name === name);
+      if (own.some(({ excuse }) => excuse === null)) return 'worse';
+      const isBetter = gainsOf(document).some(({ call, before }) => call === now.name && before?.name === name);
+      return own[0]?.excuse ?? (isBetter ? 'better' : 'same');
+    };
+    return [
+      [`${now.name}: round trips`, String(old?.roundTrips ?? '-'), String(now.roundTrips), 'same'],
+      [`${now.name}: connections at once`, String(old?.connections ?? '-'), String(now.connections), 'same'],
+      ...pairs.map(
+        ([hold, before]) => [`${now.name} holds ${hold.name}`, holdText(before), holdText(hold), markOf(hold)] as const,
+      ),
+      ...(old?.holds ?? [])
+        .filter((one) => pairs.every(([, before]) => before !== one))
+        .map((one) => [`${now.name} holds ${one.name}`, holdText(one), '-', 'same'] as const),
+    ];
+  });
+  return changeTable(baseline && revision.name, 'now', rows, revisionRemarks(document, thresholds));
 }
 
 function casesOf({
@@ -206,18 +206,13 @@ function casesOf({
       ...(one.file !== undefined && { place: { file: one.file, line: Number(one.place!.split(':').at(-1)) } }),
     })),
     ...candidate.flatMap(costCases),
-    ...thresholds.map((one): TestCase => ({
-      name: one.text,
-      group: 'threshold',
-      outcome: one.ok ? 'passed' : 'failure',
-      message: one.ok ? '' : thresholdText(one),
-    })),
+    ...thresholds.map(thresholdCase),
   ];
 }
 
 export function callsAgainstPage(document: CallsAgainstDocument): Page {
   const { strategy, revision, exitCode, folder, startedAt, baseline, candidate } = document;
-  const answer = answerOf(document).map((text) => (/add --accept \S+$/.test(text) ? text : withFullStop(text)));
+  const answer = answerOf(document).map(endSentence);
   const figures = candidate.flatMap((call) =>
     Object.entries(callCosts).map(([cost, { unit, of }]) => {
       const old = baseline?.find(({ name }) => name === call.name);

@@ -5,6 +5,7 @@ import type { AgainstDocument } from '../../measure/compare/against-document.js'
 import type { CostChange } from '../../measure/compare/cost-changes.js';
 import { leftText, originText } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
+import { notCounted } from '../shared/changes.js';
 
 export interface Cause {
   /** The cause as part of a sentence, such as "lock.mjs:14 sends EXISTS". */
@@ -13,9 +14,10 @@ export interface Cause {
 }
 
 export function costFigure(name: CostName, value: number | null, costs: Costs | null): string {
-  if (name === 'cost.leaks' && value !== null) return inWords(costs!.leaks.map(leftText)) || 'nothing';
+  if (value === null) return notCounted;
+  if (name === 'cost.leaks') return inWords(costs!.leaks.map(leftText)) || 'nothing';
   const { unit } = costKinds[name];
-  return unit === 'number' && value !== null ? shortNumber(value) : formatFigure(value, unit);
+  return unit === 'number' ? shortNumber(value) : formatFigure(value, unit);
 }
 
 function shortNumber(value: number): string {

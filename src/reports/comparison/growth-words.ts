@@ -1,10 +1,12 @@
 /** The parts of the report of `compare --against` that tell how the costs grow. */
 import { growthKinds } from '../../contract/growth.js';
 import { growthRegressionsOf, lostGrowthsOf, type AgainstDocument } from '../../measure/compare/against-document.js';
-import type { GrowthChange } from '../../measure/compare/growth-changes.js';
+import { newGrowths as growthsBetween, type GrowthChange } from '../../measure/compare/growth-changes.js';
 import { growthText, largeText, worstGrowth } from '../shared/growth.js';
 import type { TestCase } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
+import { acceptValue } from '../../base/limits.js';
+import { omit } from '../../base/omit.js';
 
 export const growthChangeText = ({ baseline, candidate }: GrowthChange): string =>
   growthText(candidate, baseline?.large);
@@ -19,6 +21,24 @@ export function firstGrowth({ exact }: AgainstDocument): GrowthChange | undefine
   }));
   const worst = worstGrowth({ figures, missing: {} });
   return all.find(({ candidate }) => candidate.name === worst?.name);
+}
+
+/** Returns the growths of the old version that the new one lacks. */
+export function mendedGrowths({ exact }: AgainstDocument): readonly GrowthChange[] {
+  const [before, now] = [exact.baseline?.growth, exact.candidate.growth];
+  if (before === undefined || now === undefined) return [];
+  return growthsBetween(now, before, []).flatMap(({ baseline: mended, candidate: old }) =>
+    mended === null ? [] : { baseline: old, candidate: omit(mended, 'cause'), isAccepted: false },
+  );
+}
+
+/** A measured figure differs between runs, so its size for `--accept` gets this margin. */
+const measuredMargin = 1.5;
+
+export function growthAcceptValue({ candidate: { name, large, isAtLeast } }: GrowthChange): string {
+  const kind = growthKinds[name];
+  const size = kind.isMeasured ? measuredMargin * large : large;
+  return acceptValue(name, kind, isAtLeast ? null : size);
 }
 
 export function growthNotes({ exact: { newGrowths = [] } }: AgainstDocument): readonly string[] {

@@ -145,7 +145,7 @@ describe('the text of a comparison', () => {
     [
       'how many commands were saved, and that exclusion was not checked',
       documentOf(counted('candidate', ({ grants }) => ({ commands: 3 * grants }))),
-      'commands per lock: baseline 2.00, candidate 3.00. This difference is exact',
+      'commands for each job 2.00 3.00 ✗ worse',
       'mutual exclusion was not checked',
     ],
     [

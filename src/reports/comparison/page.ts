@@ -6,7 +6,7 @@ import { outcomeOf, type ChartPoint, type Page, type Table, type TestCase } from
 import { csvTableOf } from './columns.js';
 import {
   changeText,
-  countSentences,
+  countRows,
   failureSentences,
   figureText,
   labelOf,
@@ -18,12 +18,17 @@ import {
   violatedSentence,
   violationSentence,
 } from './words.js';
+import { changeTable } from '../shared/changes.js';
 
 export function comparisonPage(document: CompareDocument): Page {
   const { kind, plan, verdict, exitCode, folder, environment } = document;
   const { cores, cpu, os, node } = environment;
   const answer = [...violatedSentence(document), speedSentence(document)];
-  const counts = [...countSentences(document), ...failureSentences(document), violationSentence(document)];
+  const counts = [...failureSentences(document), violationSentence(document)];
+  const costs = countRows(document);
+  const costRemark = document.exact.comparable
+    ? 'Counts hold on any machine. They do not fail this comparison.'
+    : 'Counts are not judged, because clients that wait for a lock send a random number of commands.';
   const facts = [...counts, ...methodSentences(document), noiseSentence(document), ...document.warnings];
   return {
     title: kind === 'calibrate' ? 'Calibration' : 'Comparison',
@@ -32,6 +37,7 @@ export function comparisonPage(document: CompareDocument): Page {
     intro: sides.map((side) => `${side}: ${labelOf(document, side)}`),
     blocks: [
       figuresOf(document),
+      changeTable('baseline', 'candidate', costs, [costRemark]),
       { kind: 'facts', isDetail: true, title: 'Details', facts: facts.map((text) => ({ labels: [], text })) },
     ],
     repeat: null,
@@ -46,7 +52,11 @@ export function comparisonPage(document: CompareDocument): Page {
     suites: [
       {
         name: titleOf(document),
-        summary: [...answer, ...counts].join('\n'),
+        summary: [
+          ...answer,
+          ...costs.map(([title, before, now]) => `${title}: baseline ${before}, candidate ${now}`),
+          ...counts,
+        ].join('\n'),
         durationMs: measuredMs(document),
         properties: {
           kind,

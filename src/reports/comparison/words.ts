@@ -6,6 +6,9 @@ import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } fr
 import { contended, sides, type Side } from '../../measure/compare/plan.js';
 import { highestRate } from '../shared/evidence.js';
 import { inWords, plural } from '../shared/text.js';
+import { costKinds, type CostName } from '../../contract/index.js';
+import { verdictOf } from '../../measure/compare/cost-changes.js';
+import { notCounted, type ChangeRow } from '../shared/changes.js';
 
 export const metricTitles: Readonly<Record<MetricName, string>> = {
   throughput: 'throughput',
@@ -22,11 +25,6 @@ export const metricTitles: Readonly<Record<MetricName, string>> = {
 const fewerShare = 0.5;
 /** Increases of more than 200 % are printed as a factor, such as "3.5 times". */
 const multipleRatio = 2;
-/**
- * Command counts that differ by less than 1 % are treated as equal. The counts are slightly inexact, because a release
- * can fall into a later time window than its acquire.
- */
-const strayShare = 0.01;
 
 export function figureText({ unit }: Metric, value: number | null): string {
   return unit === 'hz' ? formatRate(value) : formatUs(value);
@@ -147,32 +145,25 @@ function keysText({ plan }: CompareDocument): string {
   return plan.keys === 1 ? 'which share one lock' : `which share ${plan.keys} locks (--key-choice ${plan.keyChoice})`;
 }
 
-/**
- * Compares how many commands and round trips each lock needs. Even small differences are real, because these numbers do
- * not depend on the speed of the machine.
- */
-export function countSentences(document: CompareDocument): string[] {
-  const { baseline, candidate, comparable } = document.exact;
-  return (
-    [
-      ['commands per lock', baseline.commandsPerGrant, candidate.commandsPerGrant],
-      ['round trips per lock', baseline.roundTripsPerGrant, candidate.roundTripsPerGrant],
-    ] as const
-  ).map(([what, ...values]) => {
+export function countRows({ exact, plan }: CompareDocument): readonly ChangeRow[] {
+  const row = (title: string, cost: CostName | null, field: 'commandsPerGrant' | 'roundTripsPerGrant'): ChangeRow => {
     // In results from older lockbench versions, 0 means "not counted".
-    const [before, now] = values.map((value) => value || null);
-    if (before === null || now === null) {
-      const textOf = (value: number | null): string => (value === null ? 'not counted' : formatNumber(value));
-      return `${what}: baseline ${textOf(before)}, candidate ${textOf(now)}. lockbench counts commands only for granted locks, and cannot see those of other programs`;
-    }
-    const same = Math.abs(now - before) < strayShare * before;
-    const figures = same ? formatNumber(now) : `baseline ${formatNumber(before)}, candidate ${formatNumber(now)}`;
-    if (!comparable)
-      return `${what}: ${figures}. Do not compare these numbers, because clients that wait for a lock send a random number of commands`;
-    return same
-      ? `${what}: ${figures} for both baseline and candidate`
-      : `${what}: ${figures}. This difference is exact, because it does not depend on the speed of the machine`;
-  });
+    const [before, now] = sides.map((side) => exact[side][field] || null);
+    const figure = (count: number | null): string => (count === null ? notCounted : formatNumber(count));
+    return [
+      title,
+      figure(before),
+      figure(now),
+      exact.comparable && cost !== null ? verdictOf(cost, before, now) : 'unknown',
+    ];
+  };
+  const hasOwnClient = sides.some((side) => plan[side].file !== null && plan[side].client === null);
+  return [
+    row(costKinds['cost.commands'].title, 'cost.commands', 'commandsPerGrant'),
+    hasOwnClient
+      ? row('batches of commands for each job', null, 'roundTripsPerGrant')
+      : row('round trips to lock and unlock', 'cost.roundTrips', 'roundTripsPerGrant'),
+  ];
 }
 
 export function failureSentences({ exact }: CompareDocument): string[] {

@@ -19,7 +19,8 @@ import type { AgainstOptions } from '../against.js';
 import { countCosts } from './costs.js';
 import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument, type Regression } from './document.js';
 import { ageOf, harmsLike, hasTwoIds, type Searched } from './mistake-age.js';
-import { regressionsOf } from './regressions.js';
+import { acceptTarget, regressionsOf } from './regressions.js';
+import { accepts, splitSize } from '../../../base/limits.js';
 
 type Settings = Omit<CallsRequest, 'signal'>;
 type Found = Omit<
@@ -60,7 +61,7 @@ async function testWorkTree(
   );
   const candidate = await countCosts(player, '');
   checkNames(
-    { ...request, accepted: [...facts.accepted, ...named] },
+    { ...request, accepted: [...facts.accepted.map((one) => splitSize(one).name), ...named] },
     candidate.map(({ name }) => name),
   );
   Object.assign(found, { candidate });
@@ -187,11 +188,11 @@ function withAccepted(found: Found, accepted: readonly string[]): Found {
       })),
       ...found.notes,
     ],
-    regressions: found.regressions.map((one) =>
-      [one.cost, `${one.cost}:${callsOf({ calls: [{ name: one.call }] })}`].some((name) => accepted.includes(name))
-        ? { ...one, excuse: 'accepted' }
-        : one,
-    ),
+    regressions: found.regressions.map((one) => {
+      const { name, figure } = acceptTarget(one, found.candidate);
+      const isAllowed = [one.cost, name].some((text) => accepts(accepted, text, callCosts[one.cost], figure));
+      return isAllowed ? { ...one, excuse: 'accepted' } : one;
+    }),
   };
 }
 

@@ -1,5 +1,5 @@
 /** The stored result of `compare --against` for a file of calls. */
-import type { LockFinding, MetricUnit, ThresholdResult } from '../../../contract/index.js';
+import { callCostKinds, type LockFinding, type MetricUnit, type ThresholdResult } from '../../../contract/index.js';
 import type { AgainstDocument } from '../against-document.js';
 
 export const callsAgainstFile = 'calls-against.json';
@@ -52,17 +52,20 @@ const most = ({ holds }: CallCosts, of: (hold: Hold) => number): number => Math.
 export const callCosts = {
   'cost.roundTrips': { unit: 'number', of: (call) => call.roundTrips },
   'cost.connections': { unit: 'number', of: (call) => call.connections },
-  'cost.hold': { unit: 'us', of: (call) => 1000 * most(call, heldMs) },
+  'cost.hold': { ...callCostKinds['cost.hold'], of: (call) => 1000 * most(call, heldMs) },
   'cost.heldRoundTrips': { unit: 'number', of: (call) => most(call, (hold) => hold.roundTrips) },
-  'cost.heldEffects': { unit: 'count', of: (call) => call.effects.filter(({ within }) => within.length > 0).length },
-  'cost.sharedLocks': { unit: 'count', of: (call) => call.holds.filter(({ blocks }) => blocks.length > 0).length },
+  'cost.heldEffects': {
+    ...callCostKinds['cost.heldEffects'],
+    of: (call) => call.effects.filter(({ within }) => within.length > 0).length,
+  },
+  'cost.sharedLocks': {
+    ...callCostKinds['cost.sharedLocks'],
+    of: (call) => call.holds.filter(({ blocks }) => blocks.length > 0).length,
+  },
 } as const satisfies Record<string, { readonly unit: MetricUnit; of(call: CallCosts): number }>;
 
-/** The names for `--accept`. */
-export const gatedCosts = ['cost.hold', 'cost.heldEffects', 'cost.sharedLocks'] as const;
-
 export interface Regression {
-  readonly cost: (typeof gatedCosts)[number];
+  readonly cost: keyof typeof callCostKinds;
   readonly call: string;
   readonly hold: Hold;
   /** The same hold in the baseline. Null if it is new. */

@@ -1,7 +1,19 @@
 /** Finds the changes of costs that a reviewer would stop. */
-import { heldMs, roundTripMs, type CallCosts, type Hold, type Regression, type Sent } from './document.js';
+import { callCosts, heldMs, roundTripMs, type CallCosts, type Hold, type Regression, type Sent } from './document.js';
+import { isRise } from '../../../contract/index.js';
+import { callsOf } from '../../../judge/calls/story.js';
 
-const [leastFactor, leastRoundTrips] = [2, 5];
+/** Returns the name of a regression for `--accept`, and the figure that its size limits. */
+export function acceptTarget(
+  { cost, call }: Regression,
+  calls: readonly CallCosts[],
+): { name: string; figure: number | null } {
+  const costs = calls.find(({ name }) => name === call);
+  return {
+    name: `${cost}:${callsOf({ calls: [{ name: call }] })}`,
+    figure: costs === undefined ? null : callCosts[cost].of(costs),
+  };
+}
 
 /** Returns the hold of the baseline with the same name. Otherwise the longest one that is gone, because a lock can be renamed. */
 export function counterpartOf({ name, kind }: Hold, old: CallCosts, now: CallCosts): Hold | null {
@@ -50,11 +62,8 @@ export function regressionsOf(baseline: readonly CallCosts[], candidate: readonl
       };
       const moved = hold.effects.find(({ text }) => text === movedEffect(hold.kind, old, now));
       if (moved !== undefined) add('cost.heldEffects', moved);
-      const limitMs =
-        before === null
-          ? Infinity
-          : Math.max(leastFactor * heldMs(before), heldMs(before) + leastRoundTrips * roundTripMs);
-      if (hold.kind === 'lock' && heldMs(hold) >= limitMs) add('cost.hold', causeOf(hold, before!));
+      const isLonger = before !== null && isRise(callCosts['cost.hold'], 1000 * heldMs(before), 1000 * heldMs(hold));
+      if (hold.kind === 'lock' && isLonger) add('cost.hold', causeOf(hold, before));
       const waitsAnew = (call: string): boolean =>
         baseline.some(({ name }) => name === call) && old.holds.every(({ blocks }) => !blocks.includes(call));
       if (hold.blocks.some(waitsAnew)) add('cost.sharedLocks', null);

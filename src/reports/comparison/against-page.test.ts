@@ -1,0 +1,94 @@
+import { expect, it } from 'vitest';
+import { acceptValue, accepts } from '../../base/limits.js';
+import { growthKinds, isGrowth, type Growth } from '../../contract/growth.js';
+import { callCostKinds, costKinds, costNames, type Costs } from '../../contract/index.js';
+import { exitCodeAgainst, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';
+import { allowanceOf } from '../../measure/compare/allowance.js';
+import { costChanges } from '../../measure/compare/cost-changes.js';
+import { newGrowths } from '../../measure/compare/growth-changes.js';
+import { againstPage } from './against-page.js';
+
+type Counted = Version & { readonly growth: Growth };
+
+function version(values: Costs['values'] = {}, growth: Partial<Growth> = {}): Counted {
+  const zeros = Object.fromEntries(costNames.map((name) => [name, [0]]));
+  const costs = { values: { ...zeros, ...values }, whyMissing: null, commands: [], retry: null, leaks: [] };
+  return { costs, growth: { figures: [], missing: {}, ...growth }, mistakes: [], coverage: null, isDecided: true };
+}
+
+const trips = (count: number, sleepMs = 0): Counted =>
+  version({ 'cost.roundTrips': [count], 'cost.acquire': [1000 * (count + sleepMs)] });
+const name = 'growth.names.scripts';
+const scripts = (large: number, more = {}): Counted =>
+  version({}, { figures: [{ name, small: 1, large, grows: isGrowth(name, 1, large), ...more }] });
+const uncounted = { ...version(), costs: null };
+
+function compared(baseline: Counted, candidate: Counted, accept: string): AgainstDocument {
+  const accepted = accept.split(',');
+  const exact = {
+    baseline,
+    candidate,
+    costs: costChanges(baseline.costs, candidate.costs, accepted),
+    newGrowths: newGrowths(baseline.growth, candidate.growth, accepted),
+    newMistakes: [],
+    oldMistakes: [],
+    newNotes: [],
+    thresholds: [],
+  };
+  const judged = { exact, accepted, realTime: [], inconclusiveFails: false };
+  return {
+    ...judged,
+    schemaVersion: 1,
+    kind: 'against',
+    strategy: 'lock',
+    startedAt: '',
+    folder: null,
+    partial: false,
+    exitCode: exitCodeAgainst(judged),
+    revision: { name: 'main', commit: 'a' },
+    workTree: { commit: 'b', hasChanges: false },
+    whyNoBaseline: null,
+    packages: [],
+  };
+}
+
+const oneMore = 'cost.roundTrips=2,cost.acquire=2ms';
+
+it.each([
+  ['one more round trip', trips(1), trips(2), '', 4, `--accept ${oneMore}`],
+  ['the accepted size', trips(1), trips(2), oneMore, 0, 'You have accepted'],
+  ['more than the accepted size', trips(1), trips(3), oneMore, 4, 'cost.roundTrips=3'],
+  ['names without a size', trips(1), trips(6), 'cost.roundTrips,cost.acquire', 0, 'Real time was not measured'],
+  ['a growth beyond its size', scripts(1), scripts(4000), `${name}=2000`, 4, `${name}=4000`],
+  ['a mended growth', scripts(2000), scripts(1), '', 0, 'lock is better than on main: after'],
+  ['a count that was cut off', scripts(9), scripts(9, { isAtLeast: true }), '', 0, `limit: ${name} (over 9)`],
+  ['a gap of main', version({}, { missing: { [name]: 'it hung' } }), scripts(1), '', 0, `Not counted on main: ${name}`],
+  ['no costs', uncounted, uncounted, '', 0, 'Not counted: all costs'],
+  ['costs that are lost', trips(1), uncounted, '', 6, 'can no longer be counted'],
+])('the first two lines tell %s', (_, before, now, accept, exitCode, text) => {
+  const document = compared(before, now, accept);
+  expect(document.exitCode).toBe(exitCode);
+  expect(againstPage(document).answer.slice(0, 2).join('\n')).toContain(text);
+});
+
+it.each([
+  [oneMore, null, trips(1)],
+  [oneMore, 2, trips(2)],
+  ['cost.roundTrips,cost.acquire', Infinity, trips(2)],
+  ['cost.acquire=6ms', Infinity, trips(1, 5)],
+])('--accept %s allows the factor %s in real time', (accept, factor, now) => {
+  const { exact, accepted } = compared(trips(1), now, accept);
+  expect(allowanceOf(exact, accepted)).toBe(factor);
+});
+
+it('a suggested size covers its figure, but not twice as much', () => {
+  for (const [cost, kind] of Object.entries({ ...costKinds, ...growthKinds, ...callCostKinds }))
+    for (const times of kind.unit === 'ratio' ? [2, 4.44, 10] : [2, 6, 208, 19_876]) {
+      const figure = times * kind.by;
+      const value = acceptValue(cost, kind, figure);
+      expect(
+        [figure, 2 * figure].map((one) => accepts([value], cost, kind, one)),
+        value,
+      ).toEqual([true, false]);
+    }
+});
