@@ -5,21 +5,9 @@ import { estimateUs } from '../../src/measure/metrics/estimate.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import { privateServers } from '../../src/servers/private.testing.js';
 import { statementsOf } from '../../src/reports/benchmark/answer.js';
-import {
-  atMost,
-  factorOf,
-  freeKeys,
-  lockbench,
-  medians,
-  run,
-  turns,
-  type Part,
-  type Row,
-  type Tolerance,
-} from './part.js';
+import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm, type Part, type Row } from './part.js';
 
 const three = '--strategy setnx,failover,redlock';
-const warm: Tolerance = { text: 'at least 85 %', holds: (expected, measured) => measured >= 0.85 * expected };
 
 function threeLockRows(): readonly Row[] {
   const long = run(`--strategy redlock ${freeKeys} --warmup 5s --duration 5s`);

@@ -7,10 +7,11 @@ import { formatNumber } from '../../src/base/units.js';
 import { originOf, published, writePage } from '../publish.js';
 import { firstScreenParts } from './first-screen.js';
 import { loadParts } from './load.js';
+import { ownLockParts } from './own-lock.js';
 import { versions, within, type Part } from './part.js';
 import { zoneParts } from './zones.js';
 
-const parts = { ...firstScreenParts, ...zoneParts, ...loadParts };
+const parts = { ...firstScreenParts, ...ownLockParts, ...zoneParts, ...loadParts };
 const [holds, missed] = ['holds', '**missed**'];
 
 async function sectionOf(name: string, part: Part): Promise<string> {

@@ -27,6 +27,7 @@ export const factorOf = (factor: number): Tolerance => ({
   text: `a factor of ${factor}`,
   holds: (a, b) => Math.max(a / b, b / a) <= factor,
 });
+export const warm: Tolerance = { text: 'at least 85 %', holds: (expected, measured) => measured >= 0.85 * expected };
 export const atMost: Tolerance = { text: 'at most', holds: (expected, measured) => measured <= expected };
 
 export const turns = [1, 2, 3];

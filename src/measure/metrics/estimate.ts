@@ -15,18 +15,23 @@ export function freeLockUsOf({ freeLockUs, freeKey }: Pick<RunResult, 'freeLockU
   return freeLockUs === undefined ? (freeKey?.acquireUs.p50 ?? null) : freeLockUs;
 }
 
+/** Returns the round trips to get a free lock. Results of older versions have only the number of writes. */
+export function tripsToLock({ freeKey }: Pick<RunResult, 'freeKey'>): number | null {
+  return freeKey?.acquireWaits ?? freeKey?.acquireRoundTrips ?? null;
+}
+
 /** Returns null if the run has a network already, or if the distance between the servers matters too. */
 export function estimateUs(run: RunResult): number | null {
-  const { acquireRoundTrips, isLocal } = run.freeKey ?? {};
+  const trips = tripsToLock(run);
   const hereUs = freeLockUsOf(run);
   if (
-    !acquireRoundTrips ||
-    !isLocal ||
+    !trips ||
+    !run.freeKey?.isLocal ||
     hereUs === null ||
     run.latencyMs.length > 0 ||
     run.zones !== undefined ||
     serversWaitForEachOther(run)
   )
     return null;
-  return acquireRoundTrips * networkUs + hereUs;
+  return trips * networkUs + hereUs;
 }

@@ -73,7 +73,7 @@ async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: read
   const { plan, observer, clock, store } = turns;
   const { strategy, keyPrefix } = contestant;
   // A lock that is kept after its job would still be taken when the measurement begins.
-  if (plan.steadyLimitMs === undefined || turns.signal.aborted || (strategy.handOverMs ?? 0) > 0) return;
+  if (plan.steadyLimitMs === undefined || turns.signal.aborted || strategy.isKeptAfterJob === true) return;
   const startMs = nowMs();
   const spec: RoundSpec = {
     ...turns,

@@ -308,6 +308,8 @@ function summariseFreeKeys({ windows, histograms, standstillMs, costs }: Unconte
     failed: total(({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
     commandsPerGrant: perGrant('commands'),
     roundTripsPerGrant: perGrant('roundTrips'),
+    acquireWaits: costOf('acquireWaits'),
+    releaseWaits: costOf('releaseWaits'),
     acquireRoundTrips: costOf('acquireRoundTrips'),
     clientCpuUs: costOf('clientCpuUs'),
     busiestServerCpuUs: costOf('busiestServerCpuUs'),

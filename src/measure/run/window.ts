@@ -3,7 +3,7 @@ import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms } from '../record/round.js';
 import { controlIndex, controlOf, liveIndex, windowIndex, workerColumns } from '../record/shared.js';
-import type { WorkerReport } from '../worker/protocol.js';
+import type { TripCounts, WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 
 /**
@@ -41,7 +41,7 @@ export interface WindowResult {
 const leastStandstillMs = 250;
 const standstillShare = 0.1;
 
-export type WindowCosts = Required<Pick<FreeKey, 'acquireRoundTrips' | 'clientCpuUs' | 'busiestServerCpuUs'>>;
+export type WindowCosts = TripCounts & Required<Pick<FreeKey, 'clientCpuUs' | 'busiestServerCpuUs'>>;
 
 export interface MeasuredWindow {
   readonly costs: WindowCosts;
@@ -93,7 +93,7 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
   const isDisturbed = measured.standstillMs > Math.max(leastStandstillMs, result.windowMs * standstillShare);
   const each = (us: number, count: number): number | null => (us > 0 && count > 0 ? us / count : null);
   const costs = {
-    acquireRoundTrips: reports[0]?.acquireRoundTrips ?? null,
+    ...reports[0]?.trips,
     // A lock whose commands cannot be seen works in another process or thread.
     clientCpuUs:
       result.commands === null

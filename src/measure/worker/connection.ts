@@ -16,6 +16,7 @@ import { documentPath } from '../../base/documents.js';
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
 import { publishedPackage } from '../../base/packages.js';
 import { loadStrategy } from '../../base/plugins.js';
+import { watchWrites } from '../../base/server-waits.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
 import { placeIn, replaceExit } from '../../base/user-code/user-code.js';
 import { nodeFailuresSince } from '../record/counters.js';
@@ -73,6 +74,7 @@ export interface Connection {
 export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<Connection> {
   const { plan, strategy, endpoints, index, traceFile } = task;
   if (strategy.calls !== undefined) return connectCalls(task);
+  watchWrites();
   const design = loaded ?? (await loadStrategy(strategy));
   const clientName = `${plan.keyPrefix}w${index}`;
   const opened = await openBackend(strategy, endpoints, {

@@ -3,6 +3,7 @@ import type {
   ContenderAction,
   ErrorData,
   FaultEvent,
+  FreeKey,
   Measurement,
   NodeFailure,
   Plan,
@@ -138,8 +139,8 @@ export interface WorkerReport {
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
-  /** The round trips of one acquire of a free lock. Only the first worker counts them, in its first round. */
-  readonly acquireRoundTrips?: number | null;
+  /** The round trips of a free lock. Only the first worker counts them, in its first round. */
+  readonly trips?: TripCounts;
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
   readonly expectedUpdates: readonly number[];
   readonly waits: readonly Wait[];
@@ -195,3 +196,5 @@ const neverChanged = new Int32Array(new SharedArrayBuffer(4));
 export function blockThread(ms: number): void {
   Atomics.wait(neverChanged, 0, 0, ms);
 }
+
+export type TripCounts = Pick<FreeKey, 'acquireWaits' | 'releaseWaits' | 'acquireRoundTrips'>;

@@ -134,7 +134,7 @@ export class WorkerRound {
     const isFirstFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.round === 1 && task.index === 0;
     // A lock that is kept after its job is not free now.
     const counted = isFirstFree &&
-      !task.strategy.isKeptAfterJob && { acquireRoundTrips: await countRoundTrips(connection, context) };
+      !task.strategy.isKeptAfterJob && { trips: await countRoundTrips(connection, context) };
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();

@@ -1,7 +1,7 @@
 /** The figures of a free lock that carry over to other machines: round trips, commands and CPU time. */
 import { formatNumber, formatUs } from '../../base/units.js';
 import type { FreeKey, RunResult } from '../../contract/index.js';
-import { estimateUs, freeLockUsOf, serversWaitForEachOther } from '../../measure/metrics/estimate.js';
+import { estimateUs, freeLockUsOf, serversWaitForEachOther, tripsToLock } from '../../measure/metrics/estimate.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { namesOf, runsWithoutLock } from './contestant.js';
@@ -29,7 +29,7 @@ export function costColumns(runs: readonly (RunResult | null)[]): readonly Colum
     {
       title: 'round trips to lock',
       head: ['round trips', 'to lock'],
-      cells: cellsOf((free) => free.acquireRoundTrips, countText),
+      cells: cellsOf((_, run) => tripsToLock(run), countText),
     },
     { title: 'commands', group, cells: cellsOf((free) => free.commandsPerGrant, countText) },
     { title: 'client CPU', group, cells: cellsOf((free) => free.clientCpuUs) },
@@ -62,7 +62,7 @@ function spanOf(
 }
 
 function tripsSentence(runs: readonly RunResult[]): string {
-  const groups = groupBy(runs, ({ freeKey }) => tripsText(freeKey!.acquireRoundTrips!));
+  const groups = groupBy(runs, (run) => tripsText(tripsToLock(run) ?? 0));
   const needs = groups.map(([trips, of]) => `${namesOf(of)} ${of.length === 1 ? 'needs' : 'need'} ${trips}`).join('; ');
   const span = spanOf(runs, estimateUs);
   if (span === null) return `${needs} for a free lock.`;
@@ -79,7 +79,7 @@ function tripsSentence(runs: readonly RunResult[]): string {
 
 /** Compares what several locks cost on any machine. */
 export function costsAnswer(all: readonly RunResult[]): readonly string[] {
-  const runs = all.filter((run) => hasCosts(run) && run.freeKey!.acquireRoundTrips);
+  const runs = all.filter((run) => hasCosts(run) && tripsToLock(run));
   if (runs.length < 2) return [];
   const commands = spanOf(runs, ({ freeKey }) => freeKey!.commandsPerGrant);
   const waiting = runs.filter(

@@ -1,7 +1,7 @@
 /** The sentences about the speed of one lock, and about the differences between several. */
 import { formatNumber, formatUs } from '../../base/units.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
-import { estimateUs, freeLockUsOf } from '../../measure/metrics/estimate.js';
+import { estimateUs, freeLockUsOf, tripsToLock } from '../../measure/metrics/estimate.js';
 import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural } from '../shared/text.js';
@@ -43,11 +43,12 @@ function waitRange(runs: readonly RunResult[]): readonly string[] {
 }
 
 function freeKeyText(run: RunResult): readonly string[] {
-  const { acquireRoundTrips, standstillMs } = run.freeKey!;
+  const { standstillMs } = run.freeKey!;
+  const count = tripsToLock(run);
   const freeUs = freeLockUsOf(run);
   if (freeUs === null) return loadText(run);
   if (hasNoFreeRate(run) || standstillMs !== undefined) return [];
-  const trips = acquireRoundTrips ? `${tripsText(acquireRoundTrips)}: ` : '';
+  const trips = count ? `${tripsText(count)}: ` : '';
   const away =
     estimateUs(run) === null ? '' : `, and an estimated ${estimateText(estimateUs(run))} with the servers 1 ms away`;
   return [`${run.strategy}: a free lock takes ${trips}${formatUs(freeUs)} here (median)${away}.`];

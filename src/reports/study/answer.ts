@@ -3,6 +3,7 @@ import { exitCodes, type Result, type RunResult } from '../../contract/index.js'
 import { formatCount, formatMs, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { median } from '../../base/statistics.js';
 import { heldTwice } from '../../judge/checks/shared/run-checks.js';
+import { tripsToLock } from '../../measure/metrics/estimate.js';
 import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { settingsText, type Study } from '../../measure/studies/study.js';
 import { failureAnswer, safetyAnswer } from '../benchmark/answer.js';
@@ -76,7 +77,7 @@ function isRateTooHigh({ thresholds }: Study, { runs }: Result): boolean {
 
 /** The costs of a free lock, each with the factor that counts as a difference. Counts are exact, and times are not. */
 const costs = [
-  ['acquireRoundTrips', 1.1, (count: number) => `${countText(count)} ${plural(count, 'round trip')}`],
+  ['acquireWaits', 1.1, (count: number) => `${countText(count)} ${plural(count, 'round trip')}`],
   ['commandsPerGrant', 1.1, (count: number) => `${countText(count)} commands`],
   ['clientCpuUs', clearFactor, (us: number) => `${formatUs(us)} of client CPU`],
   ['busiestServerCpuUs', clearFactor, (us: number) => `${formatUs(us)} of server CPU`],
@@ -90,7 +91,8 @@ function costAnswer(option: string, measured: readonly Measured[]): readonly str
   );
   for (const [name, factor, words] of costs)
     for (const [subject, all] of groups) {
-      const costOf = ({ run }: Measured): number => run.freeKey![name] ?? 0;
+      const costOf = ({ run }: Measured): number =>
+        (name === 'acquireWaits' ? tripsToLock(run) : run.freeKey?.[name]) ?? 0;
       const known = all.filter(costOf).sort((a, b) => costOf(a) - costOf(b));
       const told = (one: Measured): string => `${words(costOf(one))} with --${option} ${one.settings[option]}`;
       if (known.length > 1 && costOf(known.at(-1)!) >= factor * costOf(known[0]))
