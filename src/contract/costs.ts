@@ -56,14 +56,15 @@ export interface Origin {
  * streams.
  */
 export interface Leak {
-  readonly what: 'connections' | 'listeners' | 'timers' | 'subscriptions' | 'keys' | 'entries';
+  readonly what:
+    'connections' | 'listeners' | 'timers' | 'subscriptions' | 'keys' | 'entries' | 'leases' | 'advisory locks';
   readonly perThousandJobs: number;
   readonly origin: Origin | null;
 }
 
 /** A command that a client sends to acquire or release an uncontended lock. */
 export interface JobCommand {
-  /** Name of the Redis command, such as `EXISTS`. */
+  /** Name of the command, such as `EXISTS` or `Txn`, or the start of an SQL statement. */
   readonly name: string;
   /** Number of the round trip, starting at 1. Commands that are sent together have the same number. */
   readonly roundTrip: number;
@@ -76,6 +77,8 @@ export interface Costs {
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
   /** The reason why some metrics could not be measured. Null if all were measured. */
   readonly whyMissing: string | null;
+  /** True if the costs were counted at a real server, and not in virtual time. Default: false */
+  readonly isAtRealServer?: boolean;
   readonly commands: readonly JobCommand[];
   /** The typical delay between two attempts to get a busy lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;

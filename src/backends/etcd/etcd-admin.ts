@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { after, delay, nowMs } from '../../base/clock.js';
 import { Deadlines } from '../../base/deadlines.js';
-import { LockbenchError, type Failure } from '../../contract/index.js';
+import { LockbenchError, type EtcdKey, type Failure } from '../../contract/index.js';
 import type { Admin } from '../../servers/admin-commands.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import {
@@ -31,6 +31,10 @@ export interface EtcdAdmin extends Admin {
   keysWith(prefix: string): Promise<readonly string[]>;
   /** Returns the keys with this prefix from the node's local data. Unlike `keysWith`, this asks no other node. */
   localKeysWith(prefix: string): Promise<readonly string[]>;
+  allKeys(): Promise<readonly EtcdKey[]>;
+  leases(): Promise<readonly bigint[]>;
+  /** Returns the remaining time of a lease, or -1 if it has ended. */
+  secondsLeft(lease: bigint): Promise<number>;
   removeKeysWith(prefix: string): Promise<void>;
   /** Creates a lease. etcd may grant a longer TTL than requested. */
   grant(ttlSeconds: number): Promise<{ readonly lease: bigint; readonly ttlSeconds: number }>;
@@ -137,6 +141,13 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
     },
     keysWith: (prefix) => keys(prefix, false),
     localKeysWith: (prefix) => keys(prefix, true),
+    // In etcd, the range from the zero byte to the zero byte means all keys.
+    allKeys: async () => keysIn(await ask(paths.range, encode([1, '\0'], [2, '\0']))),
+    leases: async () => (await ask(paths.leases, encode())).messages(2).map((one) => one.integer(1)),
+    async secondsLeft(lease) {
+      const answer = await ask(paths.timeToLive, leaseMessage.named(lease));
+      return Number(BigInt.asIntN(64, answer.integer(3)));
+    },
     async grant(ttlSeconds) {
       const lease = newLease();
       return {

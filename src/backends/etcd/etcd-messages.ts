@@ -12,6 +12,8 @@ export const paths = {
   grant: '/etcdserverpb.Lease/LeaseGrant',
   revoke: '/etcdserverpb.Lease/LeaseRevoke',
   keepAlive: '/etcdserverpb.Lease/LeaseKeepAlive',
+  leases: '/etcdserverpb.Lease/LeaseLeases',
+  timeToLive: '/etcdserverpb.Lease/LeaseTimeToLive',
   watch: '/etcdserverpb.Watch/Watch',
   status: '/etcdserverpb.Maintenance/Status',
   moveLeader: '/etcdserverpb.Maintenance/MoveLeader',

@@ -1,4 +1,5 @@
 import { guardConnections, type GuardSetup } from '../../backends/other-servers.js';
+import type { Connected } from '../../base/user-code/connections.js';
 import { placeOfUrl, serverVariables } from '../../base/user-code/server-variables.js';
 import type { LockServers } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
@@ -11,9 +12,10 @@ export function nameServers(
   lock: LockSource,
   servers: LockServers,
   listener: Pick<GuardSetup, 'announce' | 'refuse'>,
+  behindProxies: readonly Connected[] = [],
 ): ReadonlySet<string> {
   const { env = [], topology } = lock;
-  const named = [...servers.urls.map(placeOfUrl), ...(servers.sentinels ?? [])];
+  const named = [...servers.urls.map(placeOfUrl), ...(servers.sentinels ?? []), ...behindProxies];
   Object.assign(process.env, serverVariables(env, topology, servers));
   return guardConnections({ lock, topology, named: () => named, ...listener });
 }

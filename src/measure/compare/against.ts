@@ -16,6 +16,7 @@ import {
   type ThresholdPlan,
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../judge/own-lock/lock-test.js';
+import { countAtRealServer } from '../../judge/own-lock/real-costs/real-costs.js';
 import { faultKinds } from '../../judge/stories/faults.js';
 import { parseStory } from '../../judge/stories/story.js';
 import { RunStore } from '../record/run-folder.js';
@@ -117,14 +118,23 @@ async function exactPart(
   const failure =
     old.status === 'fulfilled' ? null : old.reason instanceof LockbenchError ? options.explain(old.reason) : null;
   if (old.status === 'rejected' && failure?.code !== 'BAD_PLUGIN') throw failure ?? old.reason;
-  const [before, now] = [old.status === 'fulfilled' ? old.value : null, current.value];
+  const tested = old.status === 'fulfilled' ? old.value : null;
+  const isVirtual = [tested, current.value].every((one) => one === null || one.costs !== undefined);
+  // Both versions are counted in the same way, even if one of them can run in virtual time.
+  const counted = async (one: LockTest, strategy: StrategyPlan): Promise<LockTest> => {
+    if (isVirtual) return one;
+    observer.phase(`${strategy.label}: counting costs at a real server`);
+    return { ...one, costs: await countAtRealServer(strategy, plan.servers, signal) };
+  };
+  const before = tested && baseline && (await counted(tested, baseline));
+  const now = await counted(current.value, candidate);
   // A note that needed a fault does not excuse the same note without one, or with a much shorter one.
   const isKnown = (note: LockFinding): boolean =>
     before?.findings.some((one) => one.name === note.name && faultMsOf(one) <= 2 * faultMsOf(note)) === true;
   const mistakes = now.findings.filter(({ isMistake }) => isMistake);
   // Stories in real time cannot be repeated exactly, so there the kind of command decides alone.
   const oldMistakes =
-    before?.costs !== undefined && now.costs !== undefined
+    before !== null && isVirtual
       ? await oldMistakesOf({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal)
       : mistakes.filter(({ kind }) => before?.findings.some((one) => one.kind === kind));
   return {

@@ -1,8 +1,15 @@
 /** The result of `compare --against` if both versions have the same files and packages. */
 import type { Observer } from '../../base/observer.js';
 import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
-import { LockbenchError, type LockTest, type StrategyPlan, type ThresholdPlan } from '../../contract/index.js';
+import {
+  LockbenchError,
+  type LockTest,
+  type Plan,
+  type StrategyPlan,
+  type ThresholdPlan,
+} from '../../contract/index.js';
 import { lookAtLock } from '../../judge/own-lock/first-look.js';
+import { countAtRealServer } from '../../judge/own-lock/real-costs/real-costs.js';
 import { simulate } from '../../judge/virtual-time/simulate.js';
 import { countedOrReason } from '../metrics/metrics.js';
 import { judgeFigure } from '../metrics/thresholds.js';
@@ -10,15 +17,23 @@ import type { AgainstDocument } from './against-document.js';
 import { costChanges } from './cost-changes.js';
 import { growthKinds } from '../../contract/growth.js';
 
+interface IdenticalPlan {
+  readonly candidate: StrategyPlan;
+  readonly thresholds: readonly ThresholdPlan[];
+  readonly servers: Pick<Plan, 'servers' | 'image'>;
+}
+
 /** Checks only the thresholds. A comparison is not needed, because the two versions are identical. */
 export async function identicalPart(
-  { candidate, thresholds }: { readonly candidate: StrategyPlan; readonly thresholds: readonly ThresholdPlan[] },
+  { candidate, thresholds, servers }: IdenticalPlan,
   { observer, signal }: { readonly observer: Observer; readonly signal: AbortSignal },
 ): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
   if (thresholds.length > 0)
     observer.phase(`${candidate.label}: no file has changed. Counting costs for the thresholds`);
   const hasGrowth = thresholds.some(({ metric }) => metric in growthKinds);
-  const test = (thresholds.length === 0 ? undefined : await countedFor(candidate, hasGrowth, signal)) ?? {};
+  const count = async (): Promise<Pick<LockTest, 'costs' | 'growth'>> =>
+    (await countedFor(candidate, hasGrowth, signal)) ?? { costs: await countAtRealServer(candidate, servers, signal) };
+  const test = thresholds.length === 0 ? {} : await count();
   const { costs } = test;
   signal.throwIfAborted();
   const version = { costs: costs ?? null, mistakes: [], coverage: null, isDecided: false };

@@ -32,7 +32,7 @@ describe('the load of a run', { timeout: 60_000 }, () => {
 
   it("has a free lock under a light load, also for a user's lock that retries", async () => {
     const run = await runOf({ strategy: './docs/our-lock.mjs', warmup: '300ms' });
-    expect(run.freeKey?.acquireRoundTrips).toBe(1);
+    expect(run.freeKey).toMatchObject({ acquireRoundTrips: 1, acquireWaits: 1, releaseWaits: 1 });
     expect(run.freeLockUs).toEqual(expect.any(Number));
     expect(run.load.suggestedClients).toBeUndefined();
   });

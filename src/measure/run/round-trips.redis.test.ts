@@ -6,7 +6,7 @@ import { planOf } from './testing.js';
 afterAll(removeTempFolders);
 
 describe('the round trips of a benchmark', { timeout: 120_000 }, () => {
-  it('are waits for a server, for built-in locks and for lock files', async () => {
+  it('are waits for a server, for built-in locks and for lock files', { tags: ['long'] }, async () => {
     const strategy = 'single@client=pipelined,redlock,./test-data/round-trips/three-at-once.mjs';
     const plan = await planOf({ strategy, duration: '1s' });
     const { runs } = await runBenchmark(plan, { out: makeTempFolder(), control: false });

@@ -67,7 +67,9 @@ export function againstPage(document: AgainstDocument): Page {
     outcome: outcomeOf(exitCode, true),
     answer,
     intro: [
-      'Costs are counted in virtual time, where a round trip takes 1 ms.',
+      exact.candidate.costs?.isAtRealServer === true
+        ? 'Costs are counted at a real server.'
+        : 'Costs are counted in virtual time, where a round trip takes 1 ms.',
       ...(coverage === null ? [] : [`${strategy}: ${coverageText(coverage, exact.candidate.mistakes.length > 0)}.`]),
     ],
     blocks: [
@@ -254,7 +256,8 @@ function passedText(document: AgainstDocument): string {
   if (!isCounted && (isOpen || realTime.length === 0))
     return `${strategy} has no new mistake since ${revision.name}, but its speed was not decided${better}`;
   if (gains !== '') return `${strategy} is better than on ${revision.name}: ${gains}. It has no new mistake`;
-  const where = isOpen ? ' in virtual time' : '';
+  const counted = exact.candidate.costs?.isAtRealServer === true ? ' by its counted costs' : ' in virtual time';
+  const where = isOpen ? counted : '';
   return `${strategy} is no slower than on ${revision.name}${where}, and has no new mistake`;
 }
 

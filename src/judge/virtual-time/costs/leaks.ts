@@ -5,7 +5,7 @@ import { numberAt } from '../resp.js';
 import type { WatchedTimer } from '../virtual-time.js';
 import { CostStage, usualOrigin, type CostSetup } from './cost-stage.js';
 
-type Kind = Leak['what'];
+type Kind = Exclude<Leak['what'], 'leases' | 'advisory locks'>;
 type Counts = Readonly<Record<Kind, number>>;
 
 /** A timer or a Redis key that expires within this time does not count as a leak. */

@@ -1,0 +1,75 @@
+/** Reads the requests of a lock from the writes of this process, each with the line of the user's code that sent it. */
+import { Socket } from 'node:net';
+import { relative } from 'node:path';
+import { watchWrites, type ServerStream } from '../../../base/server-waits.js';
+import { addressOf, watchConnections } from '../../../base/user-code/connections.js';
+import { packagesIn, placeIn, stackHere } from '../../../base/user-code/user-code.js';
+import type { BackendName, JobCommand } from '../../../contract/index.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
+import { RedisConversation, type Conversation } from '../../real-time/conversation.js';
+import { PostgresConversation } from '../../real-time/postgres-conversation.js';
+
+export interface JobRequest extends Omit<JobCommand, 'isRelease'> {
+  /** The request with all its arguments. */
+  readonly text: string;
+}
+
+const longestName = 60;
+
+/** Returns the start of an SQL statement, without the strings that differ from job to job. */
+function statementName(sql: string): string {
+  const plain = sql
+    .replaceAll(/'[^']*'/g, '?')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+  return plain.length > longestName ? `"${plain.slice(0, longestName)}..."` : `"${plain}"`;
+}
+
+export class JobRequests {
+  /** Number of connections to the servers that were opened so far. */
+  connections = 0;
+  readonly #requests: JobRequest[] = [];
+  readonly #conversations = new WeakMap<Socket, Conversation>();
+
+  constructor(
+    private readonly backend: BackendName,
+    endpoints: readonly NodeEndpoint[],
+  ) {
+    const addresses = endpoints.map(addressOf);
+    watchConnections((address, socket) => {
+      if (!addresses.includes(address)) return true;
+      this.connections += 1;
+      if (backend === 'redis') this.#conversations.set(socket, new RedisConversation(() => null));
+      if (backend === 'postgres') this.#conversations.set(socket, new PostgresConversation());
+      return true;
+    });
+    watchWrites((stream, data, roundTrip) => {
+      for (const request of this.#read(stream, data.toString('latin1'))) {
+        const stack = stackHere();
+        const place = placeIn(stack);
+        const origin = place && { file: relative('', place.file), line: place.line, packages: packagesIn(stack) };
+        this.#requests.push({ ...request, roundTrip, origin });
+      }
+    });
+  }
+
+  /** Returns the requests since the previous call. */
+  take(): readonly JobRequest[] {
+    return this.#requests.splice(0);
+  }
+
+  #read(stream: ServerStream, text: string): readonly Pick<JobRequest, 'name' | 'text'>[] {
+    if (!(stream instanceof Socket)) {
+      const method = /^\/(?:etcdserver|v3lock|v3election)pb\.\w+\/(\w+)/.exec(String(stream.sentHeaders[':path']));
+      // The renewal of a lease is a heartbeat.
+      return method === null || method[1] === 'LeaseKeepAlive' ? [] : [{ name: method[1], text }];
+    }
+    const sent = this.#conversations.get(stream)?.sent(text) ?? [];
+    return sent
+      .flatMap(({ commands }) => commands)
+      .map((words) => ({
+        name: this.backend === 'postgres' ? statementName(words[0]) : words[0].toUpperCase(),
+        text: words.join(' '),
+      }));
+  }
+}
