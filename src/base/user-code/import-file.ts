@@ -12,6 +12,7 @@ import { ExitCall } from './user-code.js';
 import { guardBackgroundWork, runAs, watchNewFile } from './guard/background-work.js';
 import { isLoaderError, loadersFor, type Loader } from './typescript.js';
 import { around } from './guard/started-code.js';
+import { isShared, packagePattern, unsharedNames, unshareThrowers } from './unshared-packages.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
 
@@ -23,6 +24,7 @@ const latestUrls = new Map<string, string>();
  * A module hook in another thread writes the names to this buffer.
  */
 const standIns = new SharedArrayBuffer(1024);
+const loadedFiles = new Set<string>();
 let copies = 0;
 let isHookRegistered = false;
 /** True once a loader for TypeScript is chosen. */
@@ -56,7 +58,10 @@ export function importFile(
     if (isFirst) watchNewFile();
     // Node has cached the modules that it has read without the loader, so they need new URLs.
     if (isMixed) latestUrls.set(file, pathToFileURL(file).href);
-    const module = await importWithLoaders(file, isNew || isMixed);
+    const module = await (isNew && loadedFiles.has(file)
+      ? importCopy(file)
+      : importWithLoaders(file, isNew || isMixed));
+    loadedFiles.add(file);
     // The file has called `import()` for TypeScript. Its later imports can need more than type stripping.
     if (isFirst && !hasLoader && sawTypeScript[0] === 1) await nextLoader(file);
     return module;
@@ -102,9 +107,19 @@ async function importWithLoaders(file: string, isNew: boolean): Promise<UserModu
   }
 }
 
-/** Removes the user's own CommonJS files from the cache, so that they run again. */
+/** Imports a file that has loaded before. If a package refuses this second use, the copy gets that package for itself. */
+async function importCopy(file: string): Promise<UserModule> {
+  try {
+    return await importWithLoaders(file, true);
+  } catch (error) {
+    if (!unshareThrowers(error)) throw error;
+    return importCopy(file);
+  }
+}
+
+/** Removes the CommonJS files of the user and of unshared packages from the cache, so that they run again. */
 export function forgetOwnCommonJs(): void {
-  for (const path of Object.keys(cache)) if (!path.includes('/node_modules/')) delete cache[path];
+  for (const path of Object.keys(cache)) if (!isShared(path)) delete cache[path];
 }
 
 function urlOf(file: string, isNew: boolean): string {
@@ -124,15 +139,19 @@ function urlOf(file: string, isNew: boolean): string {
  * - It notes whether any module is TypeScript.
  * - `import 'lockbench'` works in any folder.
  * - A package that the user's project lacks, such as ioredis, is taken from lockbench's installation.
- * - If a file is reloaded, the user's modules that it imports are reloaded too.
+ * - If a file is reloaded, the user's modules and the unshared packages that it imports are reloaded too.
  */
 function registerHook(): void {
   if (isHookRegistered) return;
   isHookRegistered = true;
   const index = new URL('../../index.js', import.meta.url).href;
   // The hook restores `context.parentURL`, because Node.js shares one context object between all hooks.
-  const hook = `let names, sawTypeScript;
-  export const initialize = (data) => void ([names, sawTypeScript] = data);
+  const hook = `let names, sawTypeScript, unshared;
+  export const initialize = (data) => void ([names, sawTypeScript, unshared] = data);
+  const isShared = (url) => {
+    const name = ${String(packagePattern)}.exec(url)?.[1];
+    return name !== undefined && !Buffer.from(unshared).toString().split('\\0', 1)[0].split(' ').includes(name);
+  };
   const find = async (name, context, next) => {
     try {
       return await next(name, context);
@@ -152,10 +171,10 @@ function registerHook(): void {
     const found = await find(name, context, next);
     if (/^file:[^?]*[.][cm]?ts([?]|$)/.test(found.url)) sawTypeScript[0] = 1;
     const [copy] = /[?]copy=[0-9]+$/.exec(context.parentURL) ?? [];
-    const isOwn = /^file:[^?]*$/.test(found.url) && !found.url.includes('/node_modules/');
+    const isOwn = /^file:[^?]*$/.test(found.url) && !isShared(found.url);
     return copy !== undefined && isOwn ? { ...found, url: found.url + copy } : found;
   }`;
-  register(dataUrl(hook), { data: [standIns, sawTypeScript] });
+  register(dataUrl(hook), { data: [standIns, sawTypeScript, unsharedNames] });
   // A loader turns the imports of a CommonJS project into `require`, which does not ask the hook.
   around(Module, '_resolveFilename', (args, go) =>
     args[0] === 'lockbench' ? resolveHere('../../index.js') : go(args),

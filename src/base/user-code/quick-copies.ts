@@ -3,11 +3,12 @@
  * asks the thread of the module hooks for each file. Stack traces of these copies ignore source maps. Node.js needs the
  * flag `--experimental-vm-modules`.
  */
-import { register } from 'node:module';
-import { pathToFileURL } from 'node:url';
+import { createRequire, register } from 'node:module';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { forgetOwnCommonJs, type UserModule } from './import-file.js';
 import { runAs } from './guard/background-work.js';
+import { isShared } from './unshared-packages.js';
 
 /** The exports of the module that `hook` returns when a file is imported with `query` at the end of its URL. */
 interface Source {
@@ -17,8 +18,8 @@ interface Source {
 }
 
 interface OwnModule extends Source {
-  /** The imports of the module: another file of the user by its URL, or a package that all copies share. */
-  readonly imports: Map<string, string | vm.Module>;
+  /** The imports of the module: another copied file by its URL, a shared package, or a function that copies a package. */
+  readonly imports: Map<string, string | vm.Module | (() => vm.Module)>;
 }
 
 const query = '?lockbench-source';
@@ -57,10 +58,30 @@ async function collect(url: string, modules: Map<string, OwnModule>): Promise<vo
   modules.set(url, { ...source, imports });
   for (const name of new vm.SourceTextModule(source.text).dependencySpecifiers) {
     const target = source.meta.resolve(name);
-    const isOwn = name !== 'lockbench' && /^file:[^?]*$/.test(target) && !target.includes('/node_modules/');
+    const isOwn = name !== 'lockbench' && /^file:[^?]*$/.test(target) && !isShared(target);
+    if (
+      isOwn &&
+      target.includes('/node_modules/') &&
+      ((await import(target + query)) as Source).format === 'commonjs'
+    ) {
+      imports.set(name, await commonJsCopies(target));
+      continue;
+    }
     if (isOwn && !modules.has(target)) await collect(target, modules);
     imports.set(name, isOwn ? target : await sharedModule(target));
   }
+}
+
+/** Returns a function that wraps a CommonJS file as a module. The file runs again after `forgetOwnCommonJs`. */
+async function commonJsCopies(url: string): Promise<() => vm.Module> {
+  const names = Object.keys((await import(url)) as UserModule);
+  return () => {
+    const module = new vm.SyntheticModule(names, () => {
+      const exported = createRequire(url)(fileURLToPath(url)) as UserModule;
+      for (const name of names) module.setExport(name, name === 'default' ? exported : exported[name]);
+    });
+    return module;
+  };
 }
 
 async function sharedModule(url: string): Promise<vm.Module> {
@@ -84,6 +105,7 @@ async function copy(main: string, modules: ReadonlyMap<string, OwnModule>): Prom
   const module = copies.get(main)!;
   await module.link((name, { identifier }) => {
     const target = modules.get(identifier)!.imports.get(name)!;
+    if (typeof target === 'function') return target();
     return typeof target === 'string' ? copies.get(target)! : target;
   });
   await runAs('load', () => module.evaluate());

@@ -3,6 +3,7 @@
  * Node.js are replaced.
  */
 import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { unshare, unsharedPackages } from '../../base/user-code/unshared-packages.js';
 import { seededRandom } from '../../base/random.js';
 import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../../contract/index.js';
 import { changeOf, type CurePlan } from '../findings/cure.js';
@@ -47,6 +48,8 @@ export interface Knowledge extends Learned {
   readonly usedServers: readonly number[];
   /** The folders of the Redis clients that the lock loads. */
   readonly clientFolders: readonly string[];
+  /** The packages that each simulated process loads for itself. */
+  readonly unsharedPackages: readonly string[];
   /** True if `quickLoad` gives a lock that does the same as after a real import. */
   readonly loadsQuickly: boolean;
 }
@@ -114,6 +117,7 @@ export class StoryRunner {
     const knowledge = known ?? (await this.#learn());
     if (known !== null) watchClients(known.clientFolders);
     if (known?.loadsQuickly === true) this.#quickLoad = undefined;
+    unshare(knowledge.unsharedPackages);
     this.#facts = knowledge.facts;
     this.#isStateful = knowledge.isStateful;
     for (const link of this.options.servers) link.watchedDatabase = knowledge.database;
@@ -158,6 +162,7 @@ export class StoryRunner {
       database,
       usedServers,
       clientFolders: clientFolders(),
+      unsharedPackages: unsharedPackages(),
       loadsQuickly: this.#quickLoad !== null,
     };
   }
