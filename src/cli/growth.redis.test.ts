@@ -13,13 +13,13 @@ import { makeTempFolder, removeTempFolders } from './testing.js';
 afterAll(removeTempFolders);
 const root = join(import.meta.dirname, '../../..');
 
-async function growthOf(side: string, name: string, condition: string): Promise<Growth> {
+async function growthOf(side: string, name: string, ...conditions: string[]): Promise<Growth> {
   const strategy = resolve(root, 'test-data/locks/scale', side, `${name}.mjs`);
   const raw = { strategy, env: 'REDIS_URL', ...(name.includes('for-all') && { nodes: 3 }) };
   const plan = resolvePlan(raw, await catalogueFor(raw), 0);
   let growth!: Growth;
   await withRunner({ strategy: plan.strategies[0], signal: new AbortController().signal }, async (runner) => {
-    growth = await runner.growth([condition]);
+    growth = await runner.growth(conditions);
   });
   return growth;
 }
@@ -35,8 +35,17 @@ it.each([
   ['10-script-per-call', 'plain', 'names.scripts', /2,000 scripts .*:14 sends a new script/],
   ['12-quitter-stays-queued', 'own', 'quitters.wait', /leaves NAME:queue behind/],
   ['13-keys-in-lua', 'plain', 'keys.serverTime', /busy for .* sends EVAL/],
-  ['14-mutex-for-each-name', 'plain', 'names.heap', /the function at 14-mutex-for-each-name.mjs:10/],
+  [
+    '14-mutex-for-each-name',
+    'plain',
+    'names.heap',
+    /ends at 30,000 names, because the function at 14-mutex-for-each-name.mjs:10/,
+  ],
   ['15-counter-for-each-name', 'plain', 'names.counters', /2,000 counters/],
+  ['16-index-grows', 'plain', 'names.keys', /:13 adds entries to recent-locks with EVAL/],
+  ['17-renews-too-often', 'own', 'longJob.commands', /sends 33 commands per second .*:18 sends EVAL/],
+  ['18-polls-after-giving-up', 'own', 'abandoned.commands', /still sends 4\d\d commands per second .*:9 sends SET/],
+  ['19-renews-after-release', 'plain', 'released.commands', /still sends 15 commands per second .*:18 sends EVAL/],
 ])('%s, against its %s twin, has a new growth.%s', async (name, twin, figure, text) => {
   const [condition] = figure.split('.');
   const before = await (twin === 'own'
@@ -51,6 +60,52 @@ it.each([
   expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);
   expect(before.missing).toEqual({});
   expect(before.figures.filter((one) => one.grows && !/aiters\./.test(one.name))).toEqual([]);
+});
+
+it('a cache with a limit is no leak', async () => {
+  const { figures } = await growthOf('twin', '14-mutex-for-each-name', 'names');
+  const heap = figures.find(({ name }) => name === 'growth.names.heap');
+  expect(heap?.grows).toBe(false);
+  expect(heap?.followedUpTo).toBeGreaterThan(5000);
+});
+
+it('counts a renewal without the heartbeat, and neither is a growth', async () => {
+  const { figures } = await growthOf('twin', '19-renews-after-release', 'longJob', 'released', 'abandoned');
+  expect(figures.map(({ large }) => large)).toEqual([0.3, 0, 0]);
+  expect(figures.filter(({ grows }) => grows)).toEqual([]);
+});
+
+it.each([
+  ['commonjs', 'exports.register'],
+  ['module', 'export const register'],
+])('counts a lock whose package of type %s has a global registry', async (type, exported) => {
+  const room = makeTempFolder();
+  const folder = join(room, 'node_modules/metrics');
+  mkdirSync(folder, { recursive: true });
+  symlinkSync(join(root, 'node_modules/ioredis'), join(room, 'node_modules/ioredis'));
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type, main: 'index.js' }));
+  writeFileSync(
+    join(folder, 'index.js'),
+    `const names = new Set();
+    ${exported} = (name) => {
+      if (names.has(name)) throw new Error('already registered');
+      names.add(name);
+    };`,
+  );
+  writeFileSync(
+    join(room, 'lock.mjs'),
+    `import Redis from 'ioredis';
+    import { register } from 'metrics';
+    const redis = new Redis(process.env.REDIS_URL).on('error', () => {});
+    register('jobs');
+    export default {
+      acquire: async (key, ttlMs) => (await redis.set(key, 1, 'PX', ttlMs, 'NX')) && key,
+      release: (key) => redis.del(key),
+    };`,
+  );
+  const { figures, missing } = await growthOf(room, 'lock', 'quitters');
+  expect(missing).toEqual({});
+  expect(figures).toMatchObject([{ name: 'growth.quitters.wait', large: 1000 }]);
 });
 
 it('does not count waiting if a package keeps its subscriber for all processes', async () => {

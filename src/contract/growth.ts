@@ -9,13 +9,24 @@ export interface GrowthKind extends CostKind {
   readonly condition: string;
   /** `--accept` with one of these costs, without a size, also accepts this growth. */
   readonly costs: readonly CostName[];
-  /** True if the figure comes from a real clock or heap. A second run must then confirm its growth. */
+  /** True if the figure comes from a real clock or heap. A second or longer run must then confirm its growth. */
   readonly isMeasured?: true;
   /** True if the growth never fails a comparison. */
   readonly isNote?: true;
 }
 
-export const largeSizes = { keys: 100_000, names: 2000, waiters: 50, slowMs: 500, quitters: 10, lateMs: 30 } as const;
+export const largeSizes = {
+  keys: 100_000,
+  names: 2000,
+  waiters: 50,
+  slowMs: 500,
+  quitters: 10,
+  lateMs: 30,
+  jobMs: 30_000,
+  releases: 50,
+  /** A heap that grows is followed up to this number of names. */
+  mostNames: 30_000,
+} as const;
 
 const keys = `with ${largeSizes.keys.toLocaleString('en')} other keys`;
 const names = `after ${largeSizes.names.toLocaleString('en')} lock names`;
@@ -29,6 +40,7 @@ const stays = { condition: names, costs: ['cost.leaks'], unit: 'number', times: 
 const waiting = { ...commands, costs: ['cost.waiterCommands', 'cost.commands'], by: 5 } as const;
 const time = { unit: 'us', times: 5, by: 50_000 } as const;
 const idle = { ...time, title: 'lock free while clients wait', costs: ['cost.handOver', 'cost.wait'] } as const;
+const background = { title: 'background commands per second', unit: 'number', times: 2, by: 1 } as const;
 
 const kinds = {
   'growth.keys.commands': { ...commands, condition: keys, costs: ['cost.commands'] },
@@ -75,6 +87,22 @@ const kinds = {
     title: 'wait of the next client',
     costs: ['cost.wait', 'cost.handOver'],
   },
+  'growth.longJob.commands': {
+    ...background,
+    condition: `during a job of ${largeSizes.jobMs / 1000}s`,
+    costs: [],
+    by: 2,
+  },
+  'growth.released.commands': {
+    ...background,
+    condition: `after ${largeSizes.releases} locks are released`,
+    costs: ['cost.leaks'],
+  },
+  'growth.abandoned.commands': {
+    ...background,
+    condition: `after ${largeSizes.quitters} waiters have given up`,
+    costs: ['cost.waiterCommands', 'cost.leaks'],
+  },
 } as const satisfies Record<string, GrowthKind>;
 
 export type GrowthName = keyof typeof kinds;
@@ -88,11 +116,12 @@ export const growthNames = Object.keys(kinds) as readonly GrowthName[];
  * - blocks: its `command` blocks a connection on which other commands wait
  * - sleeps: after `command`, it sends nothing while the lock is free
  * - leaves: its `command` leaves `keys` behind
+ * - fills: its `command` adds entries to the collection in `keys`
  * - loads: it sends a new script with `command`
  * - allocates: it allocates memory that stays. The line is the first one of a function
  */
 export interface GrowthCause {
-  readonly how: 'sends' | 'awaits' | 'blocks' | 'sleeps' | 'leaves' | 'loads' | 'allocates';
+  readonly how: 'sends' | 'awaits' | 'blocks' | 'sleeps' | 'leaves' | 'fills' | 'loads' | 'allocates';
   readonly origin: Origin | null;
   readonly command?: string;
   readonly keys?: readonly string[];
@@ -104,6 +133,8 @@ export interface GrowthFigure {
   readonly large: number;
   /** True if the count was stopped at a limit, so that the real figure is higher. */
   readonly isAtLeast?: true;
+  /** The number of lock names up to which a growing heap was followed. `large` is then its rise for 2,000 names at the end. */
+  readonly followedUpTo?: number;
   readonly grows: boolean;
   /** Missing unless the figure grows and the cause is known. */
   readonly cause?: GrowthCause;

@@ -11,6 +11,11 @@ export interface GrowthChange {
 /** If both versions grow, as all polling locks do, the new one must be this many times worse. */
 const leastFactor = 3;
 
+/** A heap that was not worth following has only warmed up, so its figure excuses no part of a leak. */
+function provenPart(baseline: GrowthFigure, candidate: GrowthFigure): number {
+  return candidate.followedUpTo !== undefined && baseline.followedUpTo === undefined ? 0 : baseline.large;
+}
+
 /** Returns the growths that the baseline lacks. */
 export function newGrowths(before: Growth, now: Growth, accepted: readonly string[]): readonly GrowthChange[] {
   return now.figures.flatMap((candidate) => {
@@ -22,7 +27,7 @@ export function newGrowths(before: Growth, now: Growth, accepted: readonly strin
     const isNew =
       baseline === null
         ? before.missing[name] === undefined && isMeasured !== true
-        : baseline.isAtLeast !== true && isGrowth(name, baseline.large, large, factor);
+        : baseline.isAtLeast !== true && isGrowth(name, provenPart(baseline, candidate), large, factor);
     const isAccepted =
       accepts(accepted, name, growthKinds[name], candidate.isAtLeast ? null : large) ||
       costs.some((one) => accepted.includes(one));

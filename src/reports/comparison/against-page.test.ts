@@ -81,6 +81,21 @@ it.each([
   expect(allowanceOf(exact, accepted)).toBe(factor);
 });
 
+it('a first, ordinary renewal is only a note', () => {
+  const renews = (large: number): Counted => scripts(large, { name: 'growth.longJob.commands', grows: false });
+  const first = compared(renews(0), renews(0.3), '');
+  expect(first.exitCode).toBe(0);
+  expect(JSON.stringify(againstPage(first))).toContain('Note: during a job of 30s, the holder sends 0.3 commands');
+  expect(JSON.stringify(againstPage(compared(renews(0.3), renews(0.3), '')))).not.toContain('Note:');
+});
+
+it('an old leak excuses a new one of its size, but the warm-up of the heap does not', () => {
+  const heap = { name: 'growth.names.heap' };
+  const leak = scripts(250_000, { ...heap, grows: true, followedUpTo: 30_000 });
+  expect(compared(leak, leak, '').exitCode).toBe(0);
+  expect(compared(scripts(130_000, { ...heap, grows: false }), leak, '').exitCode).toBe(4);
+});
+
 it('a suggested size covers its figure, but not twice as much', () => {
   for (const [cost, kind] of Object.entries({ ...costKinds, ...growthKinds, ...callCostKinds }))
     for (const times of kind.unit === 'ratio' ? [2, 4.44, 10] : [2, 6, 208, 19_876]) {

@@ -41,8 +41,19 @@ export function growthAcceptValue({ candidate: { name, large, isAtLeast } }: Gro
   return acceptValue(name, kind, isAtLeast ? null : size);
 }
 
-export function growthNotes({ exact: { newGrowths = [] } }: AgainstDocument): readonly string[] {
-  return newGrowths.filter(({ candidate }) => growthKinds[candidate.name].isNote).map(growthChangeText);
+/** Returns the change from a lock that is silent during a job to one that renews at an ordinary rate. */
+function firstRenewal({ exact }: AgainstDocument): readonly GrowthChange[] {
+  const [baseline, candidate] = [exact.baseline, exact.candidate].map((version) =>
+    version?.growth?.figures.find(({ name }) => name === 'growth.longJob.commands'),
+  );
+  if (baseline?.large !== 0 || candidate === undefined) return [];
+  return candidate.large > 0 && !candidate.grows ? [{ baseline, candidate, isAccepted: false }] : [];
+}
+
+export function growthNotes(document: AgainstDocument): readonly string[] {
+  const { newGrowths = [] } = document.exact;
+  const notes = newGrowths.filter(({ candidate }) => growthKinds[candidate.name].isNote);
+  return [...notes, ...firstRenewal(document)].map(growthChangeText);
 }
 
 export function lostGrowthSentences(document: AgainstDocument): readonly string[] {

@@ -19,6 +19,7 @@ export const largeText = ({ name, large, isAtLeast }: GrowthFigure): string =>
   `${isAtLeast ? 'over ' : ''}${growthValue(name, large)}`;
 
 const sendsCommands = (value: string): string => `each job sends ${value} commands`;
+const goesOnSending = (value: string): string => `their process still sends ${value} commands per second`;
 const staysFree = (value: string): string => `the lock stays free for ${value}`;
 
 const effects: Readonly<Record<GrowthName, (value: string) => string>> = {
@@ -36,16 +37,21 @@ const effects: Readonly<Record<GrowthName, (value: string) => string>> = {
   'growth.slowServer.acquire': (value) => `a free lock takes ${value}`,
   'growth.slowServer.release': (value) => `a release takes ${value}`,
   'growth.quitters.wait': (value) => `the next client waits ${value}`,
+  'growth.longJob.commands': (value) => `the holder sends ${value} commands per second`,
+  'growth.released.commands': goesOnSending,
+  'growth.abandoned.commands': goesOnSending,
 };
 
 function causeText({ how, origin, command, keys = [] }: GrowthCause): string {
   const who = origin === null ? 'the lock' : originText(origin);
+  const withCommand = command === undefined ? '' : ` with ${command}`;
   return {
     sends: `${who} sends ${command}`,
     awaits: `${who} waits for the answer of that server to ${command}`,
     blocks: `other commands wait on one connection behind the ${command} of ${who}`,
     sleeps: `a waiter sleeps after the ${command} of ${who}, while the lock is free`,
-    leaves: `${who} leaves ${keys.join(', ')} behind${command === undefined ? '' : ` with ${command}`}`,
+    leaves: `${who} leaves ${keys.join(', ')} behind${withCommand}`,
+    fills: `${who} adds entries to ${keys.join(', ')}${withCommand}`,
     loads: `${who} sends a new script with each ${command}`,
     allocates: `the function at ${who} allocates memory that stays`,
   }[how];
@@ -56,8 +62,12 @@ function causeText({ how, origin, command, keys = [] }: GrowthCause): string {
  * @param usual The value to compare with. Default: the figure at the small value of the condition
  */
 export function growthText(figure: GrowthFigure, usual = figure.small): string {
-  const { name, cause } = figure;
-  const text = `${growthKinds[name].condition}, ${effects[name](largeText(figure))} instead of ${growthValue(name, usual)}`;
+  const { name, cause, grows, followedUpTo } = figure;
+  const limit =
+    grows && followedUpTo !== undefined
+      ? `, and still grows when the test ends at ${formatCount(followedUpTo)} names`
+      : '';
+  const text = `${growthKinds[name].condition}, ${effects[name](largeText(figure))} instead of ${growthValue(name, usual)}${limit}`;
   return cause === undefined ? text : `${text}, because ${causeText(cause)}`;
 }
 

@@ -82,7 +82,7 @@ export interface StageOptions {
 export const roundTripMs = 1;
 /** Default delay before retrying a lock that is busy. */
 export const retryMs = 20;
-const usualTtlMs = 10_000;
+export const usualTtlMs = 10_000;
 const waitMs = 60_000;
 const connectMs = 100;
 /** Only the first processes name their lines, because the others can then load the lock many times faster. */

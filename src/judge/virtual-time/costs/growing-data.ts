@@ -2,7 +2,7 @@
 import { hashOf } from '../../stories/recorder.js';
 import { kindOf } from '../command-kinds.js';
 import type { Client, CostStage, JobTimes, Sent } from './cost-stage.js';
-import { HeapWatch } from './heap-watch.js';
+import { heapGrowth, keptBytes } from './growing-heap.js';
 import { commandsIn, usualCause, type Reading, type Readings } from './readings.js';
 
 /** Time for commands that are still on their way, because a lock need not await its release. */
@@ -85,12 +85,11 @@ return counts[ARGV[1]]`;
 /** The last jobs name their lines. Tracing all of them would take too long. */
 const tracedJobs = 3;
 
-export async function lockNames(stage: CostStage, size: number, isRepeated: boolean): Promise<Readings> {
+export async function lockNames(stage: CostStage, size: number): Promise<Readings> {
   const { isTraced, servers } = stage;
   const client = await warmClient(stage);
   for (const { server } of servers) server.pauseExpiry();
   const lasting = (kind: string): number => Math.max(...servers.map((server) => server.evaluate(countLasting, kind)));
-  const heap = await HeapWatch.start(isRepeated);
   let [commands, connections] = [0, 0];
   const useNames = async (from: number, until: number): Promise<void> => {
     stage.forgetRecords();
@@ -102,31 +101,22 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
     connections += stage.sent.length - commandsIn(stage.sent).length;
   };
   const look = (): readonly number[] => [lasting('others') + lasting('counters'), servers[0].server.scriptCount];
-  const heapBytes = (): number => (stage.forgetRecords(), heap.bytes());
   const before = look();
   // The first jobs fill the heap with optimised code.
   await useNames(0, size / 4);
-  const quarterBytes = heapBytes();
+  const quarterBytes = keptBytes(stage);
   await useNames(size / 4, (5 * size) / 8);
-  const [halfway, halfwayBytes] = [look(), heapBytes()];
+  const [halfway, halfwayBytes] = [look(), keptBytes(stage)];
   await useNames((5 * size) / 8, size);
   const traced = commandsIn(stage.sent).filter(({ origin }) => origin !== null);
-  const [after, afterBytes] = [look(), heapBytes()];
+  const [after, afterBytes] = [look(), keptBytes(stage)];
   const [dataGrowth, scripts] = after.map((count, at): Reading => ({
     value: count - before[at],
-    hasLevelledOff: count - halfway[at] < size / 10,
+    isBounded: count - halfway[at] < size / 10,
   }));
   const steps = [halfwayBytes - quarterBytes, afterBytes - halfwayBytes];
   // The simulation keeps each script and connection too, so its own heap grows with them.
-  const heapGrowth: Readings =
-    Math.max(scripts.value, connections) > size / 10
-      ? {}
-      : {
-          'growth.names.heap': {
-            value: size < 100 ? 0 : Math.max(0, (8 / 3) * Math.min(...steps)),
-            cause: heap.cause(),
-          },
-        };
+  const showsHeap = Math.max(scripts.value, connections) <= size / 10;
   // A counter differs from other data that stays, because a second job with the same name raises it.
   const oddKey = dataGrowth.value > size / 2 ? await secondJobs() : undefined;
   async function secondJobs(): Promise<string | undefined> {
@@ -136,12 +126,16 @@ export async function lockNames(stage: CostStage, size: number, isRepeated: bool
       .find(({ name, expiresInMs }) => name.includes('name-0') && (expiresInMs ?? Infinity) > 3.6e6)?.name;
   }
   const counters = Math.min(dataGrowth.value, lasting('counters'));
-  const cause = leftBy(traced, oddKey?.replace('name-0', `name-${size - 1}`), `name-${size - 1}`);
+  const cause =
+    leftBy(traced, oddKey?.replace('name-0', `name-${size - 1}`), `name-${size - 1}`) ??
+    filledBy(stage, traced, dataGrowth.value);
+  const firstBytes = size < 100 ? 0 : (8 / 3) * Math.min(...steps);
+  const heap = showsHeap ? await heapGrowth(stage, firstBytes, (name) => job(stage, client, name)) : undefined;
   return {
     'growth.names.keys': { ...dataGrowth, value: dataGrowth.value - counters, cause },
     'growth.names.counters': { ...dataGrowth, value: counters, cause },
     'growth.names.scripts': { ...scripts, cause: usualCause('loads', withNewScripts(traced)) },
-    ...heapGrowth,
+    ...(heap && { 'growth.names.heap': heap }),
   };
 }
 
@@ -150,6 +144,21 @@ function leftBy(traced: readonly Sent[], key: string | undefined, name: string):
   if (key === undefined) return undefined;
   const cause = usualCause('leaves', [traced.findLast(({ words }) => words!.includes(key))]);
   return { how: 'leaves', origin: null, ...cause, keys: [key.replace(name, 'NAME')] };
+}
+
+const countEntries = `local lengths = { list = 'llen', set = 'scard', zset = 'zcard', hash = 'hlen', stream = 'xlen' }
+local length, ms = lengths[redis.call('type', ARGV[1]).ok], redis.call('pttl', ARGV[1])
+return length and (ms == -1 or ms > 3600000) and redis.call(length, ARGV[1]) or 0`;
+const mayAddEntries = /^([szx]add|[lr]push|hm?set|[hz]incrby|eval|fcall)/i;
+
+/** Names the collection that holds most of the entries that stay. Blames a line only if no other can have added them. */
+function filledBy({ servers: [server] }: CostStage, traced: readonly Sent[], entries: number): Reading['cause'] {
+  if (entries <= 0) return undefined;
+  const key = server.keys().find(({ name }) => server.evaluate(countEntries, name) > entries / 2)?.name;
+  if (key === undefined) return undefined;
+  const writes = traced.filter(({ words }) => words !== null && words.includes(key) && mayAddEntries.test(words[0]));
+  const places = new Set(writes.map(({ origin }) => `${origin?.file}:${origin?.line}`));
+  return { how: 'fills', origin: null, ...(places.size === 1 && usualCause('fills', writes)), keys: [key] };
 }
 
 /** Returns the commands whose script no other one of them has. */

@@ -78,9 +78,9 @@ export async function lateWaiter(stage: CostStage, lateMs: number): Promise<Read
 }
 
 /** The time that a waiter may wait, if the lock takes that time from its caller. */
-const patienceMs = 500;
+export const patienceMs = 500;
 /** A lock whose waiters have not given up after this time or this number of commands counts as one that never does. */
-const [longestWaitMs, mostWaitCommands] = [65_000, 2000];
+export const [longestWaitMs, mostWaitCommands] = [65_000, 2000];
 
 export async function quitters(stage: CostStage, size: number): Promise<Readings> {
   const { followsTtl, leaseMs, renewal, keptMs } = stage.setup.facts;

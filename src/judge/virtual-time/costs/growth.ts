@@ -11,30 +11,36 @@ import {
   type GrowthFigure,
   type GrowthName,
 } from '../../../contract/growth.js';
+import { abandoned, longJob, released } from './background.js';
 import { CostStage, withKeptConnections, type CostSetup } from './cost-stage.js';
 import { lockNames, otherKeys, slowServer } from './growing-data.js';
+import { mostHeapEvents } from './growing-heap.js';
 import { lateWaiter, quitters, waiters } from './growing-queues.js';
 import type { Readings } from './readings.js';
 
 interface Condition {
   readonly small: number;
   readonly large: number;
-  /** @param isRepeated True in the run that confirms a measured figure. */
-  play(stage: CostStage, size: number, isRepeated: boolean): Promise<Readings>;
+  /** Default: `usualEvents` */
+  readonly mostEvents?: number;
+  play(stage: CostStage, size: number): Promise<Readings>;
 }
 
 /** Each key is the middle part of the names of its figures. */
 const conditions: Readonly<Record<string, Condition>> = {
   keys: { small: 0, large: largeSizes.keys, play: otherKeys },
-  names: { small: 20, large: largeSizes.names, play: lockNames },
+  names: { small: 20, large: largeSizes.names, mostEvents: 2 * mostHeapEvents, play: lockNames },
   waiters: { small: 2, large: largeSizes.waiters, play: waiters('waiters') },
   localWaiters: { small: 2, large: largeSizes.waiters, play: waiters('localWaiters') },
   lateWaiter: { small: 0, large: largeSizes.lateMs, play: lateWaiter },
   slowServer: { small: 1, large: largeSizes.slowMs, play: slowServer },
   quitters: { small: 0, large: largeSizes.quitters, play: quitters },
+  longJob: { small: 0, large: largeSizes.jobMs, play: longJob },
+  released: { small: 0, large: largeSizes.releases, play: released },
+  abandoned: { small: 0, large: largeSizes.quitters, play: abandoned },
 };
 
-const mostEvents = 300_000;
+const usualEvents = 300_000;
 
 /** @param only The keys of the conditions to play. Default: all */
 export async function measureGrowth(given: CostSetup, only?: readonly string[]): Promise<Growth> {
@@ -52,11 +58,15 @@ export async function measureGrowth(given: CostSetup, only?: readonly string[]):
 
 /** Returns the reason if the figures cannot be counted. */
 async function figuresOf(setup: CostSetup, condition: Condition): Promise<readonly GrowthFigure[] | string> {
-  const play = async (size: number, isRepeated = false): Promise<Readings | string> => {
-    const readings = await CostStage.play(setup, { seed: 1, mostEvents }, (stage) => {
-      stage.isTraced = size === condition.large;
-      return condition.play(stage, size, isRepeated);
-    });
+  const play = async (size: number): Promise<Readings | string> => {
+    const readings = await CostStage.play(
+      setup,
+      { seed: 1, mostEvents: condition.mostEvents ?? usualEvents },
+      (stage) => {
+        stage.isTraced = size === condition.large;
+        return condition.play(stage, size);
+      },
+    );
     // A script can end while calls are still open.
     setup.forget(false);
     return readings;
@@ -66,13 +76,15 @@ async function figuresOf(setup: CostSetup, condition: Condition): Promise<readon
   const large = await play(condition.large);
   if (typeof large === 'string') return large;
   const first = compared(small, large);
-  if (!first.some(({ name, grows }) => grows && growthKinds[name].isMeasured)) return first;
-  const again = await play(condition.large, true);
+  if (!first.some(needsSecondRun)) return first;
+  const again = await play(condition.large);
   if (typeof again === 'string') return again;
   const second = compared(small, again);
-  return first.map((one) =>
-    one.grows && growthKinds[one.name].isMeasured ? (second.find(({ name }) => name === one.name) ?? one) : one,
-  );
+  return first.map((one) => (needsSecondRun(one) ? (second.find(({ name }) => name === one.name) ?? one) : one));
+}
+
+function needsSecondRun({ name, grows, followedUpTo }: GrowthFigure): boolean {
+  return grows && growthKinds[name].isMeasured === true && followedUpTo === undefined;
 }
 
 function compared(small: Readings, large: Readings): readonly GrowthFigure[] {
@@ -80,8 +92,18 @@ function compared(small: Readings, large: Readings): readonly GrowthFigure[] {
     const [low, high] = [small[name], large[name]];
     if (low === undefined || high === undefined) return [];
     const [from, to] = [low, high].map(({ value }) => Number(value.toFixed(1)));
-    const grows = high.hasLevelledOff !== true && isGrowth(name, from, to);
-    const { isAtLeast, cause } = high;
-    return [{ name, small: from, large: to, grows, ...(isAtLeast && { isAtLeast }), ...(grows && cause && { cause }) }];
+    const grows = high.isBounded !== true && isGrowth(name, from, to);
+    const { isAtLeast, followedUpTo, cause } = high;
+    return [
+      {
+        name,
+        small: from,
+        large: to,
+        grows,
+        ...(isAtLeast && { isAtLeast }),
+        ...(followedUpTo !== undefined && { followedUpTo }),
+        ...(grows && cause && { cause }),
+      },
+    ];
   });
 }

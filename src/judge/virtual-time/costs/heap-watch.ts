@@ -2,35 +2,34 @@
 import type { HeapProfiler, Session } from 'node:inspector';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapCodeStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { GrowthCause } from '../../../contract/growth.js';
 
 const ownFolder = new URL('../../../../', import.meta.url).href;
-/** One sample for this many bytes. A leak of 100 KB then has about 200 samples. */
-const samplingInterval = 512;
+/** One sample for this many bytes. A leak of 3 MB then has about 200 samples. */
+const samplingInterval = 16_384;
 let collect: (() => void) | undefined;
+
+/** Returns the size of the heap after a collection, without the code that V8 compiles and drops at any time. */
+export function heapBytes(): number {
+  if (collect === undefined) setFlagsFromString('--expose-gc');
+  (collect ??= runInNewContext('gc') as () => void)();
+  const usedBytes = getHeapStatistics().used_heap_size;
+  const code = getHeapCodeStatistics();
+  return usedBytes - code.code_and_metadata_size - code.bytecode_and_metadata_size;
+}
 
 export class HeapWatch {
   private constructor(private readonly session: Session | null) {}
 
-  /** @param findsCause True to sample the allocations, which makes them slower. */
-  static async start(findsCause: boolean): Promise<HeapWatch> {
-    if (!findsCause || !process.features.inspector) return new HeapWatch(null);
+  /** Starts to sample the allocations, which makes them slower. */
+  static async start(): Promise<HeapWatch> {
+    if (!process.features.inspector) return new HeapWatch(null);
     const session = new (await import('node:inspector')).Session();
     session.connect();
     session.post('HeapProfiler.startSampling', { samplingInterval });
     return new HeapWatch(session);
-  }
-
-  /** Returns the size of the heap without machine code. */
-  bytes(): number {
-    if (collect === undefined) setFlagsFromString('--expose-gc');
-    (collect ??= runInNewContext('gc') as () => void)();
-    return getHeapSpaceStatistics().reduce(
-      (sum, one) => sum + (one.space_name.includes('code') ? 0 : one.space_used_size),
-      0,
-    );
   }
 
   /** Ends the sampling. Returns a function only if most of the surviving memory was allocated in it or by its calls. */

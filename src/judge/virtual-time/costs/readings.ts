@@ -5,8 +5,10 @@ import { usualOrigin, type Sent } from './cost-stage.js';
 export interface Reading {
   readonly value: number;
   readonly isAtLeast?: boolean;
-  /** True if the figure has stopped rising, as that of a cache with a limit does. */
-  readonly hasLevelledOff?: boolean;
+  /** True if the figure is no growth at any height, such as a cache with a limit or an ordinary renewal. */
+  readonly isBounded?: boolean;
+  /** See `GrowthFigure`. Such a figure needs no second run. */
+  readonly followedUpTo?: number;
   readonly cause?: GrowthCause | undefined;
 }
 
