@@ -51,6 +51,12 @@ describe('conclude', () => {
     ]);
   });
 
+  it('does not blame noise for a floor that an accepted cost has raised', () => {
+    const floors = { throughput: 2, p50: 2, isStrict: true } as const;
+    const { verdict, invalid } = conclude(evidence(generationsOf({ ...still, effect: Math.log(3) }, 1), { floors }));
+    expect([verdict, invalid]).toEqual(['inconclusive', []]);
+  });
+
   it('finds an improvement if the candidate is faster, and equivalence if there is no difference', () => {
     expect(conclude(evidence(generationsOf({ ...still, effect: Math.log(0.8) }, 1))).verdict).toBe('improvement');
     expect(conclude(evidence(generationsOf(still, 1))).verdict).toBe('equivalent');

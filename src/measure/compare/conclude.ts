@@ -60,7 +60,7 @@ export function conclude(evidence: Evidence): Conclusion {
     ...(disturbance ?? []),
     ...noise.tooNoisy,
     ...reasons(evidence, exact),
-    ...(found === 'inconclusive' && evidence.earlyEnd == null ? undetectable(metrics) : []),
+    ...(found === 'inconclusive' && evidence.earlyEnd == null ? undetectable(metrics, floors) : []),
   ];
   // A regression counts only if a second measurement has confirmed it. Otherwise, the verdict is `inconclusive`.
   const unconfirmed = found === 'regression' && confirmation?.confirmed !== true;
@@ -140,9 +140,10 @@ function reasons({ generations, failure, interrupted, earlyEnd }: Evidence, exac
   ];
 }
 
-function undetectable(metrics: readonly Metric[]): string[] {
-  const smallest = metrics.find(({ name }) => name === 'throughput')?.smallest ?? 0;
-  return smallest > detectableLimit
+function undetectable(metrics: readonly Metric[], { isStrict }: SmallestRelevantChanges): string[] {
+  const { smallest, floor = 0 } = metrics.find(({ name }) => name === 'throughput') ?? {};
+  // `smallest` is never below the floor, so it says nothing about noise if an accepted cost has raised the floor.
+  return (smallest ?? 0) > detectableLimit && !(isStrict === true && floor > detectableLimit)
     ? [
         `the measurements vary so much that even a change of ${formatPercent(detectableLimit)} could not be detected. ` +
           'Use a larger --budget, or stop other programs on this machine',
