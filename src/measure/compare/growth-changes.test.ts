@@ -87,7 +87,7 @@ it.each<[string, Result, Result, string[], number, RegExp]>([
   ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /you have accepted/],
   ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /costs more/],
   ['the name that earlier versions suggested', waits(1, 2), waits(3, 4), ['cost.releaseRoundTrips'], 0, /accepted/],
-  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /Not judged: round trips to lock .* the stored run/],
+  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /but round trips to lock .* were not judged/],
   ['an older acquire', builtIn(1, 2), builtIn(2, 3), [], 4, /--accept cost.roundTrips=2$/m],
   ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],
   ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /3 round trips to lock and unlock instead of 2/],

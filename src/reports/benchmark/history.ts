@@ -55,13 +55,15 @@ export function baselineAnswer({ baseline, runs }: Result): readonly string[] {
     lines.push(lines.length > 0 ? `In return, ${needs(better)}` : `${strategy} costs less ${than}: ${needs(better)}`);
   const units = new Set(same.map(({ name }) => titles[name].replace(/ to .*/, '')));
   if (lines.length === 0) lines.push(`${strategy} needs no more ${[...units].join(' or ')} for a free lock ${than}`);
-  for (const [run, lacking] of groupBy(unknown, ({ candidate }) => (candidate === null ? "today's" : 'the stored')))
+  // A run may show only its first sentence above the tables.
+  if (unknown.length > 0) lines[0] += `, but ${inWords(unknown.map(({ name }) => titles[name]))} were not judged`;
+  const lacksToday = unknown.some(({ candidate }) => candidate === null);
+  if (unknown.length > 0)
     lines.push(
-      `Not judged: ${inWords(lacking.map(({ name }) => titles[name]))}, because ${run} run has not counted them`,
+      lacksToday ? "Today's run lacks counts for that" : 'The stored run lacks these counts, so store a new one',
     );
   const values = worse.map(({ cost, candidate }) => acceptValue(cost, costKinds[cost], candidate));
   if (values.length > 0) lines.push(acceptSentence(values));
-  // A run shows only its first paragraph above the tables.
   return [lines.map(endSentence).join(' ')];
 }
 
