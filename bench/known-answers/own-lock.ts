@@ -3,12 +3,12 @@ import type { FreeKey } from '../../src/contract/index.js';
 import { lockbench, medians, run, turns, warm, within, type Part, type Row } from './part.js';
 
 const fileOf = (name: string): string => `./test-data/round-trips/${name}.mjs`;
-const both = `--strategy single,${fileOf('like-single')}`;
+const forms = `--strategy single,${fileOf('like-single')},${fileOf('like-single-full')}`;
 const latencyMs = 20;
 
 function fileRows(): readonly Row[] {
-  const [full, file] = lockbench(both).runs;
-  const figures = (name: keyof FreeKey): readonly [number, number] => [
+  const [single, file, sameCode] = lockbench(forms).runs;
+  const figures = (name: keyof FreeKey, full = single): readonly [number, number] => [
     Number(full.freeKey?.[name] ?? NaN),
     Number(file.freeKey?.[name] ?? NaN),
   ];
@@ -16,7 +16,8 @@ function fileRows(): readonly Row[] {
     ['round trips to lock', ...figures('acquireWaits'), within(0)],
     ['round trips to unlock', ...figures('releaseWaits'), within(0)],
     ['commands for each lock', ...figures('commandsPerGrant'), within(1)],
-    ['free locks/s', ...figures('throughputHz'), warm],
+    ['free locks/s, against the same code as a full strategy', ...figures('throughputHz', sameCode), warm],
+    ['free locks/s, against `single`', ...figures('throughputHz'), warm],
   ];
 }
 
@@ -31,7 +32,7 @@ function tripsRow(name: string): Row {
 export const ownLockParts: Readonly<Record<string, Part>> = {
   file: {
     title: 'A lock file against a full strategy',
-    method: `\`${both}\`. The file has the design of \`single\`, whose figures are the expected ones. Medians of ${turns.length} runs.`,
+    method: `\`${forms}\`. The file has the design of \`single\`, whose counts are the expected ones. \`single\` is other code: it batches its commands itself, and uses EVALSHA. Medians of ${turns.length} runs.`,
     rows: () => medians(turns.map(fileRows)),
   },
   trips: {

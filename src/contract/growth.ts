@@ -49,7 +49,8 @@ const kinds = {
     title: "server's time for each job",
     costs: ['cost.commands'],
     unit: 'us',
-    times: 10,
+    // A busy machine adds some hundred µs to both times, which lowers their ratio.
+    times: 5,
     by: 1500,
     isMeasured: true,
   },
