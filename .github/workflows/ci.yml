@@ -10,14 +10,18 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
           node-version: 20
       - run: sudo apt-get update && sudo apt-get install -y php-cli php-redis pgbouncer libfaketime
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}/4
 
   long:
     runs-on: ubuntu-latest
