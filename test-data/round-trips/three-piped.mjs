@@ -7,7 +7,6 @@ export default ({ urls }) => {
   return {
     async acquire(key, ttlMs) {
       const token = randomUUID();
-      const set = () => redis.set(key, token, 'PX', ttlMs, 'NX');
       const [, , [, ok]] = await redis
         .pipeline()
         .get(key + ':paused')
