@@ -1,4 +1,4 @@
-// Do not use this lock: its release can delete the lock of another client. See track-record.md.
+// Do not use this lock: its release can delete the lock of another client. See known-locks.md.
 import Redis from 'ioredis';
 
 export default ({ urls }) => {

@@ -96,8 +96,8 @@ describe('the code of an app', { timeout: 180_000 }, () => {
   });
 });
 
-describe('the recipes of docs/recipes.md', { timeout: 180_000 }, () => {
-  const text = readFileSync(join(root, 'docs', 'recipes.md'), 'utf8');
+describe('the recipes of docs/own-lock.md', { timeout: 180_000 }, () => {
+  const [, text] = readFileSync(join(root, 'docs', 'own-lock.md'), 'utf8').split('\n## Recipes\n');
   const files = [...text.matchAll(/```js\n(\/\/ (\S+)[^]*?)```/g)].map(([, code, name]) => [name!, code!] as const);
   const plain = readFileSync(lockWith(''), 'utf8');
   /** The modules of the app that the recipes import. */

@@ -66,7 +66,7 @@ const prepare: Readonly<Record<string, PrepareCommand>> = {
 /** Creates a folder with the files that the documents show. */
 function roomWithLocks(): string {
   const room = makeTempFolder();
-  const pages = ['own-lock', 'lock-files', 'full-strategy', 'api'].map((name) => textOf(`docs/${name}.md`)).join('');
+  const pages = ['own-lock', 'full-strategy', 'api'].map((name) => textOf(`docs/${name}.md`)).join('');
   for (const [, code, name] of pages.matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
     // Two versions of redlock are installed in this repository, so version 5 has another package name.
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));
@@ -142,8 +142,8 @@ describe('the documents', { timeout: 180_000 }, () => {
     await expect(await format(optionsPage(), { parser: 'markdown' })).toMatchFileSnapshot('../../../docs/options.md');
   });
 
-  it('docs/studies.md lists all options that can have several values', () => {
-    const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/studies.md'))!;
+  it('docs/load-test.md lists all options that can have several values', () => {
+    const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/load-test.md'))!;
     const names = Object.keys(runOptions).filter((name) => runOptions[name].severalValues === 'commas');
     expect([...list.matchAll(/`--([\w-]+)`/g)].map(([, name]) => name).sort()).toEqual(names.sort());
   });

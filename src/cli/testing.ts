@@ -132,9 +132,9 @@ export function runFolders(room: string): string[] {
   return readdirSync(join(room, 'results')).map((name) => join(room, 'results', name));
 }
 
-/** Returns the title and the text of each known error in docs/track-record.md. */
+/** Returns the title and the text of each known error in docs/known-locks.md. */
 export function trackRecord(): (readonly [title: string, section: string])[] {
-  const text = readFileSync(new URL('../../../docs/track-record.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../../docs/known-locks.md', import.meta.url), 'utf8');
   return text
     .split('\n### ')
     .slice(1)

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/track-record.md. The check that the document names must detect each known error. */
+/** Runs the commands of docs/known-locks.md. The check that the document names must detect each known error. */
 import { afterAll, describe, expect } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';

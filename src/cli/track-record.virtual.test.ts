@@ -1,4 +1,4 @@
-/** Plays the stories of docs/track-record.md. Each must show the known error. */
+/** Plays the stories of docs/known-locks.md. Each must show the known error. */
 import { describe, expect } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import { simulateLock } from '../api/simulate.js';

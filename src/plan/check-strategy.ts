@@ -35,6 +35,6 @@ export function checkStrategy(path: string, strategy: LockStrategy): LockStrateg
   throw new LockbenchError(
     'BAD_PLUGIN',
     `${path} is not a valid strategy: ${wrong.join('; ')}`,
-    `See ${documentPath('lock-files.md')}.`,
+    `See ${documentPath('own-lock.md')}.`,
   );
 }

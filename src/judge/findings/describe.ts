@@ -288,7 +288,7 @@ function conditionOf(
   const isShared =
     [...clients.map(({ process }) => process), ...rivals].filter((one) => one === first?.call.process).length > 1;
   if (isShared && first?.call.process === second?.call.process && cause?.kind !== 'changed')
-    return 'This needs no fault, only two callers in one process (to test a leader election, see docs/recipes.md)';
+    return 'This needs no fault, only two callers in one process (to test a leader election, see docs/own-lock.md#recipes)';
   const usesOtherKey =
     cause?.kind === 'not-taken' && request?.commands.flat().includes(history.facts.keys[0]!) === false;
   const mayBeIntended =
