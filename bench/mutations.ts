@@ -11,8 +11,8 @@ type Mutation = readonly [name: string, file: string, right: string, wrong: stri
 
 // prettier-ignore
 const mutations: readonly Mutation[] = [
-  ['quorum: half is enough', 'strategies/redlock', 'Math.floor(nodes / 2) + 1', 'Math.ceil(nodes / 2)', 'redlock-quorum'],
-  ['quorum: one vote less', 'strategies/redlock', 'if (yes >= this.quorum &&', 'if (yes >= this.quorum - 1 &&', 'redlock-quorum'],
+  ['quorum: half is enough', 'strategies/redlock', 'Math.floor(nodes / 2) + 1', 'Math.ceil(nodes / 2)', 'strategies/redlock.test'],
+  ['quorum: one vote less', 'strategies/redlock', 'if (yes >= this.quorum &&', 'if (yes >= this.quorum - 1 &&', 'strategies/redlock.test'],
   ['quorum: the judge counts one server', 'src/judge/stories/history', 'Math.floor(servers / 2) + 1', '1', 'stored-stories'],
   ['owner: release without a check', 'strategies/shared/scripts', "if call('GET', KEYS[1]) == ARGV[1]", 'if true', 'owner-commands'],
   ['owner: extend without a check', 'strategies/shared/scripts', "if redis.call('GET', KEYS[1]) == ARGV[1]", 'if true', 'owner-commands'],

@@ -207,6 +207,13 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(one.load).toMatchObject({ shape: 'rate', targetHz: 200 });
     expect(one.latencyUs.response.count).toBeGreaterThanOrEqual(115);
     expect(one.latencyUs.sendDelay.count).toBe(one.attempts);
+    // Each operation starts a little after its intended start. Its latency must include this delay.
+    const { response, service, sendDelay } = one.latencyUs;
+    const [responseUs, serviceUs, delayUs] = [response, service, sendDelay].map(
+      ({ mean, count }) => (mean ?? NaN) * count,
+    );
+    expect(sendDelay.p50).toBeGreaterThan(0);
+    expect((responseUs - serviceUs) / delayUs).toBeCloseTo(1, 1);
   });
 
   it('reports an invalid run if the rate was not reached, despite a missed threshold', async () => {

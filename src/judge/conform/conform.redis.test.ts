@@ -177,3 +177,24 @@ it('blames an error in a timer only on the test case that has started the timer'
     [cases[1], 'pass'],
   ]);
 });
+
+it('fails a Redlock that extends its lease with fewer than 3 of 5 votes', async () => {
+  const room = mkdtempSync(join(tmpdir(), 'conform-'));
+  onTestFinished(() => rmSync(room, { recursive: true }));
+  const name = 'extends-only-with-a-quorum';
+  const wanted = new Map<string, readonly string[]>();
+  for (const votes of [1, 2, 3]) {
+    const code = `import redlock from '${new URL('../../../strategies/redlock.js', import.meta.url).href}';
+      export default { ...redlock, name: 'votes-${votes}', async open(nodes, env, options) {
+        const session = await redlock.open(nodes, env, options);
+        const extender = await redlock.open(nodes, env, { ...options, quorum: '${votes}' });
+        return Object.assign(session, { extend: (grant, ttlMs) => extender.extend(grant, ttlMs) });
+      } };`;
+    writeFileSync(join(room, `votes-${votes}.mjs`), code);
+    wanted.set(`votes-${votes}`, [name]);
+  }
+  const found = await findings(wanted, (lock) => join(room, `${lock}.mjs`));
+  const failure = { verdict: 'fail', evidence: expect.stringMatching(/returned "extended".* 3 of 5 servers/) };
+  const results = [...wanted.keys()].map((lock) => found.get(lock)?.get(name));
+  expect(results).toMatchObject([failure, failure, { verdict: 'pass' }]);
+});

@@ -2,7 +2,7 @@ import { nowMs } from '../../../base/clock.js';
 import { ensureApart, ensureNothingLeft, isGranted, release } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup, Client, ControlledServer, Interval, CaseContext } from '../types.js';
-import { ensure, shown } from '../verify.js';
+import { ensure, NotApplicable, shown } from '../verify.js';
 
 const maxNodes = 5;
 /**
@@ -11,6 +11,8 @@ const maxNodes = 5;
  */
 const splitLimitMs = 5_000;
 const splitTtlMs = 30_000;
+/** Delay of the servers that refuse an extension. A lock may stop counting votes after their answers. */
+const refusalDelayMs = 10;
 
 async function testEveryPattern(world: CaseContext, nodes: number): Promise<void> {
   const claims = world.claimsWith(nodes);
@@ -105,6 +107,23 @@ async function acquireOnce(client: Client, key: string): Promise<Interval> {
   return interval;
 }
 
+/** Gives the servers in `occupied` to another client during a lease, as if they had lost the key of the holder. */
+async function ensureNotExtended(world: CaseContext, occupied: readonly ControlledServer[]): Promise<void> {
+  const relays = await world.relays();
+  const client = await world.open({ through: relays });
+  const key = world.freshKey();
+  const grant = await client.hold(key);
+  await client.answered();
+  await client.quiesce();
+  for (const server of occupied) {
+    await world.occupy(server, key);
+    relays[world.masters.indexOf(server)].set({ requestDelayMs: refusalDelayMs });
+  }
+  const { kind } = await client.extend(grant, limits.leaseMs);
+  ensure(kind !== 'extended', `extend() returned "extended", although ${patternText(occupied, world.masters.length)}`);
+  await client.quiesce();
+}
+
 export default {
   name: 'quorum',
   help: 'a client gets the lock only if it can lock a quorum of the servers',
@@ -177,6 +196,19 @@ export default {
           values.every((value) => value === 'another holder'),
           `the keys of another client on a minority of the servers were changed to ${shown(values)}`,
         );
+      },
+    },
+    {
+      name: 'extends-only-with-a-quorum',
+      behaviour: 'A holder cannot extend its lease if another client has the lock on a quorum of the servers.',
+      source: 'based on the Redis documentation about distributed locks, section "Extending the lock"',
+      claims: ['exclusion', 'expires'],
+      needs: { masters: 2 },
+      async run(world) {
+        if (world.topology.kind !== 'quorum')
+          throw new NotApplicable('this test needs independent servers, but the servers of this lock form a cluster');
+        await ensureNotExtended(world, world.masters.slice(-world.quorum));
+        await ensureNotExtended(world, world.masters.slice(0, world.quorum));
       },
     },
     {
