@@ -4,7 +4,7 @@ import pg from 'pg';
 export default async ({ urls }) => {
   const [client, monitor] = [new pg.Client(urls[0]), new pg.Client(urls[0])];
   await Promise.all([client.connect(), monitor.connect()]);
-  setInterval(() => monitor.query('SELECT now()'), 25);
+  setInterval(() => void monitor.query('SELECT now()'), 25);
   return {
     async acquire(key) {
       await client.query('SELECT pg_advisory_lock_shared(2, hashtext($1))', [key]);

@@ -7,7 +7,7 @@ export default async ({ urls }) => {
   return {
     async acquire(key, ttlMs) {
       const [{ lease }] = await Promise.all([etcd.grant(ttlMs / 1000), etcd.grant(ttlMs / 1000)]);
-      setInterval(() => etcd.renew(lease), ttlMs / 3);
+      setInterval(() => void etcd.renew(lease), ttlMs / 3);
       await etcd.createKey(key, lease);
       return { key };
     },
