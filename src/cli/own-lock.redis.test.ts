@@ -95,7 +95,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
 
   eachCase(
     [
-      ['seconds instead of milliseconds', "'PX'", "'EX'", '[wrong-unit]'],
+      ['seconds instead of milliseconds', "'PX'", "'EX'", 'stays far longer than the TTL'],
       long(['no expiry', ", 'PX', ttlMs", '', 'left the key without an expiry']),
       long(['a lock although it is busy', "=== 'OK'", "!== ''", 'two clients worked at the same time']),
     ],

@@ -73,3 +73,12 @@ const unanswered: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'DOWN', 'RESET'
 export function isUnanswered({ code }: NodeFailure): boolean {
   return unanswered.has(code);
 }
+
+/** Returns how many requests have begun, and how many of them have no result yet. */
+export function attemptsOf(counters: Counters): { begun: number; underWay: number } {
+  const { attempts, grants, busy, tooLate, unreachable, cancelled, unknown, errors } = counters;
+  return {
+    begun: attempts,
+    underWay: attempts - grants - busy - tooLate - unreachable - cancelled - unknown - errors,
+  };
+}

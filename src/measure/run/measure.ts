@@ -11,7 +11,7 @@ import type { RoundSpec } from './round-spec.js';
 import { busiestServerMs, sampleUsage, type UsageSample } from './usage.js';
 import { watchLeader } from './live/leader-watch.js';
 import type { Watcher } from './live/watcher.js';
-import { isUnanswered } from '../record/counters.js';
+import { attemptsOf, isUnanswered, sumCounters } from '../record/counters.js';
 import type { FailoverWatch } from './failover/failover-watch.js';
 import type { FailoverRecords } from './failover/recovery-verdict.js';
 
@@ -90,7 +90,7 @@ export async function measure(
     clock.look();
     if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
     watcher.look();
-    leader?.look(nowNs(), total(liveIndex.grantsInWindow), total(liveIndex.pending) > 0);
+    leader?.look(nowNs(), total(liveIndex.grantsInWindow), hasWaiters(shared));
     if (ended) continue;
     reachedLimit = hasReachedLimit(spec, watcher, window);
     if (!reachedLimit && !isOver()) continue;
@@ -138,6 +138,11 @@ export async function measure(
       failover: failover.records(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6),
     }),
   };
+}
+
+/** Also counts requests from the warm-up. After a slow start, they can be the only ones. */
+function hasWaiters({ workers }: SharedBuffers): boolean {
+  return attemptsOf(sumCounters(workers.map((worker) => workerColumns(worker).all))).underWay > 0;
 }
 
 function hasReachedLimit(spec: RoundSpec, watcher: Watcher, window: Float64Array): boolean {

@@ -4,8 +4,7 @@
  */
 import { CancelSource } from '../../base/cancel.js';
 import { nowNs } from '../../base/clock.js';
-import type { Counters } from '../../contract/index.js';
-import { sumCounters } from '../record/counters.js';
+import { attemptsOf, sumCounters } from '../record/counters.js';
 import {
   allocateShared,
   controlIndex,
@@ -130,14 +129,6 @@ function scheduleOf(
     spec.faults,
     spec.observer,
   );
-}
-
-function attemptsOf(counters: Counters): { begun: number; underWay: number } {
-  const { attempts, grants, busy, tooLate, unreachable, cancelled, unknown, errors } = counters;
-  return {
-    begun: attempts,
-    underWay: attempts - grants - busy - tooLate - unreachable - cancelled - unknown - errors,
-  };
 }
 
 function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProcess | null): WorkerTask[] {
