@@ -51,7 +51,8 @@ describe.each([
     for (const [pid] of stopped) process.kill(pid, 'SIGCONT');
     const { code, out, err } = await run.ended;
     expect(availabilityIn(out), err).toMatchObject({ verdict: 'undecided', evidence: [{ what: 'leaderless-ms' }] });
-    expect(code).not.toBe(exitCodes.violation);
+    const failed = (JSON.parse(out) as Result).runs[0].verdicts.filter(({ verdict }) => verdict === 'fail');
+    expect(code, JSON.stringify(failed)).not.toBe(exitCodes.violation);
   });
 
   it.skipIf(!runs)('is blamed if it is stuck although the servers have a leader', { tags }, async () => {

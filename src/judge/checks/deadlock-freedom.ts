@@ -71,7 +71,7 @@ export function stallLimitMs(context: CheckContext, history: History): number {
   return healthyLimitMs(context, history) + failoverMs;
 }
 
-function healthyLimitMs({ ttlMs, retryMaxMs }: CheckContext, history: History): number {
+export function healthyLimitMs({ ttlMs, retryMaxMs }: CheckContext, history: History): number {
   return leaseMs(history, ttlMs) + retryMaxMs + busyMachineMs;
 }
 

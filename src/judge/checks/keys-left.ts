@@ -3,6 +3,7 @@
  * the TTL ends.
  */
 import { rowFlags, type Check } from '../../contract/index.js';
+import { healthyLimitMs, slowElection } from './deadlock-freedom.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
 
 const maxEvidence = 5;
@@ -30,6 +31,16 @@ export default {
         if (left.length > 0 && hasCrashed) return undecided(this.name, claimed, because('worker-killed'));
         if (left.length > 0 && history.hasWaiters === true)
           return undecided(this.name, claimed, because('still-waiting'));
+        // A new leader renews all sessions, also those that their clients have given up.
+        const [openNs, closeNs] = history.windowNs;
+        const lastSeconds = {
+          key: 0,
+          fromNs: Math.max(openNs, closeNs - healthyLimitMs(context, history) * 1e6),
+          toNs: closeNs,
+        };
+        const hadElection = history.leaderless?.some(({ toNs }) => toNs > lastSeconds.fromNs) === true;
+        const election = left.length > 0 && hadElection ? slowElection(lastSeconds, history, context) : null;
+        if (election !== null) return undecided(this.name, claimed, election);
         return judged(this.name, claimed, keysLeft.length, counters.attempts, left);
       },
     };

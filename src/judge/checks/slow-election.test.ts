@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import availability from './availability.js';
 import deadlockFreedom from './deadlock-freedom.js';
+import keysLeft from './keys-left.js';
 import { context, faultOf, historyOf, verdictOf } from './testing.js';
 
 const cluster = {
@@ -29,4 +30,12 @@ describe.each([availability, deadlockFreedom])('$name, if nobody gets the lock f
     const evidence = verdict === 'fail' ? { kind: 'stall' } : { what: 'leaderless-ms' };
     expect(verdictOf(check, history, cluster)).toMatchObject({ verdict, evidence: [evidence] });
   });
+});
+
+it.each([
+  [3e9, 'fail'],
+  [11e9, 'undecided'],
+])('a key that is left after an election until %d ns of 12 s: %s', (toNs, verdict) => {
+  const history = historyOf([], { windowNs: [0, 12e9], keysLeft: ['0'], leaderless: [{ fromNs: 1e9, toNs }] });
+  expect(verdictOf(keysLeft, history, cluster)?.verdict).toBe(verdict);
 });
