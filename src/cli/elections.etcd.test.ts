@@ -1,4 +1,4 @@
-/** Who is blamed if no client gets a lock after the leader has failed? */
+/** Tests that a stall after the loss of the leader is blamed on the lock only if the servers have a new leader. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
