@@ -1,24 +1,27 @@
 /** A lock file must get the same figures as a full strategy, and its round trips must explain its time across a network. */
-import type { FreeKey } from '../../src/contract/index.js';
+import type { FreeKey, RunResult } from '../../src/contract/index.js';
 import { lockbench, medians, run, turns, warm, within, type Part, type Row } from './part.js';
 
 const fileOf = (name: string): string => `./test-data/round-trips/${name}.mjs`;
-const forms = `--strategy single,${fileOf('like-single')},${fileOf('like-single-full')}`;
+const forms = `--strategy single,${['as-single', 'like-single-full', 'like-single'].map(fileOf).join()} --duration 4s`;
 const latencyMs = 20;
 
-function fileRows(): readonly Row[] {
-  const [single, file, sameCode] = lockbench(forms).runs;
-  const figures = (name: keyof FreeKey, full = single): readonly [number, number] => [
-    Number(full.freeKey?.[name] ?? NaN),
-    Number(file.freeKey?.[name] ?? NaN),
+function pairRows(name: string, full: RunResult, file: RunResult): readonly Row[] {
+  const figures = (field: keyof FreeKey): readonly [number, number] => [
+    Number(full.freeKey?.[field] ?? NaN),
+    Number(file.freeKey?.[field] ?? NaN),
   ];
   return [
-    ['round trips to lock', ...figures('acquireWaits'), within(0)],
-    ['round trips to unlock', ...figures('releaseWaits'), within(0)],
-    ['commands for each lock', ...figures('commandsPerGrant'), within(1)],
-    ['free locks/s, against the same code as a full strategy', ...figures('throughputHz', sameCode), warm],
-    ['free locks/s, against `single`', ...figures('throughputHz'), warm],
+    [`\`${name}\`: round trips to lock`, ...figures('acquireWaits'), within(0)],
+    [`\`${name}\`: round trips to unlock`, ...figures('releaseWaits'), within(0)],
+    [`\`${name}\`: commands for each lock`, ...figures('commandsPerGrant'), within(1)],
+    [`\`${name}\`: free locks/s`, ...figures('throughputHz'), warm],
   ];
+}
+
+function fileRows(): readonly Row[] {
+  const [single, asSingle, likeSingleFull, likeSingle] = lockbench(forms).runs;
+  return [...pairRows('as-single', single, asSingle), ...pairRows('like-single', likeSingleFull, likeSingle)];
 }
 
 function tripsRow(name: string): Row {
@@ -32,7 +35,7 @@ function tripsRow(name: string): Row {
 export const ownLockParts: Readonly<Record<string, Part>> = {
   file: {
     title: 'A lock file against a full strategy',
-    method: `\`${forms}\`. The file has the design of \`single\`, whose counts are the expected ones. \`single\` is other code: it batches its commands itself, and uses EVALSHA. Medians of ${turns.length} runs.`,
+    method: `\`${forms}\`. Expected is the full strategy, and measured its file. \`as-single\` uses ioredis as \`single\` does. \`like-single\` uses EVAL and the automatic pipelining of ioredis, so it has a full strategy of its own. Medians of ${turns.length} runs.`,
     rows: () => medians(turns.map(fileRows)),
   },
   trips: {
