@@ -1,0 +1,36 @@
+/** Bugs of one line outside the core. Each gets the tests of `.ci/run` that concern it. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { copyProject, firstFailure } from './copy.js';
+
+type Mutation = readonly [name: string, file: string, right: string, wrong: string, tests: string];
+
+// prettier-ignore
+const mutations: readonly Mutation[] = [
+  ['quorum: the judge counts one server', 'src/judge/stories/history', 'Math.floor(servers / 2) + 1', '1', 'stored-stories'],
+  ['owner: a cure lets everybody through', 'src/judge/findings/cure', 'isOwner ? null : elsewhere', 'null', 'judge/findings'],
+  ['overlap: never in a story', 'src/judge/stories/exclusion', 'return job.leftMs > atMs &&', 'return false &&', 'stories/judge'],
+  ['exit code: a violation passes', 'src/measure/run/conclude', 'return exitCodes.violation', 'return exitCodes.ok', 'run/conclude'],
+  ['exit code: a missed threshold passes', 'src/measure/run/conclude', 'return exitCodes.threshold', 'return exitCodes.ok', 'run/conclude'],
+  ['exit code: a mistake of simulate passes', 'src/cli/simulate', '? exitCodes.violation', '? exitCodes.ok', 'cli/calls.postgres'],
+  ['guard: every address is ours', 'src/base/user-code/guard/own-network', 'if (this.rules.servers.includes(address))', 'if (true)', 'guard/guard'],
+  ['guard: psql is not checked', 'src/base/user-code/guard/inspect-program', 'if (databaseClients.includes(name))', 'if (false)', 'user-code/guard'],
+  ['outcomes: missing items do not count', 'src/judge/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
+  ['outcomes: effects do not count', 'src/judge/calls/rule/items', '...effects.map(effectItem), ', '', 'calls/rule'],
+  ['outcomes: changed values do not count', 'src/judge/calls/rule/items', 'fields.get(path) !== earlier.get(path)', 'false', 'calls/rule'],
+];
+
+export async function tryChosen(words: readonly string[]): Promise<void> {
+  const copy = copyProject();
+  for (const [name, file, right, wrong, tests] of mutations) {
+    if (words.length > 0 && !words.some((word) => name.includes(word))) continue;
+    const path = join(copy, 'dist', `${file}.js`);
+    const code = readFileSync(path, 'utf8');
+    if (!code.includes(right)) throw new Error(`${file} no longer has "${right}"`);
+    writeFileSync(path, code.replace(right, wrong));
+    const failure = await firstFailure(copy, { words: ['--tags-filter=!long', tests] });
+    writeFileSync(path, code);
+    console.log(`${name}: ${failure === null ? 'NOT CAUGHT' : `caught by ${failure}`}`);
+    if (failure === null) process.exitCode = 1;
+  }
+}

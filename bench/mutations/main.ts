@@ -1,0 +1,17 @@
+/**
+ * `npm run bench:mutations -- --seed N`: tries a sample of generated bugs in the core against `npm test`, and writes
+ * results/published/mutations.md. Without a seed, tries the chosen bugs in other files, and exits with 1 if one passes.
+ * Further arguments select chosen bugs by a word of their name.
+ */
+import { parseArgs } from 'node:util';
+import { tryChosen } from './chosen.js';
+import { publishSample } from './sample-page.js';
+import { trySample } from './sample.js';
+
+const { values, positionals } = parseArgs({ options: { seed: { type: 'string' } }, allowPositionals: true });
+// Only an orderly exit ends the tests and removes the copy.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
+
+if (values.seed === undefined) await tryChosen(positionals);
+else if (/^\d+$/.test(values.seed)) publishSample(await trySample(Number(values.seed)));
+else throw new Error('--seed takes a whole number');
