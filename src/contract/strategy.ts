@@ -137,7 +137,7 @@ export interface LockSession {
   loseLocks?(): void;
   /** Name, version and options of the Redis client, for the report. Default: the values of lockbench's own client */
   readonly clientOptions?: Readonly<Record<string, unknown>>;
-  /** True if the lock opens its own connections to the servers, so that its commands are not counted. Default: false */
+  /** True if the lock opens its own connections to the servers. Its commands are then counted there. Default: false */
   readonly hasOwnConnections?: boolean;
   backlog(): Backlog;
   close(): Promise<void>;

@@ -6,6 +6,13 @@ import { planOf } from './testing.js';
 afterAll(removeTempFolders);
 
 describe('the round trips of a benchmark', { timeout: 120_000 }, () => {
+  it('and the commands are counted for a full strategy with its own client', async () => {
+    const plan = await planOf({ strategy: './test-data/round-trips/like-single-full.mjs', duration: '2s' });
+    const { runs } = await runBenchmark(plan, { out: makeTempFolder(), control: false });
+    expect(runs[0].freeKey).toMatchObject({ acquireWaits: 1, releaseWaits: 1 });
+    expect(runs[0].freeKey?.commandsPerGrant).toBeCloseTo(2, 0);
+  });
+
   it('are waits for a server, for built-in locks and for lock files', { tags: ['long'] }, async () => {
     const strategy = 'single@client=pipelined,redlock,./test-data/round-trips/three-at-once.mjs';
     const plan = await planOf({ strategy, duration: '1s' });

@@ -90,9 +90,13 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
   if (design.isModule === true) watchLockFile(task);
   // Set the PostgreSQL application name, so that fault injection can find the sessions of this worker.
   if (design.isModule === true && strategy.backend === 'postgres') process.env['PGAPPNAME'] = clientName;
-  const traffic = design.isModule === true ? new LockTraffic(endpoints, strategy.backend) : null;
-  const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
+  // A full strategy from a file can open connections of its own too. Only its session says so.
+  const watched =
+    design.isModule === true || strategy.file !== null ? new LockTraffic(endpoints, strategy.backend) : null;
   const session = await openSession(design, task, recordedClient(opened, recorder));
+  const traffic = design.isModule === true || session.hasOwnConnections === true ? watched : null;
+  if (traffic === null) watched?.stop();
+  const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
   let brokenMs = -Infinity;
   if (traffic !== null)
     traffic.onBreak = () => {

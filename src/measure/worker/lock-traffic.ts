@@ -36,6 +36,7 @@ export class LockTraffic implements Meter {
   roundTrips = 0;
   /** Called if a server or the network has ended a connection. */
   onBreak = (): void => {};
+  #isStopped = false;
   readonly #failures: readonly FailureCounts[];
   /** The last data that was sent, and the index of the receiving server. Reset to null when a reply arrives. */
   #last: { readonly text: string; readonly node: number } | null = null;
@@ -53,6 +54,11 @@ export class LockTraffic implements Meter {
     });
   }
 
+  /** Stops counting, which costs some time for each request. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
   failures(): readonly NodeFailure[] {
     return this.#failures.flatMap((one, node) => one.list(node));
   }
@@ -63,20 +69,20 @@ export class LockTraffic implements Meter {
    */
   #watch(socket: Socket, node: number): void {
     const { prototype } = Socket;
+    const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
     socket.push = (chunk: unknown, encoding) => {
       this.#last = null;
       if (chunk === null && !socket.writableEnded) this.onBreak();
-      if (Buffer.isBuffer(chunk)) this.#read(chunk, node);
+      if (Buffer.isBuffer(chunk) && !this.#isStopped) this.#read(chunk, node);
       return prototype.push.call(socket, chunk, encoding);
     };
     (socket as EventEmitter).once(errorMonitor, () => this.onBreak());
     socket._write = (chunk: Buffer | string, encoding, done) => {
-      if (!socketsOfLockbench.has(socket)) this.#wrote(chunk.toString('latin1'), node);
+      if (isCounted()) this.#wrote(chunk.toString('latin1'), node);
       prototype._write.call(socket, chunk, encoding, done);
     };
     socket._writev = (parts, done) => {
-      if (!socketsOfLockbench.has(socket))
-        this.#wrote(parts.map(({ chunk }) => (chunk as Buffer).toString('latin1')).join(''), node);
+      if (isCounted()) this.#wrote(parts.map(({ chunk }) => (chunk as Buffer).toString('latin1')).join(''), node);
       prototype._writev!.call(socket, parts, done);
     };
   }
