@@ -55,6 +55,8 @@ for (const [label, raw] of Object.entries(locks)) {
   const cells = growthNames.map((name) => {
     const figure = figures.find((one) => one.name === name);
     if (figure === undefined) return name in missing ? '?' : '';
+    // This is the only figure in real time, and depends on the machine.
+    if (name === 'growth.keys.serverTime') return figure.grows ? '**grows**' : 'no growth';
     return figure.grows ? `**${largeText(figure)}**` : largeText(figure);
   });
   rows.push(line([`\`${label}\``, ...cells]));

@@ -45,7 +45,9 @@ export function lockbench<Document = Result>(command: string): Document {
     '--out',
     out,
   ];
-  const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8', maxBuffer: 1e9 });
+  // The search for mistakes in a lock file changes no figure.
+  const env = { ...process.env, BENCH_STORIES: '11' };
+  const { stdout, stderr } = spawnSync(process.execPath, words, { env, encoding: 'utf8', maxBuffer: 1e9 });
   if (stdout === '') throw new Error(`${command}: ${stderr}`);
   const document = JSON.parse(stdout) as Partial<Result>;
   for (const { version } of document.environment?.servers ?? []) versions.add(version);

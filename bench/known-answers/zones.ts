@@ -33,24 +33,29 @@ const settings: readonly Zones[] = [
   [2, 35, 80],
   [1, 1, 1],
 ];
-const designs = `--strategy ${Object.keys(paper).join()}`;
+const designs = `--strategy ${Object.keys(paper).join()} --workers 8 --contenders 1`;
 const commandFor = (zones: Zones): string => `${designs} --zones ${zones.join('ms,')}ms --fault kill:zone-1`;
 const close: Tolerance = {
   text: '15 % or 1 ms',
   holds: (expected, measured) => Math.abs(measured - expected) <= max(1, 0.15 * expected),
 };
 
-function rowsOf(zones: Zones, run: RunResult, ownMs: number): readonly Row[] {
-  const { freeLockUs, leader } = run.zones!.afterFault!;
-  const zone = run.zones!.servers.findIndex((names) => names.includes(leader!)) + 1;
+const beforeMs = (run: RunResult): number => (run.freeKey?.acquireUs.p50 ?? NaN) / 1000;
+const afterMs = (run: RunResult): number => (run.zones?.afterFault?.freeLockUs ?? NaN) / 1000;
+
+/** @param near The same run with no distance between the zones. It shows the time that the programs themselves need. */
+function rowsOf(zones: Zones, run: RunResult, near: RunResult): readonly Row[] {
+  const leader = run.zones?.afterFault?.leader ?? '';
+  const zone = (run.zones?.servers ?? []).findIndex((names) => names.includes(leader)) + 1;
   const [before, after] = paper[run.strategy](zones, zone === 3);
   const name = `${zones.join(', ')} ms: \`${run.strategy}\``;
-  return [
-    [name, before, run.freeKey!.acquireUs.p50! / 1000 - ownMs, close],
-    after === null
-      ? [`${name}, recoveries without zone 1`, 0, Number(run.faults[0].longestGap!.untilMs !== null), atMost]
-      : [`${name}, without zone 1${zone ? `, led from zone ${zone}` : ''}`, after, freeLockUs! / 1000 - ownMs, close],
-  ];
+  const first: Row = [name, before, beforeMs(run) - beforeMs(near), close];
+  if (after === null) {
+    const hasRecovered = run.faults[0].longestGap?.untilMs !== null;
+    return [first, [`${name}, recoveries without zone 1`, 0, Number(hasRecovered), atMost]];
+  }
+  const led = zone === 0 ? '' : `, led from zone ${zone}`;
+  return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - afterMs(near), close]];
 }
 
 function section({ runs }: Result, zones: Zones): string {
@@ -68,8 +73,9 @@ function section({ runs }: Result, zones: Zones): string {
 }
 
 function zoneRows(): readonly Row[] {
-  const own = lockbench(`${designs} --key-choice own --hold 0 --think 100ms --duration 1500ms --warmup 300ms`).runs;
+  // The machine changes its speed, and short distances are the most sensitive to that. So `near` follows their run.
   const results = settings.map((zones) => lockbench(commandFor(zones)));
+  const near = lockbench(commandFor([0, 0, 0])).runs;
   const head =
     '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
   publish(
@@ -77,16 +83,14 @@ function zoneRows(): readonly Row[] {
     [head, ...results.map((one, at) => section(one, settings[at]))].join('\n\n'),
     'bench:known-answers -- zones',
   );
-  return results.flatMap(({ runs }, at) =>
-    runs.flatMap((run, design) => rowsOf(settings[at], run, own[design].waitUs.p50! / 1000)),
-  );
+  return results.flatMap(({ runs }, at) => runs.flatMap((run, design) => rowsOf(settings[at], run, near[design])));
 }
 
 export const zoneParts: Readonly<Record<string, Part>> = {
   zones: {
     title: 'Zones against the protocols',
     method:
-      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that under the same light load without them. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
+      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of the same command with distances of 0. Each client has its own worker, because a ZooKeeper session answers in order. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
     rows: zoneRows,
   },
 };

@@ -64,7 +64,11 @@ export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
     ? defaultMeasurements(plan, plan.thresholds.length > 0 ? durationMs : null, isDurationFixed)
     : chosenMeasurement({ ...plan, durationMs }, isSteady);
   const whole = { ...plan, ...measured, durationMs };
-  if (plan.zonesMs !== undefined) return inZones(whole, Math.max(...plan.zonesMs));
+  if (plan.zonesMs !== undefined) {
+    const zoned = inZones(whole, Math.max(...plan.zonesMs));
+    // The light load with zones would leave the clients cold, and also the JVM of ZooKeeper.
+    return given.warmup === undefined ? { ...zoned, steadyLimitMs: steadyLimitOf(durationMs) } : zoned;
+  }
   return given.warmup === undefined ? withUsualWarmup(whole, isDefault) : whole;
 }
 
@@ -91,6 +95,8 @@ function inZones(plan: Plan, farthestMs: number): Plan {
   return { ...plan, measurements: [first, ...others] };
 }
 
+const steadyLimitOf = (durationMs: number): number => Math.min(longestWarmupMs, 2 * durationMs);
+
 function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {
   const { external, faults, machines, strategies, measurements, durationMs } = plan;
   // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
@@ -98,9 +104,7 @@ function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {
   return {
     ...plan,
     ...((isDefault || measurements[0].windows > 1) && { warmupMs: shortWarmupMs }),
-    ...(mayRunFree &&
-      faults.length === 0 &&
-      machines === undefined && { steadyLimitMs: Math.min(longestWarmupMs, 2 * durationMs) }),
+    ...(mayRunFree && faults.length === 0 && machines === undefined && { steadyLimitMs: steadyLimitOf(durationMs) }),
   };
 }
 

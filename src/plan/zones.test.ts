@@ -55,3 +55,9 @@ it("refuses the user's own servers", () => {
   const redis = [{ host: '127.0.0.1', port: 1, tls: false }];
   expect(() => plan({ strategy: 'single' }, { redis })).toThrow('between your own servers');
 });
+
+it('warms up until the speed is steady, also with a fault, unless --warmup is set', () => {
+  const options = { strategy: 'zookeeper', fault: 'kill:zone-1' };
+  expect(plan(options).steadyLimitMs).toBe(10_000);
+  expect(plan({ ...options, warmup: '1s' }).steadyLimitMs).toBeUndefined();
+});
