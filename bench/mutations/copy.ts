@@ -1,5 +1,5 @@
 /** Runs tests in a copy of the compiled code, so that no planted bug reaches the clone. */
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,8 +18,6 @@ export function copyProject(): string {
     if (linked.includes(name)) symlinkSync(join(root, name), join(copy, name));
     else cpSync(join(root, name), join(copy, name), { recursive: true, preserveTimestamps: true });
   }
-  // Otherwise, a test that starts the program would build it again, and so remove the bug.
-  execFileSync(process.execPath, [join(copy, 'src', 'setup.mjs'), 'build']);
   return copy;
 }
 
