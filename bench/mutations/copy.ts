@@ -61,6 +61,6 @@ export async function firstFailure(
   kill();
   if (code === 0) return null;
   if (code === null) return hang;
-  if (!/^\d+ passed, [1-9]\d* failed/m.test(output)) throw new Error(`vitest could not run the tests:\n${output}`);
+  if (!/^\d+ passed, [1-9]\d* failed/m.test(output)) throw new Error(`vitest has ended with an error:\n${output}`);
   return /^failed:\n\s*(.{1,150})/m.exec(output)?.[1] ?? 'an unhandled error';
 }

@@ -1,22 +1,32 @@
-/** Each thread that runs the instrumented core loads this file. It logs which test file reaches which mutant. */
+/** Each thread that runs the instrumented core loads this file. It selects the mutant, and logs which test file reaches which. */
 import { openSync, writeSync } from 'node:fs';
 
-export const [logVariable, testVariable] = ['LOCKBENCH_COVERAGE_LOG', 'LOCKBENCH_COVERAGE_TEST'];
+export const mutantVariable = 'LOCKBENCH_MUTANT';
+export const logVariable = 'LOCKBENCH_COVERAGE_LOG';
+const testVariable = 'LOCKBENCH_COVERAGE_TEST';
 /** Stands for a test file while a module loads, because all tests can depend on its constants. */
 export const anyTest = '*';
-export const coverageState = { isLoading: false };
 
-function logCoverage(path: string): void {
-  const log = openSync(path, 'a');
-  const logged = new Set<string>();
-  function set(_: object, id: string): boolean {
-    const line = `${id} ${coverageState.isLoading ? anyTest : process.env[testVariable]}\n`;
-    if (!logged.has(line)) writeSync(log, line);
-    logged.add(line);
-    return true;
-  }
-  Object.assign(globalThis, { __stryker__: { mutantCoverage: { static: new Proxy({}, { set }) } } });
-}
+export const activeMutant = Number(process.env[mutantVariable] ?? -1);
 
 const path = process.env[logVariable];
-if (path !== undefined) logCoverage(path);
+const log = path === undefined ? null : openSync(path, 'a');
+const mostMutants = 100_000;
+const isLogged = new Uint8Array(mostMutants);
+let isLoading = false;
+
+export function setLoading(value: boolean): void {
+  isLoading = value;
+}
+
+/** The name goes into the environment, so that new threads and processes get it too. */
+export function beginTestFile(name: string): void {
+  process.env[testVariable] = name;
+  isLogged.fill(0);
+}
+
+export function reachMutant(id: number): void {
+  if (log === null || isLogged[id] === 1) return;
+  isLogged[id] = 1;
+  writeSync(log, `${id} ${isLoading ? anyTest : process.env[testVariable]}\n`);
+}

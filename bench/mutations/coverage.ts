@@ -1,10 +1,9 @@
 /** Runs `npm test` once without a mutant, to learn which test files can notice which mutant. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { firstFailure } from './copy.js';
-import { coreFiles } from './core.js';
-import { anyTest, logVariable, testVariable } from './coverage-hook.js';
+import { anyTest, logVariable } from './coverage-hook.js';
+import { hookImport } from './instrument.js';
 
 export interface TestFile {
   readonly path: string;
@@ -23,23 +22,16 @@ interface VitestReport {
   readonly testResults: readonly { name: string; startTime: number; endTime: number }[];
 }
 
-function surround(path: string, before: string, after = ''): void {
-  writeFileSync(path, `${before}${readFileSync(path, 'utf8')}\n${after}`);
-}
-
-function addHooks(dist: string): void {
-  const hook = pathToFileURL(join(dist, 'bench', 'mutations', 'coverage-hook.js')).href;
-  for (const file of Object.values(coreFiles).flat()) {
-    const start = `import { coverageState } from ${JSON.stringify(hook)}; coverageState.isLoading = true;`;
-    surround(join(dist, `${file}.js`), start, 'coverageState.isLoading = false;');
-  }
-  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
-    if (file.endsWith('.test.js')) surround(join(dist, file), `process.env.${testVariable} = 'dist/${file}';`);
+function addHooks(copy: string): void {
+  const files = readdirSync(join(copy, 'dist'), { recursive: true, encoding: 'utf8' });
+  for (const file of files.filter((name) => name.endsWith('.test.js'))) {
+    const path = join(copy, 'dist', file);
+    writeFileSync(path, `${hookImport(file)} beginTestFile('dist/${file}'); ${readFileSync(path, 'utf8')}`);
   }
 }
 
 export async function measureCoverage(copy: string): Promise<Coverage> {
-  addHooks(join(copy, 'dist'));
+  addHooks(copy);
   const log = join(copy, '..', 'coverage.log');
   const report = join(copy, '..', 'report.json');
   const words = ['--project=quick', '--reporter=minimal', '--reporter=json', `--outputFile=${report}`];

@@ -2,12 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { coreFiles } from './core.js';
 
 export const strykerVersion = '9.6.1';
-export const activeMutantVariable = '__STRYKER_ACTIVE_MUTANT__';
 const packageName = '@stryker-mutator/instrumenter';
 
 export interface Mutant {
@@ -56,6 +55,20 @@ function replacedText(code: string, { location: { start, end } }: StrykerMutant)
   return lines.join('\n').slice(start.column);
 }
 
+/** @param name The path of the importing file below `dist`. */
+export function hookImport(name: string): string {
+  const hook = relative(dirname(name), 'bench/mutations/coverage-hook.js');
+  return `import { activeMutant, beginTestFile, reachMutant, setLoading } from './${hook}';`;
+}
+
+/** Replaces the calls of Stryker's own helpers, which make the loops over long histories many times slower. */
+function withHooks(name: string, instrumented: string): string {
+  const code = instrumented
+    .replace(/stryMutAct_\w+\("(\d+)"\)/g, '(activeMutant === $1)')
+    .replace(/stryCov_\w+\(("[^)]+)\)/g, (_, ids: string) => ids.replace(/"(\d+)"/g, 'reachMutant($1)'));
+  return `${hookImport(name)} setLoading(true);\n${code}\nsetLoading(false);`;
+}
+
 export async function instrumentCore(copy: string): Promise<readonly Mutant[]> {
   const instrumenter = await installInstrumenter(join(copy, '..', 'stryker'));
   const read = (name: string): string => readFileSync(join(copy, 'dist', name), 'utf8');
@@ -68,6 +81,6 @@ export async function instrumentCore(copy: string): Promise<readonly Mutant[]> {
     right: replacedText(read(mutant.fileName), mutant),
     wrong: mutant.replacement,
   }));
-  for (const { name, content } of result.files) writeFileSync(join(copy, 'dist', name), content);
+  for (const { name, content } of result.files) writeFileSync(join(copy, 'dist', name), withHooks(name, content));
   return mutants;
 }

@@ -3,7 +3,8 @@ import { availableParallelism } from 'node:os';
 import { seededRandom, shuffled } from '../../src/base/random.js';
 import { copyProject, firstFailure } from './copy.js';
 import { measureCoverage, type Coverage, type TestFile } from './coverage.js';
-import { activeMutantVariable, instrumentCore, type Mutant } from './instrument.js';
+import { mutantVariable } from './coverage-hook.js';
+import { instrumentCore, type Mutant } from './instrument.js';
 
 const sampleSize = 200;
 const quickTestMs = 1000;
@@ -36,7 +37,7 @@ async function failureOf(copy: string, mutant: Mutant, groups: readonly TestFile
   for (const group of groups) {
     const failure = await firstFailure(copy, {
       words: ['--project=quick', '--maxWorkers=1', ...group.map(({ path }) => path)],
-      variables: { [activeMutantVariable]: mutant.id },
+      variables: { [mutantVariable]: mutant.id },
       limitMs: group.reduce((sum, { ms }) => sum + hangFactor * ms, hangMarginMs),
     });
     if (failure !== null) return failure;
