@@ -88,6 +88,8 @@ const equalFactor = 1.25;
 const longestRealJobMs = 500;
 /** After a long job, some jobs still wait at the end of a run. It has kept up if this share has run. */
 const keptUpShare = 0.9;
+/** A real job keeps its key about this much longer than a simulated one, because timers are late and code takes time. */
+const realJobExtraMs = 1;
 export const usualWaitMs = 5000;
 /** Limits for the length of the last run in ms. The lower one gives a job the time to give up. */
 const [leastLastRunMs, mostLastRunMs] = [8000, 30_000];
@@ -208,7 +210,8 @@ export async function tryLoad(strategy: string, options: LoadOptions): Promise<L
     waitMs: Math.max(usualWaitMs, 2 * longestJobMs(load), 20 * load.holdMs),
   };
   const virtual = await inVirtualTime(strategy, options, async (play): Promise<LoadResult | null> => {
-    const most = await play({ ...trial, jobs: Math.max(usualJobs / 4, 5 * load.clients), thinkMs: 0 });
+    const busy = { ...load, holdMs: load.holdMs + realJobExtraMs };
+    const most = await play({ ...trial, load: busy, jobs: Math.max(usualJobs / 4, 5 * load.clients), thinkMs: 0 });
     if (typeof most === 'string') return null;
     const isCarried = (hz: number, figures: LoadFigures | string | null): figures is LoadFigures =>
       figures instanceof Object && overloadOf(hz, ceilingHz(load), hz <= most.reachedHz, figures.lateShare!) === null;

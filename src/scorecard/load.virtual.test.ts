@@ -54,3 +54,10 @@ it('the scorecard promises no more than the hottest key allows', async () => {
   const { carries, mostHz } = await tryLoad('single', { load, resolve, signal } as LoadOptions);
   expect([carries, mostHz! > 100, mostHz! < 20 / 0.129]).toEqual([true, true, true]);
 });
+
+it('the scorecard allows 1 ms for what a real job takes longer', async () => {
+  const load: Load = { clients: 8, keys: 1, holdMs: 10, rateHz: 95, latencyMs: [] };
+  const { carries, mostHz } = await tryLoad('single', { load, resolve, signal } as LoadOptions);
+  expect(carries).toBe(false);
+  expect(mostHz).toSatisfy((hz: number) => hz > 1000 / 12 && hz < 1000 / 11);
+});

@@ -125,6 +125,12 @@ describe('a ramp', () => {
     expect(uneven.hz! / capacityOfRamp(even)!.hz!).toBeCloseTo(0.85);
   });
 
+  it('counts the reserve from the limit of the hottest key, if nothing else has ended the ramp', () => {
+    const series = seriesOf({ rateHz: 10, rampToHz: 100, durationMs: 60_000 }, queueOf(1));
+    const even = run('single', { series, keys: 1, holdMs: 20 });
+    expect(capacityOfRamp({ ...even, load: { ...even.load, shape: 'random' } })?.hz).toBeCloseTo(0.85 * 50);
+  });
+
   it('promises no more than the hottest key allows', () => {
     const limitHz = keyLimitHz({ keys: 50, keyChoice: 'hot', holdMs: 20 });
     const found = rampCapacity(seriesOf({ rateHz: 10, rampToHz: 100, durationMs: 60_000 }, queueOf(1)), limitHz)!;

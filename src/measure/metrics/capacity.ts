@@ -140,9 +140,13 @@ export function rampCapacity(series: readonly SeriesPoint[], limitHz: number): R
 }
 
 /** A ramp stays at each rate for a moment only, so it misses the rare long queues of an uneven load. */
-function withReserve<T extends RampCapacity>({ load, holdSpread }: RunResult, found: T): T {
+function withReserve<T extends RampCapacity>({ load, holdSpread, series }: RunResult, found: T, limitHz = Infinity): T {
   const isEven = holdSpread === undefined && load.shape !== 'random';
-  return isEven || found.hz === null ? found : { ...found, hz: stepDown * found.hz, shownHz: found.hz };
+  if (isEven || found.hz === null) return found;
+  // If the ramp has got as far as the hottest key allows, the reserve counts from that limit, as in the scorecard.
+  const isAtLimit = found.why === 'key' && (series.at(found.at)?.wantedHz ?? 0) >= limitHz;
+  const hz = stepDown * (isAtLimit ? limitHz : found.hz);
+  return { ...found, hz: Math.min(hz, found.hz), shownHz: found.hz };
 }
 
 /** Returns the capacity of each call of a ramp that has reached it, as the rate of all calls. The lowest comes first. */
@@ -161,8 +165,9 @@ export function callCapacities(run: RunResult): readonly (RampCapacity & { reado
 export function capacityOfRamp(run: RunResult): (RampCapacity & { readonly name?: string }) | null {
   const ofAll = rampCapacity(run.series, keyLimitOf(run));
   return (
-    [...callCapacities(run), ...(ofAll === null ? [] : [withReserve(run, ofAll)])].sort((a, b) => a.at - b.at)[0] ??
-    null
+    [...callCapacities(run), ...(ofAll === null ? [] : [withReserve(run, ofAll, keyLimitOf(run))])].sort(
+      (a, b) => a.at - b.at,
+    )[0] ?? null
   );
 }
 
