@@ -5,7 +5,7 @@ import { tableNotes } from '../../src/reports/benchmark/answer.js';
 import { faultAnswer } from '../../src/reports/benchmark/fault-answer.js';
 import { fullTitleOf } from '../../src/reports/shared/page.js';
 import { publish } from '../publish.js';
-import { atMost, lockbench, type Part, type Row, type Tolerance } from './part.js';
+import { atMost, lockbench, turns, type Part, type Row, type Tolerance } from './part.js';
 
 type Zones = readonly [number, number, number];
 /** Returns the time of a free lock, and that after the loss of zone 1. Null if the design cannot recover. */
@@ -29,12 +29,18 @@ const paper: Readonly<Record<string, Paper>> = {
   zookeeper: (z, isFar) => [2 * z[0] + nearest(z), z[1] + laterWrite(z, isFar)],
 };
 
-const settings: readonly Zones[] = [
-  [2, 35, 80],
-  [1, 1, 1],
-];
-const designs = `--strategy ${Object.keys(paper).join()} --workers 8 --contenders 1`;
-const commandFor = (zones: Zones): string => `${designs} --zones ${zones.join('ms,')}ms --fault kill:zone-1`;
+const far: Zones = [2, 35, 80];
+const region: Zones = [1, 1, 1];
+const together: Zones = [0, 0, 0];
+/** These servers need several ms for a lock themselves, and that time changes with the speed of the machine. */
+const slowDesigns = ['etcd', 'zookeeper'];
+const quickDesigns = Object.keys(paper).filter((design) => !slowDesigns.includes(design));
+
+function commandFor(zones: Zones, designs = Object.keys(paper), workers = 8): string {
+  const clients = `--workers ${workers} --contenders 1`;
+  return `--strategy ${designs.join()} ${clients} --zones ${zones.join('ms,')}ms --fault kill:zone-1`;
+}
+
 const close: Tolerance = {
   text: '15 % or 1 ms',
   holds: (expected, measured) => Math.abs(measured - expected) <= max(1, 0.15 * expected),
@@ -72,25 +78,37 @@ function section({ runs }: Result, zones: Zones): string {
   return [`## Zones ${zones.join(', ')} ms away`, command, faultAnswer(runs)[0], table.join('\n'), notes].join('\n\n');
 }
 
+/** Measures a design in one region and without distances, by turns. Each row comes from the turn with the median error. */
+function slowRows(design: string, farRun: RunResult): readonly Row[] {
+  const runIn = (zones: Zones): RunResult => lockbench(`${commandFor(zones, [design], 3)} --duration 6s`).runs[0];
+  const pairs = turns.map(() => [runIn(region), runIn(together)]);
+  const all = pairs.map(([run, near]) => [...rowsOf(far, farRun, near), ...rowsOf(region, run, near)]);
+  const errorOf = ([, expected, measured]: Row): number => measured - expected;
+  return all[0].map((_, at) => {
+    const sorted = all.map((rows) => rows[at]).sort((a, b) => errorOf(a) - errorOf(b));
+    return sorted[Math.floor(sorted.length / 2)];
+  });
+}
+
 function zoneRows(): readonly Row[] {
-  // The machine changes its speed, and short distances are the most sensitive to that. So `near` follows their run.
-  const results = settings.map((zones) => lockbench(commandFor(zones)));
-  const near = lockbench(commandFor([0, 0, 0])).runs;
+  const inFar = lockbench(commandFor(far));
+  const inRegion = lockbench(commandFor(region));
+  const near = lockbench(commandFor(together, quickDesigns)).runs;
   const head =
     '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
-  publish(
-    'zones',
-    [head, ...results.map((one, at) => section(one, settings[at]))].join('\n\n'),
-    'bench:known-answers -- zones',
-  );
-  return results.flatMap(({ runs }, at) => runs.flatMap((run, design) => rowsOf(settings[at], run, near[design])));
+  publish('zones', [head, section(inFar, far), section(inRegion, region)].join('\n\n'), 'bench:known-answers -- zones');
+  return inFar.runs.flatMap((run, at) => {
+    if (slowDesigns.includes(run.strategy)) return slowRows(run.strategy, run);
+    const own = near[quickDesigns.indexOf(run.strategy)];
+    return [...rowsOf(far, run, own), ...rowsOf(region, inRegion.runs[at], own)];
+  });
 }
 
 export const zoneParts: Readonly<Record<string, Part>> = {
   zones: {
     title: 'Zones against the protocols',
     method:
-      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of the same command with distances of 0. Each client has its own worker, because a ZooKeeper session answers in order. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
+      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of the same command with distances of 0. Each client has its own worker, because a ZooKeeper session answers in order. The own time of etcd and ZooKeeper varies by more than 1 ms, so their runs at 1 ms and at 0 take three turns with 3 clients, and the median counts. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
     rows: zoneRows,
   },
 };
