@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { RunResult, ThresholdOperator, ThresholdPlan } from '../../contract/index.js';
+import {
+  thresholdOperators,
+  type RunResult,
+  type ThresholdOperator,
+  type ThresholdPlan,
+} from '../../contract/index.js';
 import {
   control,
   failed,
@@ -99,6 +104,129 @@ describe('a threshold', () => {
     expect(labels('single', run('single'))).toEqual([null]);
     expect(labels('none', control(3))).toEqual(['none']);
   });
+
+  it('applies to each failover run of the lock that it names', () => {
+    const thresholds = ['a', 'b'].map((strategy) => ({ ...threshold('errors', '<', 1), strategy }));
+    const lock = { label: 'a (crash)', topology: run('a').topology, failover: { lock: 'a', how: 'crash' } } as const;
+    expect(thresholdsFor({ thresholds }, lock)).toEqual([thresholds[0]]);
+  });
+
+  it('is repeated in its result, without the strategy', () => {
+    const shown = { text: 'errors<1', metric: 'errors', operator: '<', limit: 1, unit: 'count' } as const;
+    expect(judged({ ...shown, strategy: 'a' }, run('a'))).toEqual({ ...shown, observed: 0, ok: true, why: '' });
+    expect(judged({ ...shown, strategy: 'a', metric: 'luck' }, run('a'))).toEqual({
+      ...shown,
+      metric: 'luck',
+      observed: null,
+      ok: false,
+      why: 'lockbench has no metric with the name luck',
+    });
+  });
+});
+
+describe('a threshold on one call', () => {
+  const requests = { asked: 105, succeeded: 75, gaveUp: 5, failed: 20, open: 5 };
+  const responseUs = latency(10, 70, 90);
+  const calls = [
+    { name: 'unused', responseUs, requests: { ...requests, asked: 0 } },
+    { name: 'uncounted', responseUs },
+    { name: 'untimed', requests },
+    { name: 'pay', responseUs, requests, throughputHz: 7.5, errors: 19 },
+  ];
+  const unsent = { count: 900, failed: 900, open: 0, surplus: 0 };
+  const app = { ...run('shop', { unsent, errors: { TypeError: 400 } }), calls: { calls } } as unknown as RunResult;
+
+  it.each([
+    ['response.p99', 70],
+    ['wait.max', 90],
+    ['throughput', 7.5],
+    ['attempts', 105],
+    ['grants', 75],
+    ['errors', 19],
+    ['failed', 0.25],
+  ])('reads %s from this call alone', (metric, observed) => {
+    expect(judged({ ...threshold(metric, '>', 0), call: 'pay' }, app)).toMatchObject({
+      call: 'pay',
+      observed,
+      ok: true,
+    });
+  });
+
+  it.each(['unused', 'uncounted', 'untimed', 'unknown'])('fails for an %s call', (call) => {
+    const one = { ...threshold('errors', '==', 0), call };
+    const expected = { observed: null, ok: false, why: `no call of ${call} was measured` };
+    expect(judged(one, app)).toMatchObject(expected);
+    expect(judged(one, run('a'))).toMatchObject(expected);
+  });
+});
+
+describe('a threshold on a lock that has not recovered', () => {
+  const stuck = run('a', {
+    faults: [fault()],
+    outages: [{ round: 1, fromMs: 2500, untilMs: 3000, hasEnded: false }],
+    waitUs: { ...latency(10, null, 90), atLeast: ['p99', 'max'] },
+  });
+  const why = 'the lock did not recover in the last 500ms of the run, so this figure has no upper limit';
+
+  it.each([
+    threshold('outage', '<', 1e6),
+    threshold('outage', '<=', 1e6),
+    threshold('failed', '==', 0),
+    threshold('wait.max', '<', 100),
+    threshold('wait.p99', '<', 100),
+  ])('fails if the figure would have grown: $text', (one) => {
+    expect(judged(one, stuck)).toMatchObject({ observed: null, ok: false, why });
+  });
+
+  it.each([
+    threshold('outage', '>', 0),
+    threshold('outage', '>=', 0),
+    threshold('outage', '!=', 0),
+    threshold('wait.p50', '<', 100),
+    threshold('acquire.max', '<', 1e6),
+  ])('can hold if it is no upper limit, or if the figure is final: $text', (one) => {
+    expect(judged(one, stuck).ok).toBe(true);
+  });
+
+  it('shows a figure that is too high already', () => {
+    expect(judged(threshold('outage', '<', 1000), stuck)).toMatchObject({ observed: 500_000, ok: false, why: '' });
+  });
+
+  it('takes a wait as it is, unless it was cut short after a fault', () => {
+    const one = threshold('wait.max', '<', 100);
+    expect(judged(one, { ...stuck, faults: [] }).ok).toBe(true);
+    expect(judged(one, { ...stuck, waitUs: latency(10, null, 90) }).ok).toBe(true);
+  });
+
+  it.each([
+    ['not decided', 'outage', { ok: false, why: 'the run ended before the recovery was decided' }],
+    ['not decided', 'errors', { ok: true }],
+    ['recovered', 'outage', { ok: true }],
+  ])('judges a failover that is %s by %s as %j', (recovery, metric, expected) => {
+    const failover = { recovery } as NonNullable<RunResult['failover']>;
+    expect(judged(threshold(metric, '<', 1), run('a', { failover }))).toMatchObject(expected);
+  });
+});
+
+describe('a threshold that failed while the rate was rising', () => {
+  const one = threshold('wait.p99', '<', 100);
+  const limits = [
+    { threshold: 'errors<1', atMs: 1000, rateHz: 10, observed: 3 },
+    { threshold: one.text, atMs: 2000, rateHz: 20, observed: 150 },
+  ];
+  const course = { startedAt: '', outages: [], limits };
+
+  it.each([
+    [50, 150],
+    [null, 150],
+    [120, 120],
+  ])('fails with an overall value of %s, and shows %s', (p99, observed) => {
+    expect(judged(one, run('a', { course, waitUs: latency(10, p99, 900) }))).toMatchObject({ observed, ok: false });
+  });
+
+  it('does not fail another threshold', () => {
+    expect(judged(threshold('wait.p99', '<', 1e6), run('a', { course }))).toMatchObject({ observed: 41_200, ok: true });
+  });
 });
 
 describe('ending a run early', () => {
@@ -112,11 +240,34 @@ describe('ending a run early', () => {
     expect(hopeless(threshold('acquire.max', '<', 9000), run('a'), false)).toBe('acquire.max<9000');
   });
 
+  it.each([
+    [1, ['<', '<=', '==']],
+    [2, ['<']],
+    [3, []],
+  ])('happens at a count of 2 and a limit of %s for the operators %j', (limit, expected) => {
+    const ending = thresholdOperators.filter((operator) =>
+      hopeless(threshold('violations', operator, limit), violated, false),
+    );
+    expect(ending).toEqual(expected);
+  });
+
+  it('happens after an outage that was too long', () => {
+    const outages = [{ round: 1, fromMs: 0, untilMs: 500, hasEnded: true }];
+    expect(hopeless(threshold('outage', '<', 1000), run('a', { outages }), false)).toBe('outage<1000');
+  });
+
+  it('names the first threshold that can no longer be met', () => {
+    const all = ['errors', 'wait.p99', 'violations', 'wait.max'].map((metric) => threshold(metric, '<', 1));
+    expect(firstImpossibleThreshold(all, violated, false)).toMatchObject({ metric: 'violations', observed: 2 });
+    expect(firstImpossibleThreshold(all, violated, true)).toMatchObject({ metric: 'wait.p99' });
+  });
+
   it('waits for the last round if more rounds can improve the value', () => {
     for (const one of [
       threshold('acquire.p99', '<', 1),
       threshold('grants', '>', 1e9),
       threshold('extend.p99', '<', 1),
+      threshold('extend.max', '<', 0),
     ]) {
       expect(hopeless(one, run('a'), false)).toBeNull();
       expect(hopeless(one, run('a'), true)).toBe(one.text);
