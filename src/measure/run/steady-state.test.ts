@@ -18,3 +18,13 @@ it.each([
   ['is slow', () => 50, 2500],
   ['keeps becoming faster', (ms: number) => 10 * ms, null],
 ])('the warm-up of a lock that %s', (_, rateHzAt, ms) => expect(steadyAtMs(rateHzAt)).toBe(ms));
+
+it.each([
+  ['is 2.9 % faster than before', [0, 1000, 2000, 3000, 4058], true],
+  ['is 3.1 % faster than before', [0, 1000, 2000, 3000, 4062], false],
+  ['has 4,000 locks', [0, 1000, 2000, 3000, 4000], true],
+  ['has 3,999 locks', [0, 1000, 2000, 3000, 3999], false],
+  ['is back at its best speed', [0, 1000, 2000, 2100, 2200, 3200, 4200], true],
+])('a worker that %s (locks: %j) is warm: %s', (_, counts, expected) => {
+  expect(isSteady(counts.map((locks, at) => ({ locks, atMs: at * sampleEveryMs })))).toBe(expected);
+});

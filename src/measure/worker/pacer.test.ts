@@ -63,6 +63,16 @@ describe('Pacer', () => {
     await pacer.until(nowMs() + 60_000);
   });
 
+  it('recalls all waiting operations with their times, and still starts later ones', async () => {
+    const { pacer } = await open();
+    const dueMs = Math.round(nowMs()) + 60_000;
+    const waiting = Promise.all([pacer.until(dueMs + 1), pacer.until(dueMs)]);
+    expect(pacer.recall()).toEqual([dueMs, dueMs + 1]);
+    expect(await waiting).toEqual(['recalled', 'recalled']);
+    expect(await pacer.until(nowMs() + 2)).toBeUndefined();
+    expect(pacer.recall()).toEqual([]);
+  });
+
   it('starts overdue operations at once after the event loop was blocked', async () => {
     const { pacer } = await open();
     const dueMs = nowMs() + 5;
