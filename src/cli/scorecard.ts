@@ -143,7 +143,7 @@ function installedLocks({ strategies }: Catalogue): readonly string[] {
 }
 
 /**
- * Returns the exit code of the scorecard. The code is not 0 if each lock has failed the last step, or if the user's lock:
+ * Returns the exit code of the scorecard. The code is not 0 if each lock has failed under the load, or if the user's lock:
  * - has a bug,
  * - could not be tested, or
  * - does worse than the simplest Redis lock (`single`) in a test.
@@ -154,7 +154,7 @@ function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number
   if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
   const isCompared = file !== undefined && rows.some(({ strategy }) => strategy === 'single');
   if (isCompared && isWorseThanSingle(own!, rows)) return exitCodes.violation;
-  const hasFailed = load !== undefined && rows.some(({ confirmation }) => confirmation?.carries === false);
+  const hasFailed = load !== undefined && rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
   return hasFailed && choose(rows).simplest === undefined ? exitCodes.threshold : exitCodes.ok;
 }
 
