@@ -53,3 +53,15 @@ it.each(claims)('the published page has the figures of: %s', (claim) => {
 it('the README has no command that can fetch a package', () => {
   expect(textOf('README.md').match(/(^|`)npx (?!--no-install ).*/gm)).toBeNull();
 });
+
+it('messages link only to pages and anchors that exist', () => {
+  const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' });
+  const sources = files.filter((file) => /(?<!\.test|testing)\.ts$/.test(file)).map((file) => textOf(join('src', file)));
+  const links = [...sources.join('\n').matchAll(/(?:documentPath\('|\bdocs\/)([\w-]+\.md)(?:'\)\})?(?:#([\w-]+))?/g)];
+  const broken = links.filter(([, name, anchor]) => {
+    const page = join('docs', name);
+    return !documents.includes(page) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
+  });
+  expect(links).not.toEqual([]);
+  expect(broken.map(([link]) => link)).toEqual([]);
+});
