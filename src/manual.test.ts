@@ -56,7 +56,9 @@ it('the README has no command that can fetch a package', () => {
 
 it('messages link only to pages and anchors that exist', () => {
   const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' });
-  const sources = files.filter((file) => /(?<!\.test|testing)\.ts$/.test(file)).map((file) => textOf(join('src', file)));
+  const sources = files
+    .filter((file) => /(?<!\.test|testing)\.ts$/.test(file))
+    .map((file) => textOf(join('src', file)));
   const links = [...sources.join('\n').matchAll(/(?:documentPath\('|\bdocs\/)([\w-]+\.md)(?:'\)\})?(?:#([\w-]+))?/g)];
   const broken = links.filter(([, name, anchor]) => {
     const page = join('docs', name);

@@ -2,7 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { leastOutageMs, longestFirst, outageIn, overlapOf, type Demand, type OutageRules } from './outages.js';
 
 const span = (fromMs: number, untilMs: number) => ({ fromMs, untilMs });
-const wait = (fromMs: number, untilMs: number, heldUntilMs = -Infinity): Demand => ({ fromMs, untilMs, heldUntilMs, hasFailed: false });
+const wait = (fromMs: number, untilMs: number, heldUntilMs = -Infinity): Demand => ({
+  fromMs,
+  untilMs,
+  heldUntilMs,
+  hasFailed: false,
+});
 const failure = (fromMs: number, untilMs: number): Demand => ({ ...wait(fromMs, untilMs), hasFailed: true });
 const ended = (fromMs: number, untilMs: number) => ({ fromMs, untilMs, hasEnded: true });
 
@@ -23,9 +28,17 @@ describe('a time without a grant', () => {
     ['is not shortened by a wait within another', [wait(200, 600), wait(300, 310)], ended(200, 600)],
     ['joins failures with a pause between them', [failure(200, 210), failure(600, 610)], ended(200, 610)],
     ['does not join a failure with a distant wait', [wait(110, 120), failure(500, 510), wait(900, 910)], null],
-    ['joins a wait that ends in a failure with the next failure', [wait(200, 300), failure(290, 310), failure(600, 610)], ended(200, 610)],
+    [
+      'joins a wait that ends in a failure with the next failure',
+      [wait(200, 300), failure(290, 310), failure(600, 610)],
+      ended(200, 610),
+    ],
     ['ignores failures that a holder explains', [{ ...failure(200, 210), heldUntilMs: 210 }, failure(600, 610)], null],
-    ['reaches from the first long wait to the last', [wait(110, 120), wait(200, 500), wait(600, 900), wait(950, 960)], ended(200, 900)],
+    [
+      'reaches from the first long wait to the last',
+      [wait(110, 120), wait(200, 500), wait(600, 900), wait(950, 960)],
+      ended(200, 900),
+    ],
   ])('%s', (_, demands, expected) => {
     expect(outageOf(demands)).toEqual(expected);
   });

@@ -173,11 +173,11 @@ function strategiesPage(strategies: readonly LockStrategy[]): string {
   return [
     '# Locks',
     'Options follow the name: `--strategy redlock@quorum=all,nodeTimeout=20ms`. Several strategies are separated by commas. Every strategy also takes ' +
-      '`client=`, `nodes=`, `replicas=` and `retry=`, which are options of the whole run otherwise.',
+      '`client=`, `nodes=`, `replicas=`, `topology=`, `fencing=`, `retries=` and `retry=`, which are options of the whole run otherwise.',
     '## Designs',
     ...ours.map(entry),
     '## Published libraries',
-    'Their code is unchanged, but lockbench changes some of their settings (`profile=tuned`). They are optional dependencies.',
+    'Their code is unchanged. Those from npm are optional dependencies, and lockbench changes some of their settings (`profile=tuned`).',
     ...libraries.map(entry),
   ].join('\n\n');
 }

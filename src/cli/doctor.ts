@@ -120,7 +120,7 @@ function shims(): Finding {
     mark: 'limited',
     detail: missing.length === 0 ? 'lockbench can simulate wrong clocks and power failures' : missing[0],
     remedy:
-      'in real time, the faults clock-jump, clock-drift and power-loss need Linux and a C compiler.\nThe command simulate plays them without',
+      'in real time, the faults clock-jump, clock-drift, power-loss and slow-fsync need Linux and a C compiler.\nThe command simulate plays the first three without',
   };
 }
 

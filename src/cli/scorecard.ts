@@ -154,7 +154,8 @@ function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number
   if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
   const isCompared = file !== undefined && rows.some(({ strategy }) => strategy === 'single');
   if (isCompared && isWorseThanSingle(own!, rows)) return exitCodes.violation;
-  const hasFailed = load !== undefined && rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
+  const hasFailed =
+    load !== undefined && rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
   return hasFailed && choose(rows).simplest === undefined ? exitCodes.threshold : exitCodes.ok;
 }
 

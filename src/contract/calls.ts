@@ -100,7 +100,7 @@ export interface CallsRun {
   readonly folder: string;
 }
 
-/** A difference between calls at once and calls one after the other that is not blamed. docs/calls.md has the rules. */
+/** A difference between calls at once and calls one after the other that is not blamed. docs/calls-rules.md has the rules. */
 export interface Excuse {
   readonly rule:
     | 'refusal'

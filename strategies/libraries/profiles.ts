@@ -15,7 +15,7 @@ const profile = {
   kind: 'choice',
   default: 'tuned',
   choices: ['tuned', 'pipelined', 'default'],
-  help: 'settings of the Redis client library. "tuned" uses the settings of lockbench, "pipelined" also sends commands in batches, "default" changes no settings',
+  help: 'settings of the library and its Redis client. "tuned" uses the settings of lockbench, "pipelined" also sends commands in batches, "default" changes no settings',
 } as const;
 
 /**
@@ -33,7 +33,7 @@ export function peerOptions(nodeTimeoutMs: number) {
       minMs: 1,
       maxMs: 60_000,
       roundTrips: 4,
-      help: 'timeout of each Redis command. Used only with profile=tuned',
+      help: 'timeout of each Redis command. Used with profile=tuned, and by redlock-universal also with profile=pipelined',
     },
   } as const;
 }
