@@ -95,16 +95,23 @@ describe('a lock module', { timeout: 180_000 }, () => {
 
   eachCase(
     [
-      ['seconds instead of milliseconds', "'PX'", "'EX'", 'stays far longer than the TTL'],
-      long(['no expiry', ", 'PX', ttlMs", '', 'left the key without an expiry']),
-      long(['a lock although it is busy', "=== 'OK'", "!== ''", 'two clients worked at the same time']),
+      ['seconds instead of milliseconds', "'PX'", "'EX'", 'stays far longer than the TTL', '[wrong-unit]'],
+      long(['no expiry', ", 'PX', ttlMs", '', 'stays far longer than the TTL', 'left the key without an expiry']),
+      long([
+        'a lock although it is busy',
+        "=== 'OK'",
+        "!== ''",
+        'two clients worked at the same time',
+        '[not-refused]',
+      ]),
     ],
     'names its mistake first: %s',
-    async (_, from, to, message) => {
+    async (_, from, to, message, cause) => {
       const { code, out } = await run(correct.replace(from, to), '--keys', '1', '--duration', '500ms');
       expect(code).toBe(5);
       const [first] = out.split('\n\n');
       expect(first!.replaceAll('\n', ' ')).toContain(message);
+      expect(out.replace(/\s+/g, ' ')).toContain(cause);
     },
   );
 
