@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
 import { eachCase, long } from '../base/cases.testing.js';
+import { searchCalls, type Searched } from './calls.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -19,6 +20,13 @@ function run(code: string, ...words: readonly string[]): Promise<Ended> {
   const room = makeTempFolder();
   writeFileSync(join(room, 'app.mjs'), code);
   return bench(['simulate', './app.mjs', '--quiet', ...words], { room }).ended;
+}
+
+/** Like `run`, but without the whole program. */
+function search(code: string, options: string): Promise<Searched> {
+  const file = join(makeTempFolder(), 'app.mjs');
+  writeFileSync(file, code);
+  return searchCalls(file, options);
 }
 
 /** Returns an app on Redis with one call. */
@@ -91,8 +99,8 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     const app = lockOnPool
       .replace('add()', 'add({ effect })')
       .replace("counts');\n", "counts');\nawait effect('mail'); await new Promise((go) => setTimeout(go, 50));\n");
-    const { out, err } = await run(app, '--story', 'add:1,add:1,crash-holder@A.3');
-    expect(flat(out), err).toMatch(/dies at app\.mjs:8, .* with n 1, although they cause "mail" twice/);
+    const { text } = await search(app, '--story add:1,add:1,crash-holder@A.3');
+    expect(text).toMatch(/dies at app\.mjs:8, .* with n 1, although they cause "mail" twice/);
   });
 
   it('keep their own lines while they wait in a full pool', { tags: ['long'] }, async () => {
@@ -149,8 +157,8 @@ describe('calls on Redis', () => {
     ] as const,
     'judges a call that %s',
     async (_, app, exitCode, sentence) => {
-      const { code, out, err } = await run(app, '--env', 'REDIS_URL');
-      expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+      const { code, text } = await search(app, '--env REDIS_URL');
+      expect([code, text]).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
   );
 
@@ -178,17 +186,17 @@ describe('calls on Redis', () => {
     ] as const,
     'judge %s after a fault',
     async (_, call, fault, exitCode, sentence) => {
-      const words = ['--env', 'REDIS_URL', '--fault', fault.split('@')[0]!, '--story', `work:1,work:1,${fault}`];
-      const { code, out, err } = await run(appWith(call), ...words);
-      expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);
+      const options = `--env REDIS_URL --fault ${fault.split('@')[0]} --story work:1,work:1,${fault}`;
+      const { code, text } = await search(appWith(call), options);
+      expect([code, text]).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
   );
 
   it('are not blamed if a call dies before it has changed any data', async () => {
     const app = appWith(locked("await redis.incr('n')")).replace('calls: {', "calls: { read: () => redis.get('n'),");
-    const words = ['--env', 'REDIS_URL', '--fault', 'crash-holder', '--story', 'work:1,read:1,crash-holder@A.1'];
-    const { code, out, err } = await run(app, ...words);
-    expect(code, out + err).toBe(0);
+    const options = '--env REDIS_URL --fault crash-holder --story work:1,read:1,crash-holder@A.1';
+    const { code, text } = await search(app, options);
+    expect(code, text).toBe(0);
   });
 
   it('are refused with a check whose name is misspelt', async () => {
@@ -198,8 +206,8 @@ describe('calls on Redis', () => {
 
   it('are not called again by a stored story if they were not refused', async () => {
     const app = appWith("await redis.setnx('count', 0); await redis.incr('count'); await effect('mail');");
-    const { code, out, err } = await run(app, '--env', 'REDIS_URL', '--story', 'work:1,work:1,switch@A.1,retry');
-    expect(code, out + err).toBe(0);
+    const { code, text } = await search(app, '--env REDIS_URL --story work:1,work:1,switch@A.1,retry');
+    expect(code, text).toBe(0);
   });
 
   it('reach no other server', async () => {

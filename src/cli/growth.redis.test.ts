@@ -3,22 +3,19 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { Growth } from '../contract/growth.js';
-import { withRunner } from '../judge/virtual-time/simulate.js';
 import { newGrowths } from '../measure/compare/growth-changes.js';
-import { catalogueFor } from '../plan/catalogue.js';
-import { resolvePlan } from '../plan/resolve.js';
 import { growthText } from '../reports/shared/growth.js';
+import { withLock } from './stored-stories.testing.js';
 import { makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
 const root = join(import.meta.dirname, '../../..');
 
 async function growthOf(side: string, name: string, ...conditions: string[]): Promise<Growth> {
-  const strategy = resolve(root, 'test-data/locks/scale', side, `${name}.mjs`);
-  const raw = { strategy, env: 'REDIS_URL', ...(name.includes('for-all') && { nodes: 3 }) };
-  const plan = resolvePlan(raw, await catalogueFor(raw), 0);
+  const path = resolve(root, 'test-data/locks/scale', side, `${name}.mjs`);
+  const options = { env: 'REDIS_URL', ...(name.includes('for-all') && { nodes: '3' }) };
   let growth!: Growth;
-  await withRunner({ strategy: plan.strategies[0], signal: new AbortController().signal }, async (runner) => {
+  await withLock({ name, path, options }, async (runner) => {
     growth = await runner.growth(conditions);
   });
   return growth;

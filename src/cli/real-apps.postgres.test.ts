@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
 import type { Result, Simulation } from '../contract/index.js';
+import { searchCalls, type Searched } from './calls.testing.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -35,8 +36,8 @@ function project(files: Readonly<Record<string, string>>): string {
 
 const run = (room: string, words: string): Promise<Ended> =>
   bench([...words.split(' '), '--env', 'DATABASE_URL', '--format', 'json'], { room }).ended;
-const search = (code: string, words = '--stories 8'): Promise<Ended> =>
-  run(project({ 'a.calls.mjs': code }), `simulate a.calls.mjs ${words}`);
+const search = (code: string, words: string): Promise<Searched> =>
+  searchCalls(join(project({ 'a.calls.mjs': code }), 'a.calls.mjs'), `${words} --env DATABASE_URL`);
 const resultOf = ({ out, err }: Ended): Simulation => (out === '' ? expect.fail(err) : (JSON.parse(out) as Simulation));
 const loadTest = '--strategy ./a.calls.mjs --workers 1 --warmup 0 --duration 500ms';
 const oneStory = '--story work:1,work:1,switch@A.1';
@@ -113,7 +114,8 @@ describe.skipIf(!runsPostgres)('an app', () => {
     ],
     ['a program in a call', app('', "execSync('git --version')"), /work .* git \(a\.calls\.mjs:5\)/],
   ])('is told the reason and the line of %s', async (_, code, reason) => {
-    expect(await search(code)).toMatchObject({ code: 2, err: expect.stringMatching(reason) as string });
+    const ended = await run(project({ 'a.calls.mjs': code }), 'simulate a.calls.mjs --stories 8');
+    expect(ended).toMatchObject({ code: 2, err: expect.stringMatching(reason) as string });
   });
 
   const policies = `${counter}; alter table t enable row level security; alter table t force row level security; create policy own on t using (id = 1)`;
@@ -184,17 +186,18 @@ describe.skipIf(!runsPostgres)('an app', () => {
     ],
   ])('that uses %s ends with exit %i', async (_, code, text, words) => {
     const ended = await search(text, words);
-    expect(ended.code, ended.out + ended.err).toBe(code);
-    expect(resultOf(ended).calls!.notCompared).toEqual([]);
-    if (code === 6) expect(resultOf(ended).stories).toBeLessThan(10);
+    expect(ended.code, ended.text).toBe(code);
+    expect(ended.simulation.calls!.notCompared).toEqual([]);
+    if (code === 6) expect(ended.simulation.stories).toBeLessThan(10);
   });
 
   it('passes with the --accept of its report, and names the pairs that a limit leaves out', async () => {
     const code = withTables(counter, loseUpdate, 'POST /a, b+c');
-    const [{ accept }] = resultOf(await search(code)).findings;
+    const [{ accept }] = (await search(code, '--stories 8')).simulation.findings;
     const again = await search(code, `--stories 12 --accept ${accept}`);
-    expect([again.code, resultOf(again).findings.filter(({ isAccepted }) => isAccepted).length]).toEqual([0, 2]);
-    expect(resultOf(await search(code, `--stories 1 --accept ${accept}`)).calls!.pairsLeftOut).toHaveLength(1);
+    expect([again.code, again.simulation.findings.filter(({ isAccepted }) => isAccepted).length]).toEqual([0, 2]);
+    const short = await search(code, `--stories 1 --accept ${accept}`);
+    expect(short.simulation.calls?.pairsLeftOut).toHaveLength(1);
   });
 
   it('keeps its measurement if its HTTP handler is still busy at the end', async () => {

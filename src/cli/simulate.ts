@@ -94,7 +94,7 @@ export function prepareCalls(
   };
 }
 
-function exitCodeOf({ findings, isDecided }: Simulation, interruption: Interruption): number {
+export function exitCodeOf({ findings, isDecided }: Simulation, interruption: Interruption): number {
   if (interruption.signal.aborted) return interruption.exitCode();
   return findings.some(({ isMistake }) => isMistake)
     ? exitCodes.violation

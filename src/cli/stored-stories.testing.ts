@@ -5,13 +5,13 @@ import { expect } from 'vitest';
 import { seededRandom } from '../base/random.js';
 import { isMistakeName } from '../contract/finding-names.js';
 import type { StrategyPlan } from '../contract/index.js';
-import type { Teller } from '../judge/findings/findings.js';
 import { faultsFor, singlesOf } from '../judge/stories/enumerate.js';
 import { faultKinds } from '../judge/stories/faults.js';
 import type { Outcome } from '../judge/stories/outcome.js';
 import { plotsFor } from '../judge/stories/plots.js';
 import { parseStory, storyText, type StoryPlan } from '../judge/stories/story.js';
 import { withRunner } from '../judge/virtual-time/simulate.js';
+import type { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
 import { lockFiles, locksFolder, type LockFile } from './locks.testing.js';
 import { planSimulation } from './simulate-options.js';
 
@@ -26,13 +26,16 @@ const planOf = (text: string): StoryPlan => parseStory(text, Object.keys(faultKi
 const strategies = new Map<string, StrategyPlan>();
 
 /** Locks with the same options share one plan, because making it starts a process, and takes as long as the stories. */
-async function strategyOf({ name, path, options }: LockFile): Promise<StrategyPlan> {
+async function strategyOf({ name, path, options }: Omit<LockFile, 'expected'>): Promise<StrategyPlan> {
   const key = JSON.stringify(options);
   if (!strategies.has(key)) strategies.set(key, (await planSimulation(path, options)).strategy);
   return { ...strategies.get(key)!, name, label: name, file: path };
 }
 
-async function withLock(lock: LockFile, use: (runner: Teller) => Promise<void>): Promise<void> {
+export async function withLock(
+  lock: Omit<LockFile, 'expected'>,
+  use: (runner: VirtualRunner) => Promise<void>,
+): Promise<void> {
   await withRunner({ strategy: await strategyOf(lock), signal: new AbortController().signal }, use);
 }
 

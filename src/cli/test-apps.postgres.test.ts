@@ -2,9 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { simulateLock, type SimulateOptions } from '../api/simulate.js';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
+import { isCallsFile } from '../base/user-code/calls-file.js';
 import { appsFolder as folder, installPackages } from './apps.testing.js';
+import { searchCalls } from './calls.testing.js';
 
 const appsIn = (kind: string): string[] => readdirSync(join(folder, kind)).map((file) => basename(file, '.mjs'));
 const stored = JSON.parse(readFileSync(join(folder, 'stories.json'), 'utf8')) as Record<
@@ -12,13 +13,15 @@ const stored = JSON.parse(readFileSync(join(folder, 'stories.json'), 'utf8')) as
   [finding: string, story: string]
 >;
 
-async function expectVerdict(kind: string, app: string, options: SimulateOptions): Promise<void> {
-  const { findings, message } = await simulateLock(join(folder, kind, `${app}.mjs`), {
-    ...options,
-    ...(stored[app]?.[1].includes('error@') && { fault: 'error' }),
-  });
-  const mistakes = findings.filter(({ isMistake }) => isMistake);
-  expect(mistakes[0]?.name, message).toBe(kind === 'broken' ? stored[app]![0] : undefined);
+async function expectVerdict(kind: string, app: string, options: string): Promise<void> {
+  const file = join(folder, kind, `${app}.mjs`);
+  expect(isCallsFile(file)).toBe(true);
+  // Starts only the servers that the app uses.
+  const variables = ['DATABASE_URL', 'REDIS_URL'].filter((name) => readFileSync(file, 'utf8').includes(name));
+  const fault = stored[app]?.[1].includes('error@') ? '--fault error' : '';
+  const { code, text, simulation } = await searchCalls(file, `${options} ${fault} --env ${variables.join()}`);
+  const mistakes = simulation.findings.filter(({ isMistake }) => isMistake);
+  expect([code, mistakes[0]?.name], text).toEqual(kind === 'broken' ? [5, stored[app][0]] : [0, undefined]);
   if (kind === 'broken') expect(mistakes[0]!.story!.events!.length).toBeLessThan(20);
 }
 
@@ -26,13 +29,13 @@ describe.skipIf(!runsPostgres)('the test apps', () => {
   beforeAll(installPackages, 300_000);
 
   it.each(appsIn('broken'))('broken/%s fails its story', (app) =>
-    expectVerdict('broken', app, { story: stored[app]![1] }),
+    expectVerdict('broken', app, `--story ${stored[app][1]}`),
   );
   it.each(appsIn('correct'))('correct/%s passes a short search', (app) =>
-    expectVerdict('correct', app, { stories: 12, seed: 1 }),
+    expectVerdict('correct', app, '--stories 12 --seed 1'),
   );
 
   describe.each(['broken', 'correct'])('a whole search in %s', { tags: ['long'] }, (kind) => {
-    it.each(appsIn(kind))('judges %s', (app) => expectVerdict(kind, app, {}));
+    it.each(appsIn(kind))('judges %s', (app) => expectVerdict(kind, app, ''));
   });
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
 import { appsFolder, installPackages } from './apps.testing.js';
+import { searchCalls } from './calls.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -11,9 +12,12 @@ afterAll(removeTempFolders);
 type Case = readonly [app: string, variables: string, options: string, exitCode: number, text: string];
 
 const deposits = '--story deposit:1,deposit:1';
-const usual: readonly Case[] = [
+/** This app deletes files in its working folder, so it needs the whole program. */
+const deleting: readonly Case[] = [
   ['cleanup', 'AS=cron', '--stories 1', 0, 'not tested: the cron job "0 3 * * *" (it was about to delete uploads/a'],
   ['cleanup', 'AS=queue', deposits, 0, 'not tested: a job of files (it was about to delete'],
+];
+const usual: readonly Case[] = [
   ['bull', 'V=bad-plain BULLMQ=bullmq-6', `${deposits},switch@A.2`, 5, 'balance 10'],
   ['bull', 'V=ok-unfit', deposits, 6, 'cannot run the workers of this BullMQ'],
   ['bull', 'V=ok-paused', deposits, 6, 'its worker never got it'],
@@ -44,12 +48,14 @@ const further: readonly Case[] = [
   ['stamp', 'V=check', '', 0, 'no mistake'],
 ];
 
+const envOf = (variables: string): Record<string, string> =>
+  Object.fromEntries(new URLSearchParams(variables.replaceAll(' ', '&')));
+
 async function expectEnd(words: readonly string[], variables: string, exitCode: number, text: string): Promise<void> {
   const room = makeTempFolder();
   mkdirSync(join(room, 'uploads'));
   writeFileSync(join(room, 'uploads/a'), '');
-  const env = Object.fromEntries(new URLSearchParams(variables.replaceAll(' ', '&')));
-  const { code, out, err } = await bench(words, { room, env }).ended;
+  const { code, out, err } = await bench(words, { room, env: envOf(variables) }).ended;
   expect(`exit ${code}: ${out}${err}`.replace(/\s+/g, ' ')).toContain(text);
   expect(code, out + err).toBe(exitCode);
   expect(readdirSync(join(room, 'uploads'))).toEqual(['a']);
@@ -70,7 +76,11 @@ const load = (as: string): Promise<void> =>
 describe.skipIf(!runsPostgres)('the edges of the search', () => {
   beforeAll(installPackages, 300_000);
 
-  it.each(usual)('%s %s', search);
+  it.each(usual)('%s %s', async (app, variables, options, exitCode, sentence) => {
+    const { code, text } = await searchCalls(fileOf(app), options, envOf(variables));
+    expect([code, text]).toEqual([exitCode, expect.stringContaining(sentence)]);
+  });
+  it.each(deleting)('%s %s', search);
   it.each(further)('%s %s', { tags: ['long'] }, search);
   it('a load test keeps a timer from the files', () => load('interval'));
   it.each(['queue', 'loop'])('a load test keeps a %s from the files', { tags: ['long'] }, load);

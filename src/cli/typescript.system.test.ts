@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { eachCase, long } from '../base/cases.testing.js';
 import { makeTempFolder, program, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -18,9 +19,12 @@ const calls = `import { effect } from 'lockbench'; const redis = new Client(proc
 export default { calls: { add: async () => redis.set('n', Number(await redis.get('n')) + 1).then(() => effect('mail')) } };`;
 const measure = '--keys 1 --duration 200ms --warmup 0 --workers 1 --strategy';
 const search = 'simulate --env REDIS_URL --story add:1,add:1,switch@A.1';
+const lockFile = readFileSync(join(root, 'docs/our-lock.mjs'), 'utf8');
 const kinds = [
   ['a full strategy', measure, strategy!.replace(/name: '.*?'/, "name: 'our'"), 0],
-  ['a lock file', measure, readFileSync(join(root, 'docs/our-lock.mjs'), 'utf8'), 0],
+  ['a lock file', 'simulate --stories 11', lockFile, 0],
+  // A benchmark also counts how the costs grow. The last two tests of this file run one on each Node.
+  long(['a lock file in a benchmark', measure, lockFile, 0]),
   ['a file of calls', search, calls, 5],
 ] as const;
 
@@ -47,7 +51,7 @@ describe.each([
   ['the other Node', other],
 ])('%s', (_, node) => {
   describe.skipIf(node === '').each(['module', 'commonjs'])('loads in a project of the type %s', (type) => {
-    it.each(kinds)('%s', (__, words, code, exitCode) =>
+    eachCase(kinds, '%s', (__, words, code, exitCode) =>
       expectExit(node, words, { 'package.json': JSON.stringify({ type }), 'our.ts': head + code }, exitCode),
     );
   });
@@ -61,7 +65,7 @@ it.skipIf(other === '')('leaves to a newer Node what tsx cannot load', () => {
 it.skipIf(other === '')('a lock file in JavaScript imports TypeScript when it opens the lock', () => {
   const files = {
     'our.mjs': "export default async (servers) => (await import('./impl.mts')).default(servers);",
-    'impl.mts': `type Key = string;\n${kinds[1][2]}`,
+    'impl.mts': `type Key = string;\n${lockFile}`,
   };
   return expectExit(other, measure, files, 0);
 });
@@ -73,7 +77,7 @@ it('gives a lock file decorator metadata, and follows the imports of package.jso
     'tsconfig.json': JSON.stringify({ compilerOptions }),
     'our.ts': `import 'reflect-metadata'; import { Size } from '#sizes/index';
       @((_: unknown) => {}) class Service { constructor(_: Date) {} }
-      Reflect.getMetadata('design:paramtypes', Service)[Size.None].now();\n${kinds[1][2]}`,
+      Reflect.getMetadata('design:paramtypes', Service)[Size.None].now();\n${lockFile}`,
   };
   return expectExit(process.execPath, measure, files, 0);
 });
