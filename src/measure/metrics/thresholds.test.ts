@@ -236,6 +236,9 @@ describe('ending a run early', () => {
 
   it('happens when a metric that only grows has crossed its limit', () => {
     expect(hopeless(threshold('violations', '==', 0), violated, false)).toBe('violations==0');
+    const unfair = run('a', { fairness: { jain: 0.5, starved: 1 } });
+    expect(hopeless(threshold('starved', '==', 0), unfair, false)).toBeNull();
+    expect(hopeless(threshold('starved', '==', 0), unfair, true)).toBe('starved==0');
     expect(hopeless(threshold('violations', '<=', 2), violated, false)).toBeNull();
     expect(hopeless(threshold('acquire.max', '<', 9000), run('a'), false)).toBe('acquire.max<9000');
   });

@@ -74,6 +74,8 @@ export function judgeFigure(threshold: ThresholdPlan, figure: number | string): 
 
 /** Returns true if a count or a maximum has exceeded its limit. Such values never decrease, so the failure is final. */
 function isPermanentlyCrossed({ metric, unit, operator, limit }: ThresholdPlan, figure: number): boolean {
+  // A client without a lock in a short round can still get one in the next.
+  if (metric === 'starved') return false;
   if (unit !== 'count' && metric !== 'outage' && !metric.endsWith('.max')) return false;
   if (operator === '<') return figure >= limit;
   return (operator === '<=' || operator === '==') && figure > limit;
