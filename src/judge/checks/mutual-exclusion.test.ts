@@ -1,5 +1,6 @@
 /** Tests the verdicts and the evidence. shared/overlaps.test.ts tests which grants overlap. */
 import { describe, expect, it } from 'vitest';
+import { rowFlags } from '../../contract/index.js';
 import recheck from './mutual-exclusion-recheck.js';
 import mutualExclusion from './mutual-exclusion.js';
 import { context, faultOf, historyOf, verdictOf } from './testing.js';
@@ -17,6 +18,7 @@ it.each([mutualExclusion, recheck])('$name says whether the lock promises exclus
 describe('the check with recorded times', () => {
   it.each([
     ['nothing-granted', [], []],
+    ['nothing-granted', [{ ...oneGrant[0], flags: rowFlags.unknown }], []],
     ['records-missing', [], ['worker 1']],
     ['records-missing', oneGrant, ['worker 1']],
   ])('is undecided with the reason %s for the grants %j', (what, grants, lost) => {

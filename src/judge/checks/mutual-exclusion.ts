@@ -20,7 +20,7 @@ export default {
       rows: (block) => sweep.rows(block),
       close: () => {
         const { count } = history.rows;
-        if (count === 0 && history.lost.length === 0)
+        if (!sweep.hasGrants && history.lost.length === 0)
           return undecided(this.name, exclusion, because('nothing-granted'));
         const evidence = sweep.broken
           .slice(0, maxEvidence)

@@ -52,6 +52,15 @@ describe('exclusion cells', () => {
     expect(readConflicts(buffers)).toEqual({ doubleGrants: 0, overstays: 0, conflicts: [] });
   });
 
+  it('keep the holder while a contender with an ended lease comes and goes', () => {
+    const { buffers, cells: detector, enter } = cells();
+    enter(0, 1, 1101 * ms, 1200 * ms);
+    enter(0, 2, 1102 * ms, 1100 * ms);
+    detector.leave(0, 2);
+    enter(0, 3, 1103 * ms, 1200 * ms);
+    expect(readConflicts(buffers).conflicts).toMatchObject([{ insideContender: 1, enteringContender: 3 }]);
+  });
+
   it('use the end of an extended lease', () => {
     const { buffers, cells: one, enter } = cells();
     enter(0, 1, 1001 * ms, 1100 * ms);

@@ -57,6 +57,8 @@ export class ConflictDetector {
       // a CPU core.
       const now = this.clockNs();
       if (validUntilNs > now) this.#conflict(key, inside - 1, contender, now);
+      // Such a client will not work. In the place of the real holder, it would hide the next conflict.
+      else if (this.guarded) return;
       Atomics.store(owner, key, contender + 1);
     }
     Atomics.store(deadline, key, this.#tenthsOfMs(validUntilNs));

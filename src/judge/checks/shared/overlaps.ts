@@ -32,6 +32,8 @@ export interface BrokenLease extends Overlap {
 const keptLimit = 16;
 
 export class OverlapSweep {
+  /** False as long as no row is a grant. A request without an answer has a row too. */
+  hasGrants = false;
   /** Number of leases during which another client also got the lock. Each lease counts at most once. */
   brokenLeases = 0;
   /** Counts how often a client got the lock while the previous holder was still working with an expired lease. */
@@ -62,6 +64,7 @@ export class OverlapSweep {
     const inside = this.#inside;
     for (let row = 0; row < rows.count; row += 1) {
       if ((rows.flags[row] & rowFlags.unknown) !== 0) continue;
+      this.hasGrants = true;
       const key = rows.key[row];
       const enterNs = rows.enterNs[row];
       const leaveNs = rows.leaveNs[row];
