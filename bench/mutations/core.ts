@@ -29,6 +29,7 @@ export const coreFiles: Readonly<Record<string, readonly string[]>> = {
   ],
   thresholds: ['src/measure/metrics/thresholds', 'src/plan/resolve-thresholds'],
   outages: [
+    'src/base/outages',
     'src/measure/metrics/outage',
     'src/measure/run/outages/account',
     'src/measure/run/outages/find-outages',
