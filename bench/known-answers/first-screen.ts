@@ -3,9 +3,9 @@ import { nowMs } from '../../src/base/clock.js';
 import type { RunResult } from '../../src/contract/index.js';
 import { estimateUs } from '../../src/measure/metrics/estimate.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
-import { privateServers } from '../../src/servers/private.testing.js';
 import { statementsOf } from '../../src/reports/benchmark/answer.js';
 import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm, type Part, type Row } from './part.js';
+import { serverCpuPart } from './server-cpu.js';
 
 const three = '--strategy setnx,failover,redlock';
 
@@ -25,31 +25,6 @@ function threeLockRows(): readonly Row[] {
       estimateUs(runs[at])! / estimateUs(runs[0])!,
     ]),
   ];
-}
-
-async function cpuRows(): Promise<readonly Row[]> {
-  const own = await privateServers('redis', { kind: 'single', nodes: 1, replicas: 0 });
-  const [server] = own.servers.controls;
-  const read = async (): Promise<number[]> => {
-    const info = (await server.call('INFO', 'all')) as string;
-    return [/^used_cpu_sys:(\S+)/m, /^used_cpu_user:(\S+)/m, /^cmdstat_set:calls=(\d+)/m].map((field) =>
-      Number(field.exec(info)?.[1] ?? 0),
-    );
-  };
-  const all: Row[][] = [];
-  try {
-    for (const _ of turns) {
-      const before = await read();
-      run(`--strategy single ${freeKeys} --redis 127.0.0.1:${server.endpoint.port} --duration 10s`);
-      const [system, user, locks] = (await read()).map((value, at) => value - before[at]);
-      all.push([
-        ['µs for one lock', (1e6 * (system + user)) / locks, run('--strategy single').freeKey!.busiestServerCpuUs!],
-      ]);
-    }
-  } finally {
-    await own.close();
-  }
-  return medians(all);
 }
 
 function repeatRows(): readonly Row[] {
@@ -85,11 +60,7 @@ export const firstScreenParts: Readonly<Record<string, Part>> = {
     method: `\`${three}\`. The long run is \`--strategy redlock ${freeKeys} --warmup 5s --duration 5s\`. Medians of ${turns.length} turns.`,
     rows: () => medians(turns.map(threeLockRows)),
   },
-  cpu: {
-    title: 'The CPU time of a server',
-    method: `Measured is the figure of a default run of \`single\`, which comes from the kernel. Expected is what a plain Redis says under the same load: \`INFO cpu\`, divided by its own count of SET. Medians of ${turns.length} turns.`,
-    rows: cpuRows,
-  },
+  cpu: serverCpuPart,
   repeat: {
     title: 'The first screen, ten times',
     method:

@@ -30,6 +30,7 @@ export const factorOf = (factor: number): Tolerance => ({
 export const warm: Tolerance = { text: 'at least 85 %', holds: (expected, measured) => measured >= 0.85 * expected };
 export const atMost: Tolerance = { text: 'at most', holds: (expected, measured) => measured <= expected };
 
+export const program = join(import.meta.dirname, '../../../src/bin.mjs');
 export const turns = [1, 2, 3];
 export const freeKeys = '--key-choice own --hold 0 --think 0';
 export const versions = new Set<string>();
@@ -37,14 +38,7 @@ const out = newTempFolder('lockbench-known-');
 process.once('exit', () => rmSync(out, { recursive: true }));
 
 export function lockbench<Document = Result>(command: string): Document {
-  const words = [
-    join(import.meta.dirname, '../../../src/bin.mjs'),
-    ...command.split(' '),
-    '--json',
-    '--quiet',
-    '--out',
-    out,
-  ];
+  const words = [program, ...command.split(' '), '--json', '--quiet', '--out', out];
   // The search for mistakes in a lock file changes no figure.
   const env = { ...process.env, BENCH_STORIES: '11' };
   const { stdout, stderr } = spawnSync(process.execPath, words, { env, encoding: 'utf8', maxBuffer: 1e9 });
