@@ -3,7 +3,7 @@
  * has already disconnected. So the server can grant a lock to a client that is gone.
  */
 import type { Socket } from 'node:net';
-import { after } from '../../base/clock.js';
+import { after, yieldTurn } from '../../base/clock.js';
 import { Pipe, type StreamItem } from './pipe.js';
 import type { RelayDirection } from './state.js';
 
@@ -95,7 +95,8 @@ export class Connection {
       this.#stopPipes();
       this.directions.replies.touched += 1;
       this.client.write(firstHalf(item));
-      after(resetDelayMs, () => this.reset());
+      // After a stall, the timer is due at once. The extra turn lets a client in this thread read the half reply first.
+      after(resetDelayMs, () => void yieldTurn().then(() => this.reset()));
     }
   }
 
