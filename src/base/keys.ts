@@ -38,12 +38,18 @@ export function freeKeySettings({
   return { workload: 'hold', resource: 'none', extendEveryMs: null, keys, keyChoice: 'own', holdMs: 0, thinkMs: 0 };
 }
 
+/** The result of `hottestShare` for Zipf's law, by the number of keys. A report asks for it many times. */
+const zipfShares = new Map<number, number>();
+
 /** Returns the share of all operations that the most popular key gets. */
 export function hottestShare(choice: KeyChoice, keys: number): number {
   if (choice === 'hot') return 0.9 + 0.1 / keys;
   if (choice !== 'zipf') return 1 / keys;
+  const known = zipfShares.get(keys);
+  if (known !== undefined) return known;
   let sum = 0;
   for (let k = 0; k < keys; k += 1) sum += 1 / (k + 1) ** zipfExponent;
+  zipfShares.set(keys, 1 / sum);
   return 1 / sum;
 }
 

@@ -39,14 +39,16 @@ export interface PlannedRun {
   readonly contendersAt?: (rateHz: number) => number;
 }
 
-export async function createPlan(args: Args): Promise<PlannedRun> {
+/** @param defaults Options that apply unless the user or the scenario sets them. */
+export async function createPlan(args: Args, defaults: RawOptions = {}): Promise<PlannedRun> {
   const given = givenOptions(args);
   if (given['plan'] !== undefined) return chooseStored(given, textOption(given, 'plan'));
   const scenario =
     given['scenario'] === undefined
       ? {}
       : (await loadPlugin<Scenario>('scenario', textOption(given, 'scenario'))).options;
-  const raw = { ...(given['clients'] === undefined ? scenario : omit(scenario, 'workers', 'contenders')), ...given };
+  const ofScenario = given['clients'] === undefined ? scenario : omit(scenario, 'workers', 'contenders');
+  const raw = { ...defaults, ...ofScenario, ...given };
   const { external, warnings } = externalServers(raw);
   const catalogue = await catalogueFor(raw, true);
   const plan = resolvePlan(raw, catalogue, freshSeed(), external);

@@ -40,6 +40,15 @@ describe('several values for an option', { timeout: 180_000 }, () => {
   });
 
   it.each([
+    ['--hold 10ms..50ms', 10_000],
+    ['--hold 10ms..1s', 25_000],
+    ['--hold 10ms..1s --duration 3s', 3000],
+  ])('choose the length of the runs of --rate max %s', async (args, durationMs) => {
+    const { out, err } = await bench(`--strategy single --rate max --dry-run --json ${args}`.split(' ')).ended;
+    expect(JSON.parse(out), err).toMatchObject({ firstRun: { durationMs } });
+  });
+
+  it.each([
     ['--contenders 1,many', '--contenders: got "many", expected a whole number'],
     ['--ttl 1s --ttl 2s', '--ttl is set 2 times'],
     ['--ttl 1s,2s --format hgrm', 'needs recorded latencies'],

@@ -7,7 +7,7 @@ import { LockbenchError, type Plan, type VariedOption } from '../contract/index.
 import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/study.js';
 import { studyPage } from '../reports/study/page.js';
-import { firstHz, rateSearch } from '../measure/studies/rate-search.js';
+import { firstHz, neededDurationMs, rateSearch } from '../measure/studies/rate-search.js';
 import { allRuns, findUnfinished, runStudy, type PlannedStudy, type Study } from '../measure/studies/study.js';
 import { textOption, type Args } from './args.js';
 import { withMachines } from './machines.js';
@@ -30,6 +30,13 @@ export async function prepareStudy(args: Args, options: readonly VariedOption[])
   });
 }
 
+async function planFirstRun(args: Args): Promise<PlannedRun> {
+  const first = { ...args, rate: String(firstHz) };
+  const planned = await createPlan(first);
+  const neededMs = neededDurationMs(planned.plan);
+  return neededMs > planned.plan.durationMs ? createPlan(first, { duration: `${neededMs}ms` }) : planned;
+}
+
 /** Prepares the search for the highest rate that meets all thresholds. */
 async function prepareRateSearch(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
   if (options.length > 0)
@@ -38,7 +45,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
       `--rate max cannot be combined with several values for --${options[0].name}`,
       'Run the command once for each value.',
     );
-  const planned = await createPlan({ ...args, rate: String(firstHz) });
+  const planned = await planFirstRun(args);
   const { thresholds } = planned.plan;
   // Rejects thresholds such as `throughput>100`. The search assumes that only a too high rate fails a threshold.
   const growing = thresholds.find(({ unit, operator }) => /^(hz|count)$/.test(unit) && operator.startsWith('>'));

@@ -367,7 +367,7 @@ const table = {
       default: 10_000,
       minMs: 10,
       help: 'length of the measurement. Also -d',
-      defaultText: '10s, or 60s for a ramp',
+      defaultText: '10s, or 60s for a ramp. Up to 60s for --rate max with rare long jobs',
     },
     warmup: {
       ...duration,

@@ -8,7 +8,8 @@ import { run } from '../../reports/benchmark/testing.js';
 import { callChooser, sharesOf } from '../calls/mix.js';
 import { outcomeIndex, RequestLog } from '../record/request-log.js';
 import { seriesOfCall } from '../record/request-series.js';
-import { backlogGrows, capacityOfRamp, highestCarried, keyLimitHz, overloadOf, rampCapacity } from './capacity.js';
+import { backlogGrows, highestCarried, keyLimitHz, overloadOf } from './capacity.js';
+import { capacityOfRamp, rampCapacity } from './ramp-capacity.js';
 
 interface Model {
   readonly rateHz: number;
@@ -122,7 +123,8 @@ describe('a ramp', () => {
     const series = seriesOf({ rateHz: 10, rampToHz: 100, durationMs: 60_000 }, queueOf(20));
     const even = run('single', { series, holdMs: 0 });
     const uneven = capacityOfRamp({ ...even, load: { ...even.load, shape: 'random' } })!;
-    expect(uneven.hz! / capacityOfRamp(even)!.hz!).toBeCloseTo(0.85);
+    expect(uneven.hz).toBeCloseTo(0.85 * 50, 0);
+    expect(capacityOfRamp(even)?.hz).toBeGreaterThan(0.95 * 50);
   });
 
   it('counts the reserve from the limit of the hottest key, if nothing else has ended the ramp', () => {

@@ -5,22 +5,25 @@
  * - at least 99 of 100 requests succeed.
  */
 import { hottestShare } from '../../base/keys.js';
-import { median } from '../../base/statistics.js';
 import type { KeyChoice, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
 
 export const toleratedLoss = 0.01;
 /** A backlog counts as growing from this share of the new requests, and from this number. Less can be chance. */
-const [growingShare, leastGrowth] = [0.02, 3];
-/** A part of a ramp is judged if it has this many points and requests. */
-const [leastPoints, leastRequests] = [3, 30];
+export const growingShare = 0.02;
+export const leastGrowth = 3;
+/** At most this share of a run's requests counts as a standing queue. The limit matters only in short runs. */
+const mostStandingShare = 0.05;
+/** Commands on each server to get and release a free lock. */
+const commandsPerNode = 2;
 
 /** An uneven load is promised at most this share of a limit, because it has long queues close to it. */
-const stepDown = 0.85;
+export const stepDown = 0.85;
 
 export type Overload = 'key' | 'backlog' | 'lost';
 
-const sum = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((total, one) => total + of(one), 0);
-const plannedIn = (series: readonly SeriesPoint[]): readonly PlannedRequests[] =>
+export const sum = <T>(all: readonly T[], of: (one: T) => number): number =>
+  all.reduce((total, one) => total + of(one), 0);
+export const plannedIn = (series: readonly SeriesPoint[]): readonly PlannedRequests[] =>
   series.flatMap(({ planned }) => planned ?? []);
 
 /** Returns the requests of a run. Results of older versions have them only as separate counters. */
@@ -37,8 +40,10 @@ export function requestsOf({ requests, attempts, grants, refused, cancelled }: R
   );
 }
 
-export function lostShare(all: readonly Requests[]): number {
-  return sum(all, ({ asked, succeeded }) => asked - succeeded) / (sum(all, ({ asked }) => asked) || 1);
+/** @param standingQueue This many requests can still be open at the end without counting as lost. */
+export function lostShare(all: readonly Requests[], standingQueue = 0): number {
+  const lost = sum(all, ({ asked, succeeded, open }) => asked - succeeded - Math.min(open, standingQueue));
+  return lost / (sum(all, ({ asked }) => asked) || 1);
 }
 
 /** Returns the rate of all jobs at which the hottest key is never free. No lock can exceed it. */
@@ -64,14 +69,34 @@ export function keyLimitOf(run: RunResult): number {
   return claims.exclusion && /^(hold|counter)$/.test(workload) && !isCutShort ? keyLimitHz(run) : Infinity;
 }
 
+/** Returns true if waiting clients have asked for the lock again. A user's lock shows this only in its commands. */
+function hasPolled({ claims, calls, tries, attempts, commandsPerGrant, topology }: RunResult): boolean {
+  if (claims.fifo === true || calls !== undefined) return false;
+  return tries > attempts || (commandsPerGrant ?? 0) > commandsPerNode * topology.nodes;
+}
+
+/**
+ * Returns the backlog that a polling lock can have at a rate that it sustains. Its clients sleep between two attempts,
+ * so it reaches its full speed only if many of them wait. By Little's law, this backlog is the rate of the hottest key
+ * times the retry delay.
+ */
+export function standingQueueOf(run: RunResult): number {
+  const { load, keys, keyChoice, retry, attempts } = run;
+  if (load.targetHz === null || !hasPolled(run)) return 0;
+  const sleeping = (load.targetHz * hottestShare(keyChoice, keys) * retry.maxMs) / 1000;
+  return Math.min(sleeping, mostStandingShare * attempts);
+}
+
 /**
  * Returns whether the backlog has grown throughout a run at a constant rate. It compares the lowest backlog of the last
  * two thirds, because a queue that is only long by chance becomes short again.
+ * @param standingQueue A backlog up to this size is no overload. See `standingQueueOf`.
  */
-export function backlogGrows(series: readonly SeriesPoint[]): boolean {
+export function backlogGrows(series: readonly SeriesPoint[], standingQueue = 0): boolean {
   const all = plannedIn(series);
   const third = Math.floor(all.length / 3);
-  if (third === 0) return false;
+  const finalBacklog = all.at(-1)?.backlog ?? 0;
+  if (third === 0 || finalBacklog <= standingQueue) return false;
   const [middle, last] = [all.slice(-2 * third, -third), all.slice(-third)];
   const [before, after] = [middle, last].map((points) => Math.min(...points.map(({ backlog }) => backlog)));
   const asked = sum(middle, (one) => one.asked);
@@ -80,95 +105,14 @@ export function backlogGrows(series: readonly SeriesPoint[]): boolean {
   // Long calls also fill up during a short run, but they do not become slower.
   const meanUs = sum(middle, (one) => one.asked * (one.meanUs ?? 0)) / asked;
   const isSlower = meanUs > 1.5 * Math.min(...all.map(({ minUs }) => minUs ?? Infinity));
-  return isGrowing && all.at(-1)!.backlog >= last[0].backlog && (isSlower || middle.some(({ open }) => open > 0));
+  return isGrowing && finalBacklog >= last[0].backlog && (isSlower || middle.some(({ open }) => open > 0));
 }
 
 /** Returns why a constant rate was not sustained. Null if it was. */
 export function overloadOf(rateHz: number, limitHz: number, hasKeptUp: boolean, lost: number): Overload | null {
-  return rateHz >= limitHz ? 'key' : !hasKeptUp ? 'backlog' : lost > toleratedLoss ? 'lost' : null;
-}
-
-export interface RampCapacity {
-  /** The index of the first point from which the load is not sustained any more. */
-  readonly at: number;
-  /** The last rate that was carried. Null if the first one was already too high. */
-  readonly hz: number | null;
-  readonly why: Overload;
-  /** The rate that the ramp has shown, if `hz` keeps a reserve below it. */
-  readonly shownHz?: number;
-}
-
-/** Returns the capacity that a ramp shows. Null if its last rate was still carried. */
-export function rampCapacity(series: readonly SeriesPoint[], limitHz: number): RampCapacity | null {
-  const all = plannedIn(series);
-  const times = all.flatMap(({ meanUs }) => meanUs ?? []);
-  if (times.length === 0) return null;
-  const usualSeconds = median(times.slice(0, Math.max(leastPoints, times.length / 10))) / 1e6;
-  // By Little's law, a higher rate has more open requests even if none of them waits.
-  const excess = (at: number): number => (at < 0 ? 0 : all[at].backlog - usualSeconds * series[at].wantedHz!);
-  const overloadFrom = (from: number): Overload | null | undefined => {
-    for (let end = from + leastPoints; end <= all.length; end += 1) {
-      const part = all.slice(from, end);
-      const asked = sum(part, (one) => one.asked);
-      if (asked < leastRequests) continue;
-      const least = Math.max(leastGrowth, growingShare * asked, 4 * Math.sqrt(usualSeconds * series[from].wantedHz!));
-      // A queue can shrink for a moment by chance. It has kept up only if it also stays short.
-      const hasKeptUp =
-        Math.min(excess(end - 1), excess(all.length - 1)) - excess(from - 1) < least && excess(end - 1) < asked / 3;
-      const isSlower = all.slice(from).some(({ meanUs, open }) => open > 0 || (meanUs ?? 0) > 1.2e6 * usualSeconds);
-      return overloadOf(series[from].wantedHz!, limitHz, hasKeptUp || !isSlower, lostShare(part));
-    }
-    return series[from].wantedHz! >= limitHz ? 'key' : undefined;
-  };
-  const overloads = all.map((_, from) => overloadFrom(from));
-  const from = overloads.findIndex((why, at) => why != null && at > overloads.lastIndexOf(null));
-  if (from < 0) return null;
-  // The first points of that part can still be carried. A queue needs time to grow, so no rate counts that is higher
-  // than the one that the overloaded points have reached.
-  const rest = series.slice(from);
-  const reachedHz = (1000 * sum(rest, ({ grants }) => grants)) / (rest.at(-1)!.tMs - (series[from - 1]?.tMs ?? 0));
-  const isCarried = (at: number): boolean =>
-    overloadOf(series[at].wantedHz!, Math.min(limitHz, reachedHz), true, lostShare([all[at]])) === null;
-  let at = from;
-  while (at < all.length - 1 && isCarried(at)) at += 1;
-  const hz = at === 0 ? null : series[at - 1].wantedHz!;
-  return {
-    at,
-    hz: hz && (overloads[from] === 'backlog' ? Math.min(hz, Math.max(reachedHz, hz / 2)) : hz),
-    why: overloads[from]!,
-  };
-}
-
-/** A ramp stays at each rate for a moment only, so it misses the rare long queues of an uneven load. */
-function withReserve<T extends RampCapacity>({ load, holdSpread, series }: RunResult, found: T, limitHz = Infinity): T {
-  const isEven = holdSpread === undefined && load.shape !== 'random';
-  if (isEven || found.hz === null) return found;
-  // If the ramp has got as far as the hottest key allows, the reserve counts from that limit, as in the scorecard.
-  const isAtLimit = found.why === 'key' && (series.at(found.at)?.wantedHz ?? 0) >= limitHz;
-  const hz = stepDown * (isAtLimit ? limitHz : found.hz);
-  return { ...found, hz: Math.min(hz, found.hz), shownHz: found.hz };
-}
-
-/** Returns the capacity of each call of a ramp that has reached it, as the rate of all calls. The lowest comes first. */
-export function callCapacities(run: RunResult): readonly (RampCapacity & { readonly name: string })[] {
-  const { calls = [], hottestKeys = [] } = run.calls ?? {};
-  return calls
-    .flatMap(({ name, series = [], share = 1 }) => {
-      const own = hottestKeys.filter((key) => key.calls?.includes(name));
-      const found = rampCapacity(series, share * keyLimitOf({ ...run, calls: { ...run.calls!, hottestKeys: own } }));
-      return found === null ? [] : withReserve(run, { ...found, name, hz: found.hz && found.hz / share });
-    })
-    .sort((a, b) => a.at - b.at);
-}
-
-/** Returns the capacity that a run with a ramp shows. A mix is sustained only as long as each of its calls is. */
-export function capacityOfRamp(run: RunResult): (RampCapacity & { readonly name?: string }) | null {
-  const ofAll = rampCapacity(run.series, keyLimitOf(run));
-  return (
-    [...callCapacities(run), ...(ofAll === null ? [] : [withReserve(run, ofAll, keyLimitOf(run))])].sort(
-      (a, b) => a.at - b.at,
-    )[0] ?? null
-  );
+  if (rateHz >= limitHz) return 'key';
+  if (!hasKeptUp) return 'backlog';
+  return lost > toleratedLoss ? 'lost' : null;
 }
 
 const mostTries = 5;

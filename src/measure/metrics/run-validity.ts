@@ -3,7 +3,15 @@ import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '.
 import { standstillEvidence } from '../../judge/checks/assumptions.js';
 import { isInvalid, withoutEffect } from '../../judge/checks/shared/run-checks.js';
 import { because } from '../../judge/checks/shared/verdict.js';
-import { backlogGrows, keyLimitOf, lostShare, overloadOf, requestsOf, type Overload } from './capacity.js';
+import {
+  backlogGrows,
+  keyLimitOf,
+  lostShare,
+  overloadOf,
+  requestsOf,
+  standingQueueOf,
+  type Overload,
+} from './capacity.js';
 
 /** The planned request rate counts as reached if the measured rate is at least this share of the planned rate. */
 const reachedShare = 0.99;
@@ -38,7 +46,7 @@ export function pileUp(run: RunResult): boolean {
   if (series[0]?.planned === undefined) return piledUpEarlier(run);
   // A few long jobs can keep a queue growing for a whole run, although the key could sustain the rate.
   if (holdSpread !== undefined && load.targetHz < keyLimitOf(run)) return false;
-  return (calls?.calls ?? [run]).some((one) => backlogGrows(one.series ?? []));
+  return (calls?.calls ?? [run]).some((one) => backlogGrows(one.series ?? [], standingQueueOf(run)));
 }
 
 export const rateReached = (run: RunResult): boolean => startedOnTime(run) && !pileUp(run);
@@ -50,7 +58,7 @@ export function overloadOfRun(run: RunResult): Overload | null {
     run.load.targetHz ?? 0,
     keyLimitOf(run),
     rateReached(run),
-    Math.max(...all.map((one) => lostShare([one]))),
+    Math.max(...all.map((one) => lostShare([one], standingQueueOf(run)))),
   );
 }
 
@@ -67,7 +75,7 @@ export function startedOnTime(run: RunResult): boolean {
   // A run with a rising request rate is meant to overload the lock, so it need not reach its target rate.
   if (targetHz === null || achievedHz === null || load.rampToHz !== undefined) return true;
   const missing = ((targetHz - achievedHz) * durationMs) / 1000;
-  return achievedHz >= targetHz * reachedShare || missing <= fewOperations;
+  return achievedHz >= targetHz * reachedShare || missing <= Math.max(fewOperations, standingQueueOf(run));
 }
 
 /** Returns true if the run has missed its rate, and was already behind before its first fault began. */
@@ -82,7 +90,8 @@ export function missedRateBeforeFault(run: RunResult): boolean {
   const before = series.filter(({ tMs }) => tMs <= untilMs);
   const asked = before.reduce((sum, { planned }) => sum + (planned?.asked ?? 0), 0);
   const ended = before.reduce((sum, { grants, failed = 0 }) => sum + grants + failed, 0);
-  return endedTooFew(ended, asked) || (load.shape !== 'bursts' && backlogGrows(before));
+  const standingQueue = standingQueueOf(run);
+  return endedTooFew(ended + standingQueue, asked) || (load.shape !== 'bursts' && backlogGrows(before, standingQueue));
 }
 
 export function hasLostTooManyServers({ unreachable, claims }: RunResult): boolean {

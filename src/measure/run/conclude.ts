@@ -45,7 +45,7 @@ import { formatSettingMs } from '../../base/units.js';
 import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
 import { longestOutage } from '../metrics/outage.js';
-import { capacityOfRamp } from '../metrics/capacity.js';
+import { capacityOfRamp } from '../metrics/ramp-capacity.js';
 import { lockLabelOf } from '../../base/failover-runs.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */

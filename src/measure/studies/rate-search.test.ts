@@ -3,7 +3,7 @@ import { exitCodes } from '../../contract/index.js';
 import { judgeThreshold } from '../metrics/thresholds.js';
 import { latency, result, run } from '../../reports/benchmark/testing.js';
 import { studyPage } from '../../reports/study/page.js';
-import { rateRangeOf, rateSearch } from './rate-search.js';
+import { neededDurationMs, rateRangeOf, rateSearch } from './rate-search.js';
 import { settingsText, type Study, type StudyRun } from './study.js';
 import { planOf } from '../run/testing.js';
 
@@ -72,4 +72,13 @@ describe('the search for the highest rate', () => {
     expect(slow.study.exitCode).toBe(exitCodes.threshold);
     expect((await search({ single: 90 })).answer).toContain('Use a longer --duration');
   });
+});
+
+it.each([
+  ['2s', 0],
+  ['10ms..1s', 25_000],
+  ['p50=30ms,p99=800ms', 55_000],
+  ['1s..5s', 60_000],
+])('with --hold %s, a run of the search needs %i ms', async (hold, ms) => {
+  expect(neededDurationMs(await planOf({ strategy: 'single', rate: '200', ttl: '10s', hold }))).toBe(ms);
 });

@@ -7,10 +7,12 @@ import {
   exitCodes,
   LockbenchError,
   mostSeriousExitCode,
+  type Hold,
   type Plan,
   type Result,
   type RunResult,
 } from '../../contract/index.js';
+import { longestJobMs } from '../../base/hold.js';
 import { invalidity, overloadOfRun } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
 import { runsOfPlan } from '../../base/failover-runs.js';
@@ -23,6 +25,16 @@ const lowestHz = 1;
 const highestHz = 1_000_000;
 /** The search ends when the lowest failing rate is at most 10 % above the highest passing rate. */
 const precision = 1.1;
+/** With jobs of different lengths, a run is this many times as long as the longest job, up to `longestRunMs`. */
+const longestJobsPerRun = 25;
+const longestRunMs = 60_000;
+
+/** Returns the length in ms that each run of the search needs. In a shorter run, one long job decides the verdict. */
+export function neededDurationMs(plan: Hold): number {
+  if (plan.holdSpread === undefined) return 0;
+  const seconds = Math.ceil((longestJobsPerRun * longestJobMs(plan)) / 1000);
+  return Math.min(longestRunMs, 1000 * seconds);
+}
 
 export interface RatedRun {
   readonly rateHz: number;

@@ -8,7 +8,7 @@ import { numberCell, type Column, type Table } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { diagnosisOf } from './diagnosis.js';
 import { faultTexts, lostRequestsText } from './requests.js';
-import { callCapacities } from '../../measure/metrics/capacity.js';
+import { callCapacities } from '../../measure/metrics/ramp-capacity.js';
 
 /** Waiting is named as a problem from this share of the time of the calls, and from this time for each call. */
 const notableShare = 0.2;

@@ -6,14 +6,9 @@ import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../base/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
-import {
-  backlogGrows,
-  capacityOfRamp,
-  keyLimitOf,
-  type Overload,
-  type RampCapacity,
-} from '../../measure/metrics/capacity.js';
+import { backlogGrows, keyLimitOf, type Overload } from '../../measure/metrics/capacity.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
+import { capacityOfRamp, type RampCapacity } from '../../measure/metrics/ramp-capacity.js';
 import {
   dueHzOf,
   missedRateBeforeFault,
