@@ -1,10 +1,14 @@
 /** Known answers for the figures of a default run. */
 import { nowMs } from '../../src/base/clock.js';
+import { formatNumber } from '../../src/base/units.js';
 import type { RunResult } from '../../src/contract/index.js';
 import { estimateUs } from '../../src/measure/metrics/estimate.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import { statementsOf } from '../../src/reports/benchmark/answer.js';
-import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm, type Part, type Row } from './part.js';
+import type { Column } from '../../src/reports/shared/page.js';
+import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm } from './part.js';
+import type { Part, Row, Table } from './part.js';
+import { plainRateHz } from './redis-benchmark.js';
 import { serverCpuPart } from './server-cpu.js';
 
 const three = '--strategy setnx,failover,redlock';
@@ -27,12 +31,28 @@ function threeLockRows(): readonly Row[] {
   ];
 }
 
-function repeatRows(): readonly Row[] {
-  const all = Array.from({ length: 10 }, () =>
-    runPage(lockbench('--strategy single')).blocks.flatMap((block) =>
-      block.kind === 'table' && !block.isDetail ? block.columns : [],
-    ),
-  );
+function firstScreenColumns(): readonly Column[] {
+  const { blocks } = runPage(lockbench('--strategy single'));
+  return blocks.flatMap((block) => (block.kind === 'table' && !block.isDetail ? block.columns : []));
+}
+
+async function repeatTable(): Promise<Table> {
+  const screens: (readonly Column[])[] = [];
+  const plainHz: number[] = [];
+  for (let turn = 0; turn < 10; turn += 1) {
+    plainHz.push(await plainRateHz(8, 80_000));
+    screens.push(firstScreenColumns());
+  }
+  plainHz.sort((a, b) => a - b);
+  const [lowHz, highHz] = [plainHz[1], plainHz[8]];
+  const remark =
+    'As a control, `redis-benchmark` with 8 clients ran before each of these runs. ' +
+    `Its second lowest rate was ${formatNumber(lowHz)} per second, and its second highest ${formatNumber(highHz)}. ` +
+    `So a plain program varied by a factor of ${(highHz / lowHz).toFixed(2)} on this machine.`;
+  return { rows: repeatRows(screens), remark };
+}
+
+function repeatRows(all: readonly (readonly Column[])[]): readonly Row[] {
   return all[0].flatMap(({ title, group, cells }, at): Row[] => {
     const values = all
       .map((columns) => (columns[at].title === title ? columns[at].cells[0].value! : 0))
@@ -65,7 +85,7 @@ export const firstScreenParts: Readonly<Record<string, Part>> = {
     title: 'The first screen, ten times',
     method:
       'Ten default runs of `single`. Expected is the second lowest value, and measured the second highest. Times are in µs.',
-    rows: repeatRows,
+    rows: repeatTable,
   },
   twin: { title: 'A lock against itself', method: 'Default runs of `single` under two names.', rows: twinRows },
 };

@@ -1,48 +1,24 @@
-/** Known answers for latencies, queues and capacity. */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+/** Known answers for latencies and capacity. */
 import { formatNumber } from '../../src/base/units.js';
 import { overloadOfRun } from '../../src/measure/metrics/run-validity.js';
 import { rateRangeOf } from '../../src/measure/studies/rate-search.js';
 import type { Study } from '../../src/measure/studies/study.js';
 import { overloadTexts } from '../../src/reports/benchmark/diagnosis.js';
 import type { ScorecardRow } from '../../src/scorecard/row.js';
-import { privateServers } from '../../src/servers/private.testing.js';
 import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row } from './part.js';
+import { queuePart } from './queue.js';
+import { plainRateHz } from './redis-benchmark.js';
 
 const realJobs = '--hold p50=30ms,p99=800ms --load random --keys 100000 --key-choice zipf --latency 1ms';
+
 async function plainClientRows(): Promise<readonly Row[]> {
-  const own = await privateServers('redis', { kind: 'single', nodes: 1, replicas: 0 });
-  const { port } = own.servers.endpoints[0]!;
   const all: Row[][] = [];
-  try {
-    for (const _ of turns) {
-      const words = `-h 127.0.0.1 -p ${port} -c 1 -n 50000 -r 100000000 --csv SET lock:__rand_int__ token NX PX 100`;
-      const { stdout } = await promisify(execFile)('redis-benchmark', words.split(' '));
-      const [, hz] = JSON.parse(`[${stdout.trim().split('\n').at(-1)}]`) as string[];
-      const ours = run(`--strategy single@client=pipelined ${freeKeys} --workers 1 --contenders 1 --duration 3s`);
-      all.push([['mean time of SET NX PX in µs', 1e6 / Number(hz), ours.waitUs.mean!, factorOf(1.5)]]);
-    }
-  } finally {
-    await own.close();
+  for (const _ of turns) {
+    const hz = await plainRateHz(1, 50_000);
+    const ours = run(`--strategy single@client=pipelined ${freeKeys} --workers 1 --contenders 1 --duration 3s`);
+    all.push([['mean time of SET NX PX in µs', 1e6 / hz, ours.waitUs.mean!, factorOf(1.5)]]);
   }
   return medians(all);
-}
-
-function queueRows(): readonly Row[] {
-  const lock = '--strategy single-fair --keys 1 --hold 10ms --contenders 50';
-  const serviceMs = 1000 / run(`${lock} --think 0 --duration 10s`).throughputHz!;
-  const freeMs = run(`${lock} --rate 20 --duration 10s`).waitUs.mean! / 1000;
-  return [30, 60, 80].map((percent): Row => {
-    const rate = ((10 * percent) / serviceMs).toFixed(1);
-    const { waitUs, attempts, durationMs } = run(`${lock} --load random --rate ${rate} --duration ${2 * percent}s`);
-    const load = (attempts * serviceMs) / durationMs;
-    return [
-      `mean wait at ${percent} % load, in ms`,
-      freeMs + (load * serviceMs) / (2 * (1 - load)),
-      waitUs.mean! / 1000,
-    ];
-  });
 }
 
 function freezeRows(): readonly Row[] {
@@ -80,8 +56,9 @@ function capacityRows(): readonly Row[] {
   };
   return Object.entries(promises).flatMap(([name, promise]) => {
     const [hz, options] = promise();
+    const seconds = name.endsWith('uneven') ? 60 : 20;
     return [0.9, 1.2].map((factor): Row => {
-      const tried = run(`${options} --rate ${(factor * hz).toFixed(1)} --duration 20s`);
+      const tried = run(`${options} --rate ${(factor * hz).toFixed(1)} --duration ${seconds}s`);
       const overload = overloadOfRun(tried);
       return [
         `${name}: ${factor} × ${formatNumber(hz)}${overload === null ? '' : ` (${overloadTexts[overload]})`}`,
@@ -99,12 +76,7 @@ export const loadParts: Readonly<Record<string, Part>> = {
     method: `Both send one command at a time. lockbench also makes a token, and runs in Node instead of C. Medians of ${turns.length} turns.`,
     rows: plainClientRows,
   },
-  queue: {
-    title: 'A fair lock against the Pollaczek-Khinchine formula',
-    method:
-      'Requests for `single-fair` arrive at random, and hold it for 10 ms. Expected is ρS / (2 (1 − ρ)), plus the time to get the free lock. S is the time for one job in a saturated run, and ρ is the arrival rate times S.',
-    rows: queueRows,
-  },
+  queue: queuePart,
   key: {
     title: 'The limit of a hot key',
     method:
@@ -125,7 +97,7 @@ export const loadParts: Readonly<Record<string, Part>> = {
   },
   capacity: {
     title: 'Promised capacity',
-    method: `Each promise is followed by runs of 20 s at 0.9 and at 1.2 times its rate. Expected is the asked rate, and measured the reached one. The first must be [sustained](../../docs/load-test.md#capacity). "Even" is one key with jobs of 10 ms, which allows 100 per second. "Uneven" is \`${realJobs}\` with 50 clients, which allows 161.`,
+    method: `Each promise is followed by runs at 0.9 and at 1.2 times its rate. They last 20 s, or 60 s with an uneven load, where one long job can decide a shorter run. Expected is the asked rate, and measured the reached one. The first must be [sustained](../../docs/load-test.md#capacity). "Even" is one key with jobs of 10 ms, which allows 100 per second. "Uneven" is \`${realJobs}\` with 50 clients, which allows 161.`,
     rows: capacityRows,
   },
 };

@@ -1,7 +1,7 @@
 /**
  * `npm run bench:known-answers`: holds lockbench's figures against answers from outside, and writes
  * results/published/known-answers.md. Arguments select parts, such as `queue freeze`, and the other sections stay.
- * Needs `redis-benchmark` on the PATH, an idle machine, and about an hour.
+ * Needs `redis-benchmark` on the PATH, an idle machine, and about 90 minutes.
  */
 import { formatNumber } from '../../src/base/units.js';
 import { originOf, published, writePage } from '../publish.js';
@@ -16,13 +16,16 @@ const [holds, missed] = ['holds', '**missed**'];
 
 async function sectionOf(name: string, part: Part): Promise<string> {
   versions.clear();
-  const lines = (await part.rows()).map(([what, expected, measured, tolerance = within(15)]) => {
+  const found = await part.rows();
+  const { rows, remark } = 'rows' in found ? found : { rows: found, remark: null };
+  const lines = rows.map(([what, expected, measured, tolerance = within(15)]) => {
     const ratio = expected === 0 ? '' : (measured / expected).toFixed(2);
     return `| ${what} | ${formatNumber(expected)} | ${formatNumber(measured)} | ${ratio} | ${tolerance.text} | ${tolerance.holds(expected, measured) ? holds : missed} |`;
   });
   const head = '| figure | expected | measured | ratio | tolerance | verdict |\n| --- | --: | --: | --: | --- | --- |';
   const origin = `${originOf(`bench:known-answers -- ${name}`)} Servers: ${[...versions].join(', ')}.`;
-  return `## ${part.title}\n\n${part.method}\n\n${head}\n${lines.join('\n')}\n\n${origin}\n`;
+  const paragraphs = [`## ${part.title}`, part.method, [head, ...lines].join('\n'), remark ?? [], origin];
+  return `${paragraphs.flat().join('\n\n')}\n`;
 }
 
 function replaceSection(section: string): void {

@@ -13,10 +13,16 @@ export interface Tolerance {
 /** The default tolerance is 15 %. */
 export type Row = readonly [what: string, expected: number, measured: number, tolerance?: Tolerance | undefined];
 
+/** Rows with a remark that stands below them. */
+export interface Table {
+  readonly rows: readonly Row[];
+  readonly remark: string;
+}
+
 export interface Part {
   readonly title: string;
   readonly method: string;
-  rows(): readonly Row[] | Promise<readonly Row[]>;
+  rows(): readonly Row[] | Promise<readonly Row[] | Table>;
 }
 
 export const within = (percent: number): Tolerance => ({

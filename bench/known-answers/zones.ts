@@ -1,4 +1,5 @@
 /** Known answers for `--zones`, from the protocols. The same runs give results/published/zones.md. */
+import { median } from '../../src/base/statistics.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
 import { zoneSettingTexts, zonesTable } from '../../src/reports/benchmark/zones.js';
 import { tableNotes } from '../../src/reports/benchmark/answer.js';
@@ -49,19 +50,27 @@ const close: Tolerance = {
 const beforeMs = (run: RunResult): number => (run.freeKey?.acquireUs.p50 ?? NaN) / 1000;
 const afterMs = (run: RunResult): number => (run.zones?.afterFault?.freeLockUs ?? NaN) / 1000;
 
-/** @param near The same run with no distance between the zones. It shows the time that the programs themselves need. */
-function rowsOf(zones: Zones, run: RunResult, near: RunResult): readonly Row[] {
-  const leader = run.zones?.afterFault?.leader ?? '';
-  const zone = (run.zones?.servers ?? []).findIndex((names) => names.includes(leader)) + 1;
+/** Returns the zone of the leader after the fault, from 1. 0 if there is no leader. */
+function leaderZoneOf({ zones }: RunResult): number {
+  const leader = zones?.afterFault?.leader ?? '';
+  return (zones?.servers ?? []).findIndex((names) => names.includes(leader)) + 1;
+}
+
+/** @param near The same run with no distance between the zones, several times. It shows the time that the programs need. */
+function rowsOf(zones: Zones, run: RunResult, near: readonly RunResult[]): readonly Row[] {
+  const zone = leaderZoneOf(run);
   const [before, after] = paper[run.strategy](zones, zone === 3);
   const name = `${zones.join(', ')} ms: \`${run.strategy}\``;
-  const first: Row = [name, before, beforeMs(run) - beforeMs(near), close];
+  const first: Row = [name, before, beforeMs(run) - median(near.map(beforeMs)), close];
   if (after === null) {
     const hasRecovered = run.faults[0].longestGap?.untilMs !== null;
     return [first, [`${name}, recoveries without zone 1`, 0, Number(hasRecovered), atMost]];
   }
+  // A forwarded write also costs more CPU time.
+  const withSameLeader = near.filter((one) => leaderZoneOf(one) === zone);
+  const ownMs = median((withSameLeader.length > 0 ? withSameLeader : near).map(afterMs));
   const led = zone === 0 ? '' : `, led from zone ${zone}`;
-  return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - afterMs(near), close]];
+  return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - ownMs, close]];
 }
 
 function section({ runs }: Result, zones: Zones): string {
@@ -78,29 +87,32 @@ function section({ runs }: Result, zones: Zones): string {
   return [`## Zones ${zones.join(', ')} ms away`, command, faultAnswer(runs)[0], table.join('\n'), notes].join('\n\n');
 }
 
-/** Measures a design in one region and without distances, by turns. Each row comes from the turn with the median error. */
-function slowRows(design: string, farRun: RunResult): readonly Row[] {
-  const runIn = (zones: Zones): RunResult => lockbench(`${commandFor(zones, [design], 3)} --duration 6s`).runs[0];
-  const pairs = turns.map(() => [runIn(region), runIn(together)]);
-  const all = pairs.map(([run, near]) => [...rowsOf(far, farRun, near), ...rowsOf(region, run, near)]);
+/** Measures each design once. The slow ones get fewer clients, so that they do not wait for a core. */
+function measureAll(zones: Zones): readonly RunResult[] {
+  const quick = lockbench(commandFor(zones, quickDesigns)).runs;
+  return [...quick, ...lockbench(`${commandFor(zones, slowDesigns, 3)} --duration 6s`).runs];
+}
+
+/** Returns each row from the turn with the median error. Every turn counts for a row of recoveries. */
+function usualRows(all: readonly (readonly Row[])[]): readonly Row[] {
   const errorOf = ([, expected, measured]: Row): number => measured - expected;
-  return all[0].map((_, at) => {
+  return all[0].map(([, , , tolerance], at) => {
     const sorted = all.map((rows) => rows[at]).sort((a, b) => errorOf(a) - errorOf(b));
-    return sorted[Math.floor(sorted.length / 2)];
+    return sorted[tolerance === atMost ? sorted.length - 1 : Math.floor(sorted.length / 2)];
   });
 }
 
 function zoneRows(): readonly Row[] {
   const inFar = lockbench(commandFor(far));
-  const inRegion = lockbench(commandFor(region));
-  const near = lockbench(commandFor(together, quickDesigns)).runs;
   const head =
     '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
-  publish('zones', [head, section(inFar, far), section(inRegion, region)].join('\n\n'), 'bench:known-answers -- zones');
+  const sections = [section(inFar, far), section(lockbench(commandFor(region)), region)];
+  publish('zones', [head, ...sections].join('\n\n'), 'bench:known-answers -- zones');
+  const pairs = turns.map(() => ({ inRegion: measureAll(region), atZero: measureAll(together) }));
   return inFar.runs.flatMap((run, at) => {
-    if (slowDesigns.includes(run.strategy)) return slowRows(run.strategy, run);
-    const own = near[quickDesigns.indexOf(run.strategy)];
-    return [...rowsOf(far, run, own), ...rowsOf(region, inRegion.runs[at], own)];
+    const near = pairs.map(({ atZero }) => atZero[at]);
+    const inRegion = usualRows(pairs.map((pair) => rowsOf(region, pair.inRegion[at], near)));
+    return [...rowsOf(far, run, near), ...inRegion];
   });
 }
 
@@ -108,7 +120,7 @@ export const zoneParts: Readonly<Record<string, Part>> = {
   zones: {
     title: 'Zones against the protocols',
     method:
-      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of the same command with distances of 0. Each client has its own worker, because a ZooKeeper session answers in order. The own time of etcd and ZooKeeper varies by more than 1 ms, so their runs at 1 ms and at 0 take three turns with 3 clients, and the median counts. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
+      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of the same command with distances of 0. Each client has its own worker, because a ZooKeeper session answers in order. The programs' own time varies by about 1 ms, so the runs at 1 ms and at 0 take three turns, and the median counts. In these turns, etcd and ZooKeeper have 3 clients. After the loss, the runs at 0 with the same leader count, if there are any. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
     rows: zoneRows,
   },
 };
