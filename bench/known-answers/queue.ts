@@ -23,11 +23,12 @@ const mean = (values: readonly number[]): number => values.reduce((sum, value) =
 
 function queueRows(): readonly Row[] {
   const saturatedHz = run(`${lock} --think 0 --duration 10s`).throughputHz ?? NaN;
-  const freeMs = (run(`${lock} --rate 20 --duration 10s`).waitUs.mean ?? NaN) / 1000;
   return [30, 60, 80].map((percent): Row => {
     const rate = ((saturatedHz * percent) / 100).toFixed(1);
     const { runs, folder } = lockbench(`${lock} --load random --rate ${rate} --duration ${2 * percent}s`);
-    const [{ waitUs, attempts, durationMs }] = runs;
+    const [{ waitUs, latencyUs, attempts, durationMs }] = runs;
+    // `acquire` has only the requests that did not have to queue.
+    const freeMs = ((latencyUs.sendDelay.mean ?? NaN) + (latencyUs.acquire.mean ?? NaN)) / 1000;
     const times = serviceTimesMs(folder ?? '');
     const perMs = attempts / durationMs;
     const queuedMs = (perMs * mean(times.map((ms) => ms ** 2))) / (2 * (1 - perMs * mean(times)));
@@ -38,6 +39,6 @@ function queueRows(): readonly Row[] {
 export const queuePart: Part = {
   title: 'A fair lock against the Pollaczek-Khinchine formula',
   method:
-    'Requests for `single-fair` arrive at random, and hold it for 10 ms. Expected is λE[S²] / (2 (1 − λE[S])), plus the time to get the free lock. λ is the arrival rate. S is the time from one grant to the next while a request waits. Both come from the same run, because an error of 1 % in S changes the result by 6 % at 80 % load.',
+    'Requests for `single-fair` arrive at random, and hold it for 10 ms. Expected is λE[S²] / (2 (1 − λE[S])), plus the time of the requests that found the lock free. λ is the arrival rate. S is the time from one grant to the next while a request waits. All three come from the same run, because an error of 1 % in S changes the result by 6 % at 80 % load.',
   rows: queueRows,
 };
