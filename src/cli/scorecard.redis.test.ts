@@ -104,6 +104,14 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     ]);
   });
 
+  it('ends with 4 if the key allows a load, but no lock sustains it', async () => {
+    // The key allows 100 jobs per second, but each hand-over takes two round trips of 5 ms.
+    const args = 'scorecard --strategy single --clients 4 --hold 10ms --rate 90 --latency 5ms --format json --quiet';
+    const { code, err, out } = await bench(args.split(' '), { room: makeTempFolder() }).ended;
+    expect(code, err).toBe(4);
+    expect((JSON.parse(out) as Scorecard).rows[0].underLoad).toMatchObject({ time: 'virtual', carries: false });
+  });
+
   it('--full continues after the finished tests', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
