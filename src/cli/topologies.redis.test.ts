@@ -44,7 +44,8 @@ it('names MOVED if a lock takes the primaries of a Cluster for independent serve
 
 it.each(['replicated', 'sentinel', 'redis-cluster'])('a Redlock library gets one client on %s', async (kind) => {
   const locks = 'redlock-universal@client=ioredis,redlock-universal@client=node-redis';
-  const options = `--strategy ${locks} --topology ${kind} --keys 1 --workers 1 --contenders 1 --warmup 0 -d 500ms --json`;
+  // A fixed number of locks, because the commands that load scripts would dominate a short run on a slow machine.
+  const options = `--strategy ${locks} --topology ${kind} --keys 1 --workers 1 --contenders 1 --warmup 0 --operations 50 --json`;
   const { code, out, err } = await bench(options.split(' ')).ended;
   expect(code, err).toBe(0);
   for (const { topology, commandsPerGrant } of (JSON.parse(out) as Result).runs)
