@@ -3,7 +3,7 @@ import { runsEtcd } from '../backends/etcd/etcd.testing.js';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
 import { runsZookeeper } from '../backends/zookeeper/zookeeper.testing.js';
 import { removeTempFolders } from './testing.js';
-import { afterMs, freeMs, inZones } from './zones.testing.js';
+import { afterMs, freeMs, inMs, inZones } from './zones.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -29,5 +29,5 @@ it.skipIf(!runsPostgres)('synchronous replication of PostgreSQL crosses the zone
   const [run] = await inZones(
     '--strategy postgres-lease@topology=replicated --keys 100 --fault promote-synchronous@2s --duration 5s',
   );
-  expect(run.faults[0].medianUs!.before! / 1000).toBeGreaterThanOrEqual(2 + 20);
+  expect(inMs(run.faults[0].medianUs?.before, run)).toBeGreaterThanOrEqual(2 + 20);
 });

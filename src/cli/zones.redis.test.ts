@@ -54,8 +54,10 @@ it('a lock of the user takes part', async () => {
     }`,
   );
   const [run] = await inZones(
-    `--strategy ${file} --topology replicated --env REDIS_URL --keys 100 --duration 1s --contenders 1`,
+    `--strategy ${file} --topology replicated --env REDIS_URL --keys 100 --duration 1s --workers 1 --contenders 1`,
   );
+  // One client that pauses gets too few locks for a median in one window, as all clients do on a busy machine.
+  expect(run.freeKey?.acquireUs.p50).toBeNull();
   // The replica can confirm while the answer to SET and the request for WAIT are on their way.
   expect(freeMs(run)).toBeGreaterThanOrEqual(2 + 20);
 });

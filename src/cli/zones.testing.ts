@@ -13,5 +13,11 @@ export async function inZones(options: string): Promise<readonly RunResult[]> {
   return (JSON.parse(out) as Result).runs;
 }
 
-export const freeMs = ({ freeKey }: RunResult): number => freeKey!.acquireUs.p50! / 1000;
-export const afterMs = ({ zones }: RunResult): number => zones!.afterFault!.freeLockUs! / 1000;
+/** Fails with the incidents of the run if a time is missing. A division would turn null into 0. */
+export function inMs(us: number | null | undefined, { incidents }: RunResult): number {
+  if (typeof us !== 'number') throw new Error(`the run lacks this time. Its incidents: ${JSON.stringify(incidents)}`);
+  return us / 1000;
+}
+
+export const freeMs = (run: RunResult): number => inMs(run.freeLockUs, run);
+export const afterMs = (run: RunResult): number => inMs(run.zones?.afterFault?.freeLockUs, run);

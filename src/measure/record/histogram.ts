@@ -75,6 +75,12 @@ export function subtractHistogram(now: Float64Array, before: Float64Array): Floa
   return out;
 }
 
+export function sampleCount(counts: Float64Array): number {
+  let total = 0;
+  for (let i = 0; i < bucketCount; i += 1) total += counts[i];
+  return total;
+}
+
 export function exactSumNs(counts: Float64Array): number {
   return counts[bucketCount];
 }
@@ -88,8 +94,7 @@ export function exactMaxNs(counts: Float64Array): number {
  * empty.
  */
 export function quantileNs(counts: Float64Array, ratio: number): number | null {
-  let total = 0;
-  for (let i = 0; i < bucketCount; i += 1) total += counts[i];
+  const total = sampleCount(counts);
   if (total === 0) return null;
   let seen = 0;
   for (let i = 0; i < bucketCount; i += 1) {

@@ -2,9 +2,10 @@
 import type { FaultServer, Reply, SeriesPoint, Zones } from '../../contract/index.js';
 import { fieldsOf } from '../../backends/redis/redis-facts.js';
 import { backgroundDelay } from '../../base/clock.js';
+import { timesInZones } from './light-load.js';
 import { freeLoadOf, planFor, type RoundSpec } from './round-spec.js';
 import { runRound } from './run-round.js';
-import { windowOf } from './window.js';
+import { medianUs } from './window.js';
 
 /** A lock without a grant in this last part of the measurement has not recovered, and is not measured again. */
 const recentMs = 3000;
@@ -43,8 +44,8 @@ async function measureAfter(
     secondsFolder: null,
     observer: { ...observer, tick: (tick) => observer.tick({ ...tick, elapsedMs: plan.durationMs + tick.elapsedMs }) },
   });
-  const { locks, acquireP50Us } = windowOf(round).result;
-  return { freeLockUs: locks > 0 ? acquireP50Us : null, leader: await leaderOf(spec), ...elections };
+  const times = await timesInZones(round, 'wait');
+  return { freeLockUs: times && medianUs(times), leader: await leaderOf(spec), ...elections };
 }
 
 /** Returns no reply if the server does not answer soon. */

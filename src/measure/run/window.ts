@@ -111,7 +111,7 @@ function largest(values: readonly number[]): number | null {
   return values.length === 0 ? null : Math.max(...values);
 }
 
-function medianUs(histogram: Float64Array): number | null {
+export function medianUs(histogram: Float64Array): number | null {
   const ns = quantileNs(histogram, 0.5);
   return ns === null ? null : ns / 1000;
 }
