@@ -4,13 +4,15 @@ import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const home = mkdtempSync(join(tmpdir(), 'lockbench-package-'));
 const sizeLimitMb = 45;
 /** Installing from git also installs the compiler and all other development packages. */
 const timeout = 300_000;
+
+type Skip = (condition: boolean, note: string) => void;
 
 afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
 
@@ -20,7 +22,7 @@ function run(program: string, words: readonly string[], cwd: string): string {
 }
 
 /** Installs `address` in an empty folder, and returns the folder. Skips the test if npm cannot reach its registry. */
-function install(address: string, skip: (condition: boolean, note: string) => void): string {
+function install(address: string, skip: Skip): string {
   const folder = mkdtempSync(join(home, 'project-'));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const options = ['--no-audit', '--no-fund', '--prefer-offline', '--ignore-scripts=false', '--allow-git=all'];
@@ -112,33 +114,61 @@ function loadsInJest(folder: string): void {
   expect(JSON.parse(run('npx', ['jest', '--json'], folder))).toMatchObject({ numPassedTests: 1 });
 }
 
-it('works after installation from a packed file', { timeout }, ({ skip }) => {
-  run('npm', ['pack', '--ignore-scripts', '--pack-destination', home], root);
-  const [file = ''] = readdirSync(home).filter((name) => name.endsWith('.tgz'));
-  const folder = install(join(home, file), skip);
-  expect(Number.parseInt(run('du', ['-sm', 'node_modules'], folder), 10)).toBeLessThan(sizeLimitMb);
-  hasOnlyTheProduct(join(folder, 'node_modules', 'lockbench'));
-  // Some git commands rewrite the index of the user's repository if a time stamp in it is outdated.
-  for (const words of [
-    'init',
-    'add package.json',
-    '-c user.name=a -c user.email=a@example.com commit --no-gpg-sign -m a',
-  ])
-    run('git', words.split(' '), folder);
-  run('touch', ['-t', '200001010000', 'package.json'], folder);
-  const index = readFileSync(join(folder, '.git', 'index'));
-  measuresRedlock(folder);
-  expect(readFileSync(join(folder, '.git', 'index'))).toEqual(index);
-  runsTypedProgram(folder);
-  loadsInJest(folder);
-  lockbench(folder, 'init', 'our-lock.mjs');
-  expect(lockbench(folder, '--strategy', './our-lock.mjs', '--keys', '1', '--duration', '500ms')).toContain(
-    'report.html',
-  );
-  // An error message names a document, and the package contains it.
-  writeFileSync(join(folder, 'empty.mjs'), '');
-  const [, document = 'no document'] = /See (\S+\.md)/.exec(lockbench(folder, '--strategy', './empty.mjs')) ?? [];
-  expect(readFileSync(join(folder, document), 'utf8')).toContain('npx lockbench --strategy');
+describe('after installation from a packed file', { timeout }, () => {
+  let installed: string | undefined;
+
+  /** Returns the project that these tests share. The first call installs the package. */
+  function project(skip: Skip): string {
+    if (installed !== undefined) return installed;
+    run('npm', ['pack', '--ignore-scripts', '--pack-destination', home], root);
+    const [file = ''] = readdirSync(home).filter((name) => name.endsWith('.tgz'));
+    installed = install(join(home, file), skip);
+    return installed;
+  }
+
+  it('is small, and has only the product', ({ skip }) => {
+    const folder = project(skip);
+    expect(Number.parseInt(run('du', ['-sm', 'node_modules'], folder), 10)).toBeLessThan(sizeLimitMb);
+    hasOnlyTheProduct(join(folder, 'node_modules', 'lockbench'));
+  });
+
+  it("measures Redlock, and does not change the user's repository", ({ skip }) => {
+    const folder = project(skip);
+    // Some git commands rewrite the index of the user's repository if a time stamp in it is outdated.
+    for (const words of [
+      'init',
+      'add package.json',
+      '-c user.name=a -c user.email=a@example.com commit --no-gpg-sign -m a',
+    ])
+      run('git', words.split(' '), folder);
+    run('touch', ['-t', '200001010000', 'package.json'], folder);
+    const index = readFileSync(join(folder, '.git', 'index'));
+    measuresRedlock(folder);
+    expect(readFileSync(join(folder, '.git', 'index'))).toEqual(index);
+  });
+
+  it('runs in a typed program', ({ skip }) => {
+    runsTypedProgram(project(skip));
+  });
+
+  it('loads in Jest', ({ skip }) => {
+    loadsInJest(project(skip));
+  });
+
+  it('measures the lock that init writes', ({ skip }) => {
+    const folder = project(skip);
+    lockbench(folder, 'init', 'our-lock.mjs');
+    expect(lockbench(folder, '--strategy', './our-lock.mjs', '--keys', '1', '--duration', '500ms')).toContain(
+      'report.html',
+    );
+  });
+
+  it('has the document that an error message names', ({ skip }) => {
+    const folder = project(skip);
+    writeFileSync(join(folder, 'empty.mjs'), '');
+    const [, document = 'no document'] = /See (\S+\.md)/.exec(lockbench(folder, '--strategy', './empty.mjs')) ?? [];
+    expect(readFileSync(join(folder, document), 'utf8')).toContain('npx lockbench --strategy');
+  });
 });
 
 it('works after installation from a git address', { tags: ['long'], timeout }, ({ skip }) => {
