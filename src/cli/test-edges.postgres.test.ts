@@ -58,8 +58,9 @@ async function expectEnd(words: readonly string[], variables: string, exitCode: 
   const { code, out, err } = await bench(words, { room, env: envOf(variables) }).ended;
   expect(`exit ${code}: ${out}${err}`.replace(/\s+/g, ' ')).toContain(text);
   expect(code, out + err).toBe(exitCode);
-  expect(readdirSync(join(room, 'uploads'))).toEqual(['a']);
-  expect(err.includes('uploads/a was removed, and is put back')).toBe(/named|awaited/.test(variables));
+  const mayRemove = /named|awaited/.test(variables);
+  expect(readdirSync(join(room, 'uploads'))).toEqual(mayRemove ? [] : ['a']);
+  expect(err.includes('uploads/a was removed')).toBe(mayRemove);
 }
 
 const fileOf = (app: string): string => join(appsFolder, 'edges', `${app}.calls.mjs`);

@@ -54,16 +54,14 @@ export function makePrivateFolder(path: string): void {
   }
 }
 
-/** Creates a file, a link or an empty folder with the owner, mode and time of the backup. Throws if `to` exists. */
-export function copyAs({ kind, mode, uid, gid, mtimeMs }: Backup, from: string, to: string): void {
-  if (kind === 'folder') fs.mkdirSync(to, mode);
-  else if (kind === 'link') fs.symlinkSync(fs.readlinkSync(from, 'buffer'), to);
+/** Copies a file or a link with its owner, mode and time. Throws if `to` exists. */
+export function copyAs({ kind, uid, gid, mtimeMs }: Backup, from: string, to: string): void {
+  if (kind === 'link') fs.symlinkSync(fs.readlinkSync(from, 'buffer'), to);
   else fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL | fs.constants.COPYFILE_FICLONE);
   try {
     fs.lutimesSync(to, mtimeMs / 1000, mtimeMs / 1000);
-    if (kind === 'folder') fs.chmodSync(to, mode);
     fs.lchownSync(to, uid, gid);
   } catch {
-    // Only root can set another owner, and some file systems have no owners or modes.
+    // Only root can set another owner, and some file systems have no owners.
   }
 }

@@ -3,14 +3,15 @@
  * and child processes. The folder is created only when there is something to copy.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { documentPath } from '../../documents.js';
 import { isAbandoned, processTag, systemTempFolder } from '../../temp-folder.js';
 import { printable } from '../../terminal-text.js';
 import { journalName, statsOf } from './backup-folder.js';
-import { closeBackupFolder } from './restore.js';
+import { closeBackupFolder } from './close-folder.js';
 
 export interface BackupRun {
   /** The backups go into the first of these folders that can be created. */
@@ -22,6 +23,7 @@ export interface BackupRun {
 }
 
 export const backupVariable = 'LOCKBENCH_BACKUPS';
+const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const prefix = 'lockbench-backups-';
 /** Read at startup, because the caller's test may install fake timers. */
 const realNowMs = Date.now;
@@ -49,8 +51,17 @@ function stateFolder(): string {
   return join(isAbsolute(given) ? given : join(homedir(), '.local', 'state'), 'lockbench');
 }
 
-function tell(title: string, lines: readonly string[]): void {
-  if (lines.length > 0) process.stderr.write(`lockbench: ${title}\n  ${lines.map(printable).join('\n  ')}\n`);
+function tell(title: string, lines: readonly string[], isSeen = true): void {
+  if (lines.length === 0) return;
+  const advice = `Before you restore one, read ${documentPath('calls-rules.md')}#your-files`;
+  const text = `lockbench: ${title}\n  ${[...lines, advice].map(printable).join('\n  ')}\n`;
+  process.stderr.write(text);
+  if (isSeen) return;
+  try {
+    writeFileSync('/dev/tty', text, { flag: 'r+' });
+  } catch {
+    // The process has no terminal.
+  }
 }
 
 function nameAbandonedBackups(parent: string): void {
@@ -59,7 +70,7 @@ function nameAbandonedBackups(parent: string): void {
     const tag = name.slice(prefix.length).replace(/\.kept$/, '');
     // The journal is removed last, so a folder without it has been reported.
     if (!existsSync(join(path, journalName)) || !isAbandoned(path, tag)) continue;
-    tell('an earlier run was killed after your code had changed these files:', closeBackupFolder(path, false));
+    tell('an earlier run was killed or interrupted after your code had changed these files:', closeBackupFolder(path));
   }
 }
 
@@ -72,17 +83,32 @@ export function startBackups(startedMs = realNowMs() + 1): BackupRun {
   const samples = [...temp, import.meta.dirname].flatMap((path) => statsOf(path) ?? []);
   const hasBirthTimes = samples.some(({ birthtimeMs, ctimeMs }) => birthtimeMs !== ctimeMs);
   const run = { folders: parents.map((parent) => join(parent, name)), startedMs, hasBirthTimes };
-  if (openRuns.size === 0) process.on('exit', finishOpenRuns);
+  if (openRuns.size === 0) watchForEnd();
   openRuns.add(run);
   return run;
 }
 
-/** Puts removed files back. Call it after the user's code has ended. */
-export function finishBackups(run: BackupRun): void {
+/** Names the changed files. Call it after the user's code has ended. */
+export function finishBackups(run: BackupRun, isSeen = true): void {
   openRuns.delete(run);
-  if (openRuns.size === 0) process.off('exit', finishOpenRuns);
-  const lines = run.folders.flatMap((folder) => closeBackupFolder(folder, true));
-  tell('your code has changed files that are older than this run:', lines);
+  const lines = run.folders.flatMap((folder) => closeBackupFolder(folder, isSeen));
+  tell('your code has changed files that are older than this run:', lines, isSeen);
+  if (openRuns.size > 0) return;
+  process.off('exit', finishOpenRuns);
+  for (const signal of signals) process.off(signal, finishOnSignal);
+}
+
+function watchForEnd(): void {
+  process.on('exit', finishOpenRuns);
+  for (const signal of signals) process.prependOnceListener(signal, finishOnSignal);
+}
+
+/** A signal without a listener ends a process without the event `exit`. */
+function finishOnSignal(signal: NodeJS.Signals): void {
+  if (process.listenerCount(signal) > 0) return;
+  // A test runner that reads the standard error ends with the same Ctrl-C.
+  for (const run of openRuns) finishBackups(run, process.stderr.isTTY === true);
+  process.kill(process.pid, signal);
 }
 
 function finishOpenRuns(): void {
@@ -105,7 +131,7 @@ export function withBackupsInThread<T>(start: () => T): T {
   }
 }
 
-/** Runs a function of the API, and then puts removed files back. Calls that overlap share one run. */
+/** Runs a function of the API, and then names the changed files. Calls that overlap share one run. */
 export async function withBackups<T>(work: () => Promise<T>): Promise<T> {
   if (isStartedByLockbench) return work();
   if (runningCalls === 0) current = startBackups();

@@ -90,7 +90,7 @@ export class BackupWriter {
   #isOld(path: string, { birthtimeMs, mtimeMs }: fs.Stats): boolean {
     const { startedMs, hasBirthTimes } = this.run;
     if (!hasBirthTimes || birthtimeMs === 0) return !this.isCreated(path);
-    // A file that another run has just put back is new, but has its old time of modification.
+    // A file that another program has just copied here is new, but has its old time of modification.
     return birthtimeMs < startedMs || (mtimeMs < startedMs && !this.isCreated(path));
   }
 

@@ -40,10 +40,11 @@ function run(app: string, { processes = 1, afterwards = '', state = join(top, 's
 }
 
 function copyOf(name: string, said: string): string {
-  return new RegExp(`  ${name} was \\w+\\. The old file is (.*)`).exec(said)?.[1] ?? said;
+  expect(said).toContain(`  ${name} was `);
+  return join(/The old files are in (.*)/.exec(said)?.[1] ?? said, name);
 }
 
-it('puts back what was removed, with its mode and time, but no new file and no cache', () => {
+it('keeps what was removed, with its mode and time, and puts nothing back', () => {
   const names = ['one', 'tree/deep/a', 'moved/b', 'of-thread', 'far/c'];
   create(...names, 'node_modules/.cache/d', 'far/inner/e');
   fs.mkdirSync(at('tree/empty'));
@@ -55,13 +56,34 @@ it('puts back what was removed, with its mode and time, but no new file and no c
     new Worker("require('fs').rmSync('of-thread')", { eval: true });
     fs.writeFileSync('tree/new', ''); fs.renameSync('moved', 'trash'); fs.rmSync('node_modules/.cache/d');
     fs.rmSync('trash', { recursive: true }); await fsp.rm('tree', { recursive: true });`);
-  for (const name of names) expect(said).toContain(`${name} was removed, and is put back`);
-  expect(names.map(read)).toEqual(names);
-  expect(fs.statSync(at('one'))).toMatchObject({ mode: 0o100751, mtimeMs: 1_000_000 });
-  expect(fs.readdirSync(at('tree'))).toEqual(['deep', 'empty', 'link']);
-  expect(fs.readlinkSync(at('tree/link'))).toBe('../one');
-  expect(fs.readdirSync(at('node_modules/.cache'))).toEqual([]);
+  expect(names.map((name) => fs.readFileSync(copyOf(name, said), 'utf8'))).toEqual(names);
+  expect(names.filter((name) => fs.existsSync(at(name)))).toEqual([]);
+  expect(fs.statSync(copyOf('one', said))).toMatchObject({ mode: 0o100751, mtimeMs: 1_000_000 });
+  expect(fs.readdirSync(copyOf('tree', said))).toEqual(['deep', 'empty', 'link']);
+  expect(fs.readlinkSync(copyOf('tree/link', said))).toBe('../one');
+  expect(said).not.toContain('.cache');
+});
+
+it('keeps a database beside its old log, also if the new database has the same bytes', () => {
+  create('db', 'db-wal');
+  const said = run("fs.rmSync('db'); fs.rmSync('db-wal'); fs.writeFileSync('db', 'db');");
+  expect(fs.readdirSync(at('.'))).toEqual(['db']);
+  expect(fs.readdirSync(dirname(copyOf('db-wal', said)))).toEqual(['db', 'db-wal']);
+});
+
+it('keeps nothing if no file differs', () => {
+  create('same');
+  expect(run("fs.writeFileSync('same', 'same')")).toBe('');
   expect(runFolders()).toEqual([]);
+});
+
+it('names the files at Ctrl-C, lets it end the program, and tells the next run what a pipe may have lost', () => {
+  create('one');
+  const afterwards = "process.kill(process.pid, 'SIGINT'); setTimeout(() => console.error('alive'), 30_000)";
+  const said = run("fs.rmSync('one')", { afterwards });
+  expect(said).not.toContain('alive');
+  expect(fs.readFileSync(copyOf('one', said), 'utf8')).toBe('one');
+  expect(copyOf('one', run(''))).toBe(copyOf('one', said));
 });
 
 it('keeps one private copy of each overwritten file for all processes, and leaves the new content', () => {
@@ -75,7 +97,7 @@ it('keeps one private copy of each overwritten file for all processes, and leave
     await new Promise((go) => fs.createWriteStream('streamed').end('new', go));`;
   const said = run(app, { processes: 3 });
   expect(names.map((name) => fs.readFileSync(copyOf(name, said), 'utf8'))).toEqual(names);
-  expect(said.trim().split('\n')).toHaveLength(1 + names.length);
+  expect(said.trim().split('\n')).toHaveLength(3 + names.length);
   expect(names.map(read)).toEqual(['new', '', 'Xpened', 'new', 'new', 'new', 'new']);
   expect(runFolders().map((name) => fs.statSync(join(top, 'state/lockbench', name)).mode)).toEqual([0o40700]);
 });
@@ -115,6 +137,7 @@ it('leaves the changes of a program that uses the API alone', () => {
     const fs = await import('fs');
     await withBackups(() => import('./child.mjs'));
     fs.rmSync('of-program'); console.error('left:', fs.readdirSync('.').join());`;
-  expect(run("fs.rmSync('of-app')", { processes: 0, afterwards })).toContain('left: of-app\n');
-  expect(fs.readdirSync(at('.'))).toEqual(['of-app']);
+  expect(run("fs.rmSync('of-app')", { processes: 0, afterwards })).toMatch(
+    /run:\n {2}of-app was removed\n {2}Nothing.*\n.*\nleft: \n$/,
+  );
 });

@@ -1,11 +1,13 @@
-/** Puts removed files back, and names the other backups. Never overwrites a file, or deletes a backup that differs. */
+/**
+ * Sorts the backups of a run into one tree, and lists what has changed. Nothing is put back, because an old file beside
+ * newer ones can corrupt data: a write-ahead log beside a new database, or a payment that is pending again.
+ */
 import fs from 'node:fs';
 import { basename, dirname, join, sep } from 'node:path';
 import {
   afterMove,
   backupPrefix,
   contentName,
-  copyAs,
   descriptionName,
   draftPrefix,
   journalName,
@@ -15,6 +17,8 @@ import {
 } from './backup-folder.js';
 
 const mostLines = 30;
+const treeName = 'old';
+const listName = 'changes.txt';
 const blockBytes = 65_536;
 
 interface StoredBackup extends Backup {
@@ -61,53 +65,42 @@ function isIntact({ kind, content }: StoredBackup, path: string): boolean {
   });
 }
 
-function putBack(backup: StoredBackup, path: string): boolean {
-  return succeeds(() => {
-    fs.mkdirSync(dirname(path), { recursive: true });
-    // A hard link appears at once and needs no space, but works only within one file system.
-    const isLinked = backup.kind === 'file' && succeeds(() => fs.linkSync(backup.content, path));
-    if (!isLinked) copyAs(backup, backup.content, path);
-    return isIntact(backup, path);
-  });
-}
-
 function discard({ content }: StoredBackup): void {
   fs.rmSync(dirname(content), { recursive: true });
 }
 
-/** Moves the copy into a tree with the original paths, so that the user can copy whole folders back. Returns its path. */
-function keep(backup: StoredBackup, folder: string): string {
-  const target = join(folder, 'old', backup.firstPath);
+/** Moves the copy into a tree with the original paths. Returns false if its path is taken there. */
+function keep(backup: StoredBackup, folder: string): boolean {
+  const target = join(folder, treeName, backup.firstPath);
   const isMoved = succeeds(() => {
     // An earlier copy can be a link that leads out of the tree.
     let parent = dirname(target);
     while (statsOf(parent) === null) parent = dirname(parent);
     if (fs.realpathSync(parent) !== parent || statsOf(target) !== null) return false;
+    if (backup.kind === 'folder') return fs.mkdirSync(target, { recursive: true, mode: backup.mode | 0o700 });
     fs.mkdirSync(dirname(target), { recursive: true });
     return fs.renameSync(backup.content, target);
   });
-  if (!isMoved) return backup.content;
-  discard(backup);
-  return target;
+  if (isMoved) discard(backup);
+  return isMoved;
 }
 
-/** Returns a line for the user. Null if there is nothing to say. */
-function settle(backup: StoredBackup, folder: string, mayRestore: boolean): string | null {
-  const paths = [backup.firstPath, backup.path];
-  const name = shortPath(backup.firstPath);
-  const isUnchanged = paths.some((path) => isIntact(backup, path));
-  const restored = mayRestore && !isUnchanged ? paths.find((path) => putBack(backup, path)) : undefined;
-  if (restored !== undefined) {
-    discard(backup);
-    const where = restored === backup.firstPath ? '' : ` as ${shortPath(restored)}`;
-    return `${name} was removed, and is put back${where}`;
+function changeOf(backup: StoredBackup): 'removed' | 'overwritten' | null {
+  if ([backup.firstPath, backup.path].some((path) => isIntact(backup, path))) return null;
+  return statsOf(backup.path) === null ? 'removed' : 'overwritten';
+}
+
+/** Returns a line for each changed file. If one has changed, all copies stay, because they can belong together. */
+function keepAll(backups: readonly StoredBackup[], folder: string): string[] {
+  const changes = backups.map(changeOf);
+  if (changes.every((change) => change === null)) {
+    backups.forEach(discard);
+    return [];
   }
-  if (isUnchanged || backup.kind === 'folder') {
-    discard(backup);
-    return null;
-  }
-  const change = statsOf(backup.path) === null ? 'removed' : 'overwritten';
-  return `${name} was ${change}. The old file is ${keep(backup, folder)}`;
+  return backups.flatMap((backup, at) => {
+    const where = keep(backup, folder) || backup.kind === 'folder' ? '' : `. The old file is ${backup.content}`;
+    return changes[at] === null ? [] : `${shortPath(backup.firstPath)} was ${changes[at]}${where}`;
+  });
 }
 
 /** Sorted by path, so that a folder comes before its files. */
@@ -135,31 +128,43 @@ function describeMoves(journal: string): string[] {
   return moved.map(([first, last]) => `${shortPath(first)} was moved to ${shortPath(last)}`);
 }
 
-function settleAll(folder: string, mayRestore: boolean): string[] {
-  const moves = describeMoves(join(folder, journalName));
-  const lines = backupsIn(folder).flatMap((backup) => settle(backup, folder, mayRestore) ?? []);
-  const all = lines.concat(moves);
-  for (const name of fs.readdirSync(folder))
-    if (name === journalName || name.startsWith(draftPrefix)) fs.rmSync(join(folder, name), { recursive: true });
-  if (all.length <= mostLines) return all;
-  const list = join(folder, 'changes.txt');
-  if (!succeeds(() => fs.writeFileSync(list, `${all.join('\n')}\n`))) return all;
-  return [...all.slice(0, mostLines), `${all.length - mostLines} more are listed in ${list}`];
+/** Returns the folder in the tree that stands for the working folder, or else the whole tree. */
+function treeOf(folder: string, backups: readonly StoredBackup[]): string {
+  const areInside = backups.every(({ firstPath }) => shortPath(firstPath) !== firstPath);
+  return join(folder, treeName, areInside && backups.length > 0 ? process.cwd() : '');
+}
+
+function listChanges(folder: string): string[] {
+  const list = join(folder, listName);
+  if (fs.existsSync(list)) return fs.readFileSync(list, 'utf8').trimEnd().split('\n');
+  const backups = backupsIn(folder);
+  const changes = keepAll(backups, folder);
+  const lines = [...changes, ...describeMoves(join(folder, journalName))];
+  if (changes.length > 0) lines.push(`Nothing was put back. The old files are in ${treeOf(folder, backups)}`);
+  if (changes.length > 0 || lines.length > mostLines) succeeds(() => fs.writeFileSync(list, `${lines.join('\n')}\n`));
+  return lines;
+}
+
+function shortened(lines: string[], list: string): string[] {
+  if (lines.length <= mostLines + 1 || !fs.existsSync(list)) return lines;
+  return lines.toSpliced(mostLines, lines.length - mostLines - 1, `The others are listed in ${list}`);
 }
 
 /**
- * Closes a folder of backups, and returns a line for each changed file.
- * @param mayRestore False for the folder of an earlier run, because the user may have removed the files since.
+ * Closes a folder of backups, and returns the lines for the user.
+ * @param isSeen False if the lines may never reach the user. The next run then returns them again.
  */
-export function closeBackupFolder(path: string, mayRestore: boolean): string[] {
+export function closeBackupFolder(path: string, isSeen = true): string[] {
   const folder = join(dirname(path), `${basename(path).replace(/\.kept$/, '')}.kept`);
   // After the rename, a process that still runs can make no backup, and therefore no change.
   if (!succeeds(() => fs.renameSync(path, folder))) return [];
   try {
-    const lines = settleAll(fs.realpathSync(folder), mayRestore);
+    const lines = listChanges(fs.realpathSync(folder));
+    const isSpent = (name: string): boolean => (isSeen && name === journalName) || name.startsWith(draftPrefix);
+    for (const name of fs.readdirSync(folder).filter(isSpent)) fs.rmSync(join(folder, name), { recursive: true });
     if (fs.readdirSync(folder).length === 0) fs.rmdirSync(folder);
-    return lines;
+    return shortened(lines, join(folder, listName));
   } catch (error) {
-    return [`The old files are in ${folder}. They could not all be put back: ${(error as Error).message}`];
+    return [`The old files are in ${folder}. They could not all be listed: ${(error as Error).message}`];
   }
 }
