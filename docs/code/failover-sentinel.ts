@@ -1,8 +1,11 @@
 // A lock on Redis with Sentinel, for work that should not be done twice. It has no fencing tokens.
-// Settings: REDIS_SENTINELS (HOST:PORT,…) and REDIS_MASTER_NAME. Optional: REDIS_PASSWORD and REDIS_SENTINEL_PASSWORD.
+// Settings: REDIS_SENTINELS (HOST:PORT,…) and REDIS_MASTER_NAME. Optional: REDIS_DB, REDIS_USERNAME, REDIS_PASSWORD,
+// REDIS_SENTINEL_USERNAME and REDIS_SENTINEL_PASSWORD. An ACL user needs SET, GET, DEL, PEXPIRE, EVAL, WAIT and SELECT.
 // Connections: 1 to the primary for each process, from the first call until `close()`. Jobs cannot use it.
 // Failover: it asks a sentinel before each new connection. A lock or a renewal counts only when a replica has it.
 // Run two replicas or more: without one, nobody gets the lock. A job is aborted if the failover outlasts its lease.
+// A failover can need a full resync: 5 s (repl-diskless-sync-delay) plus the copy of the data. Choose a TTL of twice
+// the outage: 15 s for a planned switch with little data, and twice down-after-milliseconds more for a crash.
 // Two jobs can still run at once: Sentinel can promote a replica that lacks the lock, and in a planned failover or a
 // partition, the old primary can keep a replica. Eviction, or a primary that restarts empty, also loses locks.
 import { PermanentError, serverAt } from './redis-server.js';
@@ -31,19 +34,24 @@ function readSettings() {
   if (sentinels.length === 0 || !sentinels.every((address) => /^[^/@]+:\d+$/.test(address)))
     throw new PermanentError('REDIS_SENTINELS must be set to HOST:PORT of each sentinel, separated by commas');
   if (!masterName) throw new PermanentError('REDIS_MASTER_NAME must be set to the name that the sentinels monitor');
-  return { sentinels, masterName };
+  const db = process.env['REDIS_DB']?.trim() ?? '';
+  if (!/^\d*$/.test(db)) throw new PermanentError('REDIS_DB must be the number of a database');
+  return { sentinels, masterName, db };
 }
 
 /** The connection is never opened again, because the primary can move and WAIT covers only its own connection. */
-function connectOnce(address: string, password: string | undefined, variable: string): Server {
+function connectOnce(address: string, prefix: 'REDIS' | 'REDIS_SENTINEL', db = ''): Server {
   throwIfClosed();
-  const login = password ? `:${encodeURIComponent(password)}@` : '';
-  return serverAt(`${scheme}://${login}${address}`, variable, Infinity);
+  const variables = [`${prefix}_USERNAME`, `${prefix}_PASSWORD`];
+  const [user, password] = variables.map((name) => encodeURIComponent(process.env[name] ?? ''));
+  const login = user || password ? `${user}:${password}@` : '';
+  if (db) variables.push('REDIS_DB');
+  return serverAt(`${scheme}://${login}${address}/${db}`, `settings: ${variables.join(', ')}`, Infinity);
 }
 
 /** Returns the address of the primary, as one sentinel knows it. */
 async function askSentinel(address: string, masterName: string): Promise<string> {
-  const sentinel = connectOnce(address, process.env['REDIS_SENTINEL_PASSWORD'], 'REDIS_SENTINELS');
+  const sentinel = connectOnce(address, 'REDIS_SENTINEL');
   const reply = await sentinel.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', masterName).finally(sentinel.close);
   if (!reply) throw new PermanentError(`the sentinel at ${address} does not know ${masterName} (REDIS_MASTER_NAME)`);
   const [host, port] = reply as [string, string];
@@ -71,10 +79,10 @@ async function findPrimary(): Promise<Server> {
   const pauseMs = nextSearchAt - performance.now();
   if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
   nextSearchAt = performance.now() + searchPauseMs;
-  const server = connectOnce(await askSentinels(), process.env['REDIS_PASSWORD'], 'REDIS_MASTER_NAME');
+  const server = connectOnce(await askSentinels(), 'REDIS', readSettings().db);
   try {
-    const [role] = (await server.call('ROLE')) as [string];
-    if (role !== 'master') throw new Error(`Redis at ${server.address} is no longer the primary`);
+    // A replica refuses WAIT. Unlike ROLE, this test needs no further permission.
+    await server.call('WAIT', '0', '1');
     throwIfClosed();
     primary = server;
     return server;
@@ -92,9 +100,24 @@ async function currentPrimary(): Promise<Server> {
   return search;
 }
 
-/** Rejects unless a replica has all writes of this connection. `undo` runs before the connection is given up. */
+/** The WAIT that each connection has sent, until its answer arrives. */
+const openWaits = new WeakMap<Server, Promise<unknown>>();
+
+/** Counts the replicas that have all earlier writes. WAIT blocks its connection, so calls share the next one. */
+async function countReplicas(server: Server): Promise<number> {
+  // A WAIT that is open now can be older than the caller's write. Any later one covers it.
+  await openWaits.get(server);
+  let wait = openWaits.get(server);
+  if (!wait) {
+    wait = server.call('WAIT', '1', String(replicaWaitMs)).finally(() => openWaits.delete(server));
+    openWaits.set(server, wait);
+  }
+  return Number(await wait);
+}
+
+/** Rejects unless a replica has the last write. `undo` runs before the connection is given up. */
 async function waitForReplica(server: Server, undo?: () => Promise<unknown>): Promise<void> {
-  if (Number(await server.call('WAIT', '1', String(replicaWaitMs))) >= 1) return;
+  if ((await countReplicas(server)) >= 1) return;
   // After a planned failover, the old primary accepts writes for many seconds. Only its replicas have left.
   const error = new Error(`no replica confirmed the lock within ${replicaWaitMs} ms`);
   await undo?.().catch(() => {});

@@ -37,6 +37,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
+  vi.unstubAllEnvs();
   vi.stubEnv('REDIS_SENTINELS', servers.sentinels.map(({ endpoint }) => `${endpoint.host}:${endpoint.port}`).join());
   vi.stubEnv('REDIS_MASTER_NAME', 'lockbench');
 });
@@ -53,9 +54,37 @@ it.each([
   ['REDIS_SENTINELS', 'redis://127.0.0.1'],
   ['REDIS_MASTER_NAME', ''],
   ['REDIS_MASTER_NAME', 'another'],
+  ['REDIS_DB', 'three'],
+  ['REDIS_DB', '99'],
 ])('names %s if it is "%s", and does not wait for the lock', async (variable, value) => {
   vi.stubEnv(variable, value);
   for (const outcome of await runJobs('wrong')) expect(outcome).toMatch(new RegExp(`^Error: .*${variable}`));
+});
+
+it.each(['REDIS', 'REDIS_SENTINEL'])('names %s_PASSWORD if it is wrong', async (prefix) => {
+  vi.stubEnv(`${prefix}_USERNAME`, 'app');
+  vi.stubEnv(`${prefix}_PASSWORD`, 'wrong');
+  for (const outcome of await runJobs('wrong')) expect(outcome).toMatch(new RegExp(`${prefix}_PASSWORD.*WRONGPASS`));
+});
+
+it('works in database 3 as an ACL user with only the commands that the file names', async () => {
+  const [primary] = servers.controls;
+  const commands = ['+set', '+get', '+del', '+pexpire', '+eval', '+wait', '+select'];
+  await primary.call('ACL', 'SETUSER', 'app', 'on', '>p@:/%x', '~lock:*', ...commands);
+  vi.stubEnv('REDIS_USERNAME', 'app');
+  vi.stubEnv('REDIS_PASSWORD', 'p@:/%x');
+  vi.stubEnv('REDIS_DB', '3');
+  expect(await runJobs('user')).toEqual(['done', 'done']);
+  expect(String(await primary.call('CLIENT', 'LIST')).match(/ db=3 .* user=app/g)).toHaveLength(2);
+});
+
+it('shares WAIT between calls, because it blocks the connection', async () => {
+  const [primary] = servers.controls;
+  await primary.call('CONFIG', 'RESETSTAT');
+  const outcomes = await Promise.all(Array.from({ length: 100 }, (_, at) => runJobs(`many ${at} `)));
+  expect(outcomes.flat()).toEqual(Array(200).fill('done'));
+  const waits = /cmdstat_wait:calls=(\d+)/.exec(String(await primary.call('INFO', 'commandstats')))?.[1];
+  expect(Number(waits)).toBeLessThan(50);
 });
 
 it('runs no job that no replica has confirmed', async () => {
