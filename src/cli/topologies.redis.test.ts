@@ -48,6 +48,7 @@ it.each(['replicated', 'sentinel', 'redis-cluster'])('a Redlock library gets one
   const options = `--strategy ${locks} --topology ${kind} --keys 1 --workers 1 --contenders 1 --warmup 0 --operations 50 --json`;
   const { code, out, err } = await bench(options.split(' ')).ended;
   expect(code, err).toBe(0);
-  for (const { topology, commandsPerGrant } of (JSON.parse(out) as Result).runs)
-    expect([topology.kind, Math.round(commandsPerGrant ?? 0)]).toEqual([kind, 2]);
+  const ownTimerMs = { sentinel: 30_000, 'redis-cluster': 15_000 }[kind];
+  for (const { topology, commandsPerGrant, timerMs } of (JSON.parse(out) as Result).runs)
+    expect([topology.kind, Math.round(commandsPerGrant ?? 0), timerMs]).toEqual([kind, 2, ownTimerMs]);
 });

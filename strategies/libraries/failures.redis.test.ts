@@ -13,6 +13,7 @@ import { startServer } from '../../src/backends/redis/client/testing.js';
 import { removeTempFolders } from '../../src/cli/testing.js';
 import type { Endpoint, LibraryClientName, LibraryServers, Result } from '../../src/contract/index.js';
 import { clientOptionsFor } from './profiles.js';
+import redlockUniversal from './redlock-universal.js';
 import simpleRedisMutex from './simple-redis-mutex.js';
 import { benchUntilHit } from '../../src/faults/missed.testing.js';
 
@@ -44,6 +45,25 @@ it('simple-redis-mutex gives up a release if the server does not answer', async 
   await session.close();
   await close();
   await server.stop();
+});
+
+it.each(['ioredis', 'node-redis'] as const)('a release that the server refuses is no lost lock: %s', async (client) => {
+  const server = await startServer();
+  const [servers, close] = await open(client, server.endpoint);
+  const admin = new Redis(server.endpoint.port, server.endpoint.host);
+  const session = await redlockUniversal.open(servers, env, { profile: 'tuned', nodeTimeout: 30_000 });
+  const releaseAfter = async (key: string, trouble: () => Promise<unknown>): Promise<string> => {
+    const outcome = await session.acquire(key, { ttlMs: 60_000, waitMs: 0, cancel: noCancel });
+    if (outcome.kind !== 'granted') throw new Error(outcome.kind);
+    await trouble();
+    return (await session.release(outcome.grant)).kind;
+  };
+  const deleted = await releaseAfter('a', () => admin.del('a'));
+  const refused = await releaseAfter('b', () => admin.config('SET', 'min-replicas-to-write', 1));
+  admin.disconnect();
+  await close();
+  await server.stop();
+  expect([deleted, refused]).toEqual(['lost', 'unknown']);
 });
 
 it('the lease of simple-redis-mutex does not begin with an attempt that has failed after its SET', async ({ skip }) => {

@@ -83,7 +83,7 @@ export class LibraryLease<L> extends Lease {
 const unanswered: Failure = {
   code: 'TIMEOUT',
   fate: 'maybe-executed',
-  message: 'the library may not have released the lock, because some servers did not answer',
+  message: 'the library may not have released the lock, because some servers did not answer, or refused',
 };
 
 export class LibrarySession<L> implements LockSession {
@@ -149,7 +149,7 @@ export class LibrarySession<L> implements LockSession {
       if (failure === null) throw error;
       return { kind: 'unknown', failure };
     }
-    // The library could not release the lock. If all servers have answered, the lock was already gone.
+    // The library could not release the lock. If no command has failed, the lock was already gone.
     if (this.#failedSince(failedBefore) === 0) return { kind: 'lost' };
     return { kind: 'unknown', failure: unanswered };
   }

@@ -110,6 +110,13 @@ export function createCountedCluster(
     // If the user has not listed this cluster node in --redis, its failures are counted for the first server.
     count(redis, Math.max(0, node), watch);
   });
+  const send = cluster.sendCommand.bind(cluster);
+  cluster.sendCommand = (command, ...rest) => {
+    // This rejection reaches no connection, where failures are counted otherwise.
+    if (cluster.status !== 'ready' && !cluster.options.enableOfflineQueue && command.name !== 'cluster')
+      watch.failedWith(0, downFailure('the Cluster client is not ready'));
+    return send(command, ...rest);
+  };
   cluster.on('ready', () => events.up());
   cluster.on('error', (error: Error) => {
     if (credentialErrors.test(error.message)) events.refused(error.message);

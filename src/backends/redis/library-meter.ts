@@ -43,9 +43,9 @@ export class LibraryMeter implements Meter {
     }
   }
 
-  /** Returns, for each server, how many commands failed because of a timeout or a connection problem. */
+  /** Returns, for each server, how many commands got no answer, or an error such as CLUSTERDOWN. */
   failed(): readonly number[] {
-    return this.#failures.map(({ unanswered: { DOWN, RESET, TIMEOUT } }) => DOWN + RESET + TIMEOUT);
+    return this.#failures.map(({ total }) => total);
   }
 
   failures(): readonly NodeFailure[] {

@@ -9,6 +9,13 @@ export class FailureCounts {
   readonly unanswered = { DOWN: 0, RESET: 0, TIMEOUT: 0 };
   readonly #errors = new Map<FailureCode, { count: number; readonly message: string }>();
 
+  /** The number of requests that got no answer, or an error. */
+  get total(): number {
+    let total = this.unanswered.DOWN + this.unanswered.RESET + this.unanswered.TIMEOUT;
+    for (const { count } of this.#errors.values()) total += count;
+    return total;
+  }
+
   add({ code, message }: Failure): void {
     if (code === 'DOWN' || code === 'RESET' || code === 'TIMEOUT') {
       this.unanswered[code] += 1;

@@ -16,7 +16,7 @@ import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.j
 import { PeerRelays } from '../../faults/shared/peer-relays.js';
 import { openServerLinks } from '../../faults/shared/server-links.js';
 import type { Contestant } from './by-turns.js';
-import { backends } from '../../backends/registry.js';
+import { backends, failureTimerOf } from '../../backends/registry.js';
 
 export interface ServersInUse {
   /** Servers of each strategy, in the same order as the strategies. */
@@ -52,6 +52,14 @@ interface Group {
   topology: Topology;
 }
 
+/** Gives Redis its own long timer. With our short one, a busy machine can start a failover, and that can lose locks. */
+export function topologyWithoutFaults(strategy: Pick<StrategyPlan, 'backend' | 'topology'>): Topology {
+  const { backend, topology } = strategy;
+  const timer = backend === 'redis' ? failureTimerOf(strategy) : null;
+  if (timer === null || timer.productMs === null) return topology;
+  return { ...topology, timerMs: topology.timerMs ?? timer.productMs };
+}
+
 export async function provisionAll(
   hosts: ServerHosts,
   strategies: readonly StrategyPlan[],
@@ -59,7 +67,9 @@ export async function provisionAll(
   zonesMs?: readonly number[],
 ): Promise<ServersInUse> {
   const groups: Group[] = [];
-  const groupOf = strategies.map(({ backend, topology }) => {
+  const groupOf = strategies.map((strategy) => {
+    const { backend } = strategy;
+    const topology = faults.length === 0 ? topologyWithoutFaults(strategy) : strategy.topology;
     if (topology.kind === 'none') return null;
     for (const group of groups) {
       const common = group.backend === backend ? commonTopology(group.topology, topology) : null;

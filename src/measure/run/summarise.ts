@@ -18,6 +18,7 @@ import { callsLoadOf, type LoggedTally } from '../calls/figures.js';
 import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
+import { topologyWithoutFaults } from './servers-in-use.js';
 import type { UncontendedResults, WindowResult } from './window.js';
 import { accountOf } from './outages/account.js';
 import { planFor } from './round-spec.js';
@@ -202,7 +203,8 @@ function placementOf(plan: Plan, strategy: StrategyPlan, round?: Round): Pick<Ru
   // Replicas without sentinels wait for a timer only if the fault moves their address.
   const usesTimer = topology.kind !== 'replicated' || plan.faults.some(({ name }) => name === 'failover');
   const timer = usesTimer && external[backend] === undefined ? failureTimerOf(strategy) : null;
-  const known = timer && { timerMs: topology.timerMs ?? timer.defaultMs };
+  const { timerMs } = plan.faults.length === 0 ? topologyWithoutFaults(strategy) : topology;
+  const known = timer && { timerMs: timerMs ?? timer.defaultMs };
   if (zonesMs === undefined) return { ...known };
   const roles = [...rolesOf(topology), ...sentinelRolesOf(topology)];
   const zones = zonesOf(topology, zonesMs.length);
