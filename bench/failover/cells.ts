@@ -3,13 +3,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failoverKinds, type FailoverKind } from '../../src/contract/failover.js';
 import { codeFile } from '../code-files.js';
+import type { Topology } from './advised-clients.js';
 
 export const topologies = ['replicated', 'sentinel', 'redis-cluster'] as const;
-export type Topology = (typeof topologies)[number];
 
 interface Lock {
   readonly label: string;
-  readonly group: 'defaults' | 'settings' | 'code';
+  readonly group: 'defaults' | 'settings' | 'code' | 'closed';
   readonly options: Readonly<Record<string, string>>;
 }
 
@@ -41,10 +41,15 @@ function codeLocks(design: 'single' | 'failover-sentinel', env: string): Lock[] 
   }));
 }
 
+function withClosedConnections(lock: Lock): Lock {
+  return { ...lock, label: `${lock.label}, \`connections=closed\``, group: 'closed' };
+}
+
 function locksOn(topology: Topology): Lock[] {
   const locks = clients.map((client) => clientLock(client, 'defaults', topology));
   locks.push(libraryLock('redis-semaphore'), libraryLock('redlock-v5'));
   if (topology === 'replicated') locks.push(libraryLock('simple-redis-mutex'));
+  if (topology === 'replicated') locks.push(...locks.map(withClosedConnections));
   locks.push(clientLock('ioredis', 'settings', topology));
   if (topology !== 'redis-cluster') locks.push(clientLock('node-redis', 'settings', topology));
   if (topology === 'replicated') locks.push(...codeLocks('single', 'REDIS_URL'));

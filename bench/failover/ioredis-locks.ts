@@ -1,5 +1,6 @@
 /** One lock on ioredis, with its defaults and with the settings of docs/failover.md. */
 import { Cluster, Redis } from 'ioredis';
+import { advisedLock } from './advised-clients.js';
 import { lockWith, type Addresses } from './lock.js';
 
 function lockOn(redis: Redis | Cluster) {
@@ -17,14 +18,8 @@ export const defaults = {
   'redis-cluster': ({ urls }: Addresses) => lockOn(new Cluster(urls)),
 };
 
-const timeouts = { commandTimeout: 1000, socketTimeout: 1500 };
-const reconnectOnError = (error: Error) => error.message.includes('READONLY');
-const detector = { failoverDetector: true, sentinelCommandTimeout: 500, disconnectTimeout: 100 };
-
 export const settings = {
-  replicated: ({ urls }: Addresses) => lockOn(new Redis(urls[0], { ...timeouts, reconnectOnError })),
-  sentinel: ({ sentinels, masterName }: Addresses) =>
-    lockOn(new Redis({ sentinels, name: masterName, commandTimeout: 1000, ...detector })),
-  'redis-cluster': ({ urls }: Addresses) =>
-    lockOn(new Cluster(urls, { slotsRefreshInterval: 1000, redisOptions: timeouts })),
+  replicated: advisedLock('ioredis', 'replicated'),
+  sentinel: advisedLock('ioredis', 'sentinel'),
+  'redis-cluster': advisedLock('ioredis', 'redis-cluster'),
 };

@@ -10,7 +10,8 @@ import { promisify } from 'node:util';
 import { failoverKinds } from '../../src/contract/failover.js';
 import { groupBy } from '../../src/reports/shared/text.js';
 import { publish, unfinished } from '../publish.js';
-import { allCells, topologies, type Cell, type Topology } from './cells.js';
+import type { Topology } from './advised-clients.js';
+import { allCells, topologies, type Cell } from './cells.js';
 import type { Outcome } from './run-cell.js';
 
 /** The runs mostly wait, and the page has no times. */
@@ -18,12 +19,18 @@ const runsAtOnce = 6;
 const load = { workers: '2', contenders: '1', keys: '1', hold: '20ms', think: '40ms', ttl: '2s', warmup: '500ms' };
 const titles = { replicated: 'One hosted address', sentinel: 'Sentinel', 'redis-cluster': 'Cluster' };
 
-async function run({ label, options, topology, how }: Cell): Promise<Outcome> {
+async function run({ label, group, options, topology, how }: Cell): Promise<Outcome> {
   const folder = join(unfinished('failover'), `${topology} ${label} ${how}`.replace(/\W+/g, '-'));
   const file = join(folder, 'outcome.json');
   if (!existsSync(file)) {
     mkdirSync(folder, { recursive: true });
-    const all = JSON.stringify({ ...options, ...load, topology, fault: `failover,how=${how}` });
+    const connections = group === 'closed' ? 'closed' : 'open';
+    const all = JSON.stringify({
+      ...options,
+      ...load,
+      topology,
+      fault: `failover,how=${how},connections=${connections}`,
+    });
     const { stdout } = await promisify(execFile)(process.execPath, [
       join(import.meta.dirname, 'run-cell.js'),
       all,
@@ -80,6 +87,7 @@ const loadText = Object.entries(load).map(([name, value]) => `--${name} ${value}
 const page = `# Which client survives which failover
 
 With the defaults of their clients, locks did not recover from ${count('defaults', 'no recovery')} failovers.
+At a hosted address that closes old connections, they recovered from ${count('closed', 'recovered')}.
 With [these settings](../../docs/failover.md#client-settings), they recovered from ${count('settings', 'recovered')}.
 The code of \`init --like\` recovered from ${count('code', 'recovered')}.
 
@@ -91,6 +99,6 @@ ${topologies.map(section).join('\n\n')}
 - The rows of ioredis ${versionOf('ioredis')} and node-redis ${versionOf('redis')} have the same \`SET NX PX\` lock. \`simple-redis-mutex\` uses node-redis, and the other libraries use ioredis. With one address, the "settings" of node-redis are code that replaces the client.
 - **No recovery**: a process from before the failover got no lock for at least the TTL plus 10 s.
 - **Held twice**: two jobs overlapped in this run. [That can happen in any cell](../../docs/failover.md#two-holders).
-- The hosted address is [a model](../../docs/failover.md#limits) that leaves old connections open. Your provider may close them.
+- The hosted address is [a model](../../docs/failover.md#limits). It leaves old connections open, except in the rows with \`connections=closed\`.
 `;
 if (outcomes.size === cells.length) publish('failover', page);

@@ -2,6 +2,8 @@
 import { failoverKinds, type FailoverKind } from '../contract/failover.js';
 import type { FaultPlan, Plan, StrategyPlan, Topology } from '../contract/index.js';
 
+/** The default of `repl-diskless-sync-delay`: a primary waits this long before it copies all data to a replica. */
+export const fullSyncDelayMs = 5000;
 const hostedTimerMs = 3000;
 /** A sentinel can need a second to connect to a new primary. With a shorter timer, it starts another failover. */
 const electionTimerMs = 1200;
@@ -38,7 +40,7 @@ export function runsOfPlan({ strategies, faults = [] }: Pick<Plan, 'strategies'>
       ...strategy,
       label: kinds.length === 1 ? label : `${label} (${how})`,
       topology: { ...topology, timerMs: failoverTimerMs(topology) },
-      failover: { lock: label, how },
+      failover: { lock: label, how, ...(fault.options['connections'] === 'closed' && { closesConnections: true }) },
     }));
   });
 }

@@ -8,6 +8,8 @@ export interface FailoverRun {
   /** The label of the lock, without the kind of failover. */
   readonly lock: string;
   readonly how: FailoverKind;
+  /** True if a hosted address closes its old connections when it moves. Default: false */
+  readonly closesConnections?: boolean;
 }
 
 /** All times are in ms since the failover began. */

@@ -1,4 +1,4 @@
-/** Replaces the primary as it happens in production. No connection is closed for a client, and no lock is made to get lost. */
+/** Replaces the primary as it happens in production. No lock is made to get lost. */
 import { failoverKindsOf } from '../base/failover-runs.js';
 import { failoverKinds } from '../contract/failover.js';
 import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
@@ -30,6 +30,12 @@ export default {
       choices: ['all', ...failoverKinds, 'kill', 'command'],
       help: 'crash (or kill): the primary dies; silent: it stops answering; planned (or command): it becomes a replica; all: one run for each',
     },
+    connections: {
+      kind: 'choice',
+      default: 'open',
+      choices: ['open', 'closed'],
+      help: 'the state in which a hosted address leaves its old connections when it moves',
+    },
   },
   scorecard: {
     options: { fault: 'failover,how=crash', ttl: '2s', duration: '20s' },
@@ -39,7 +45,7 @@ export default {
   needs: { ownServers: true, movingAddress: true },
   async strike(lab, options) {
     const [how] = failoverKindsOf(options.how);
-    const { hit, request, complete } = await prepareSwitch(lab, how);
+    const { hit, request, complete } = await prepareSwitch(lab, how, options.connections === 'closed');
     const atMs = lab.nowMs();
     const begin = { crash, silent: silence, planned: request }[how];
     const what = await begin(lab, hit);
@@ -57,4 +63,4 @@ export default {
       probe: () => Promise.resolve(null),
     };
   },
-} satisfies Fault<{ readonly how: string }>;
+} satisfies Fault<{ readonly how: string; readonly connections: string }>;

@@ -1,6 +1,6 @@
 /** Checks the fault `failover`, and chooses the length of its runs. */
 import { commandLine } from '../base/command-line.js';
-import { failoverTimerMs, isFailover, recoveryLimitMs } from '../base/failover-runs.js';
+import { failoverTimerMs, isFailover, recoveryLimitMs, fullSyncDelayMs } from '../base/failover-runs.js';
 import { shellQuoted } from '../base/shell-text.js';
 import type { FaultPlan, Plan, StrategyPlan } from '../contract/index.js';
 import type { Problems } from './problems.js';
@@ -14,7 +14,7 @@ const switchLimitMs = 15_000;
 /** Returns the longest time that a verdict can need. */
 export function failoverDurationMs({ startMs }: FaultPlan, strategies: readonly StrategyPlan[], ttlMs: number): number {
   const timerMs = Math.max(0, ...strategies.map(({ topology }) => failoverTimerMs(topology)));
-  return startMs + 2 * timerMs + switchLimitMs + recoveryLimitMs(ttlMs);
+  return startMs + 2 * timerMs + switchLimitMs + fullSyncDelayMs + recoveryLimitMs(ttlMs);
 }
 
 export function failoverEnding(
@@ -44,11 +44,13 @@ export function checkFailover(
 ): void {
   const failover = faults.find(({ plan }) => isFailover(plan));
   if (failover === undefined) return;
-  const { text, target, durationMs } = failover.plan;
+  const { text, target, durationMs, options } = failover.plan;
   const refuse = (reason: string): void => problems.refuse('--fault', text, reason);
   if (durationMs !== null) refuse('a failover is never undone. Remove the part after the plus sign');
   if (target !== 'primary' && target !== 'zone-1')
     refuse(`a failover hits the primary, or zone-1 with it. Remove :${target}`);
+  if (options['connections'] === 'closed' && !strategies.some(({ topology }) => topology.kind === 'replicated'))
+    refuse('only a hosted address closes connections. Use --topology replicated, or remove connections=closed');
   for (const strategy of strategies) {
     const { backend, topology, label } = strategy;
     if (backend !== 'redis' || topology.kind === 'none' || topology.replicas > 0) continue;

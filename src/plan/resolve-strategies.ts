@@ -63,7 +63,10 @@ export function resolveStrategies(
 ): readonly StrategyPlan[] {
   const texts = parseStrategies(given.strategy ?? defaultValues.strategy);
   if (texts.length === 0) problems.add('--strategy', '', 'at least one strategy');
-  const plans = texts.flatMap((text) => resolveStrategy(text, given, catalogue, problems, farthestMs) ?? []);
+  const plans = texts.flatMap((text) => {
+    const options = keepsQuorum(text, texts, given, catalogue) ? { ...given, topology: 'quorum' as const } : given;
+    return resolveStrategy(text, options, catalogue, problems, farthestMs) ?? [];
+  });
   // Checks for unused options only if all locks are valid. Otherwise, an option of an invalid lock would look unused.
   if (plans.length === texts.length) checkUse(given, plans, problems);
   checkAddresses(plans, external, problems);
@@ -82,6 +85,23 @@ export function resolveStrategies(
       'the same strategy is listed twice. To measure every strategy several times, use --repeat',
     );
   return plans.map((plan) => withFittingTimer(plan, farthestMs));
+}
+
+/** Returns true for a Redlock library if `--nodes` is meant for it, and `--topology` for another lock of the run. */
+function keepsQuorum(
+  text: StrategyText,
+  all: readonly StrategyText[],
+  { topology, nodes }: GivenOptions,
+  { strategies }: Catalogue,
+): boolean {
+  if (nodes === undefined || topology === undefined || topologiesByOption.nodes.includes(topology)) return false;
+  const designOf = ({ name }: StrategyText) => strategies.find((one) => one.name === name);
+  const takesOnlyTopology = (other: StrategyText): boolean => designOf(other)?.topology !== 'quorum';
+  const takesOnlyNodes = (other: StrategyText): boolean => {
+    const design = designOf(other);
+    return design !== undefined && topologiesByOption.nodes.includes(kindOf(design, { topology }));
+  };
+  return designOf(text)?.topology === 'quorum' && all.some(takesOnlyTopology) && !all.some(takesOnlyNodes);
 }
 
 function checkAccepted(text: string, problems: Problems): void {

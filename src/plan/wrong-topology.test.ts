@@ -25,3 +25,17 @@ it.each([
 ])('with a timer of 30 s, %j has a TTL of %i ms', (raw, ttlMs) =>
   expect(plan({ strategy: 'failover-sentinel@downAfter=30s', ...raw }).ttlMs).toBe(ttlMs),
 );
+
+it.each([
+  [{ strategy: 'redlock-v5,failover-sentinel', nodes: '5' }, ['quorum 5', 'sentinel 1']],
+  [{ strategy: 'redlock-v5,failover-sentinel' }, ['sentinel 1', 'sentinel 1']],
+  [{ strategy: 'redlock-v5,redlock', nodes: '3' }, ['sentinel 1', 'quorum 3']],
+])('with --topology sentinel, %j gets %j', (raw, expected) => {
+  const { strategies } = plan({ ...raw, topology: 'sentinel' });
+  expect(strategies.map(({ topology }) => `${topology.kind} ${topology.nodes}`)).toEqual(expected);
+});
+
+it('refuses connections=closed without a hosted address', () => {
+  const raw = { strategy: 'failover-sentinel', fault: 'failover,connections=closed' };
+  expect(() => plan(raw)).toThrow('only a hosted address');
+});

@@ -1,6 +1,4 @@
-// Ends a command without an answer, and reads the slots regularly.
-import Redis from 'ioredis';
-import { lockOn } from './lock.mjs';
+// Has the settings of docs/failover.md.
+import { settings } from '../../dist/bench/failover/ioredis-locks.js';
 
-export default ({ urls }) =>
-  lockOn(new Redis.Cluster(urls, { slotsRefreshInterval: 1000, redisOptions: { commandTimeout: 1000 } }));
+export default settings['redis-cluster'];

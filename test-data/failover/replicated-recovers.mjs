@@ -1,6 +1,4 @@
-// Connects again after READONLY.
-import Redis from 'ioredis';
-import { lockOn } from './lock.mjs';
+// Has the settings of docs/failover.md.
+import { settings } from '../../dist/bench/failover/ioredis-locks.js';
 
-export default ({ urls }) =>
-  lockOn(new Redis(urls[0], { reconnectOnError: (error) => error.message.includes('READONLY') }));
+export default settings['replicated'];

@@ -1,6 +1,4 @@
-// Listens to the sentinels.
-import Redis from 'ioredis';
-import { lockOn } from './lock.mjs';
+// Has the settings of docs/failover.md.
+import { settings } from '../../dist/bench/failover/ioredis-locks.js';
 
-export default ({ sentinels, masterName: name }) =>
-  lockOn(new Redis({ sentinels, name, commandTimeout: 1000, failoverDetector: true, disconnectTimeout: 100 }));
+export default settings['sentinel'];

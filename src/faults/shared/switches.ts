@@ -1,5 +1,5 @@
 /** The way in which each topology replaces its primary, for the fault `failover`. */
-import { failoverTimerMs } from '../../base/failover-runs.js';
+import { failoverTimerMs, fullSyncDelayMs } from '../../base/failover-runs.js';
 import type { FailoverKind } from '../../contract/failover.js';
 import type { FaultLab, FaultServer } from '../../contract/index.js';
 import { eventTimeout, keepHolderInside, serversWithLock } from './held-lock.js';
@@ -17,10 +17,19 @@ export interface PrimarySwitch {
 
 const pollMs = 20;
 
-export async function prepareSwitch(lab: FaultLab, how: FailoverKind): Promise<PrimarySwitch> {
+/** @param closesConnections True if a hosted address closes its old connections when it moves. */
+export async function prepareSwitch(
+  lab: FaultLab,
+  how: FailoverKind,
+  closesConnections: boolean,
+): Promise<PrimarySwitch> {
+  // The servers start without this delay, which is a part of a real outage. A server can be down from an earlier fault.
+  await Promise.allSettled(
+    lab.servers.map((server) => server.call('CONFIG', 'SET', 'repl-diskless-sync-delay', fullSyncDelayMs / 1000)),
+  );
   if (lab.topology.kind === 'redis-cluster') return clusterSwitch(lab);
   const hit = how === 'planned' ? [lab.servers[0]] : lab.targets;
-  return lab.topology.kind === 'sentinel' ? sentinelSwitch(lab, hit) : hostedSwitch(lab, hit, how);
+  return lab.topology.kind === 'sentinel' ? sentinelSwitch(lab, hit) : hostedSwitch(lab, hit, how, closesConnections);
 }
 
 const without = (all: readonly FaultServer[], hit: readonly FaultServer[]): FaultServer[] =>
@@ -47,8 +56,13 @@ async function promoteAfterTimer(lab: FaultLab, replicas: readonly FaultServer[]
   await newest?.call('REPLICAOF', 'NO', 'ONE');
 }
 
-/** Models a hosted service: one address moves to the new primary, and old connections stay where they are. */
-function hostedSwitch(lab: FaultLab, hit: readonly FaultServer[], how: FailoverKind): PrimarySwitch {
+/** Models a hosted service: one address moves to the new primary. */
+function hostedSwitch(
+  lab: FaultLab,
+  hit: readonly FaultServer[],
+  how: FailoverKind,
+  closesConnections: boolean,
+): PrimarySwitch {
   const replicas = without(lab.servers, hit);
   return {
     hit,
@@ -61,7 +75,7 @@ function hostedSwitch(lab: FaultLab, hit: readonly FaultServer[], how: FailoverK
       const promoted = await waitForServer(lab, replicas, isMaster);
       if (promoted === null) return null;
       await Promise.all(without(replicas, [promoted]).map((replica) => lab.follow(replica, promoted)));
-      await lab.movePrimary(promoted, 'keep');
+      await lab.movePrimary(promoted, closesConnections ? undefined : 'keep');
       return promoted;
     },
   };

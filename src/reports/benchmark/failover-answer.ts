@@ -97,8 +97,14 @@ function limitsOf(run: RunInFailover): readonly string[] {
   const { topology, timerMs = 0, design, file, failover } = run;
   const timer = formatSettingMs(timerMs);
   const productMs = failureTimerOf(run)?.productMs ?? null;
+  const connections =
+    failover.closesConnections === true
+      ? 'It closes old connections.'
+      : 'Old connections stay open. If your provider closes them, use failover,connections=closed.';
   if (productMs === null)
-    return [`The hosted address is a model: it moves after ${timer} (LOCK@downAfter), or at once if planned.`];
+    return [
+      `The hosted address is a model: it moves after ${timer} (LOCK@downAfter), or at once if planned. ${connections}`,
+    ];
   const texts: string[] = [];
   if (failover.how !== 'planned')
     texts.push(`The servers wait for a timer of ${timer} (LOCK@downAfter; Redis has ${formatSettingMs(productMs)}).`);

@@ -18,7 +18,9 @@ export function withFailover(spec: RoundSpec): RoundSpec {
   const { plan, strategy } = spec;
   const how = strategy.failover?.how;
   if (how === undefined || plan.faults.length === 0) return spec;
-  const faults = plan.faults.map((fault) => (isFailover(fault) ? { ...fault, options: { how } } : fault));
+  const faults = plan.faults.map((fault) =>
+    isFailover(fault) ? { ...fault, options: { ...fault.options, how } } : fault,
+  );
   const tag = strategy.topology.kind === 'redis-cluster' ? '{failover}' : '';
   return { ...spec, plan: { ...plan, faults, keyPrefix: plan.keyPrefix + tag }, endsDuringFault: true };
 }

@@ -21,7 +21,7 @@ async function run(lock: string, topology: string, how: string, more: RawOptions
 
 const timeout = 120_000;
 
-it.concurrent.for([
+it.for([
   ['replicated', 'planned'],
   ['sentinel', 'silent'],
   ['redis-cluster', 'silent'],
@@ -37,8 +37,20 @@ it.concurrent.for([
   expect(twin.runs).toMatchObject([{ failover: { recovery: 'recovered' }, thresholds: [{ ok: true }] }]);
 });
 
-it.concurrent('finds two primaries after a planned Sentinel failover', { timeout }, async ({ expect }) => {
-  const { exitCode, runs } = await run('sentinel-stuck', 'sentinel', 'planned', { hold: '30ms' });
+it('lets the defaults of a client recover if the address closes old connections', { timeout }, async ({ expect }) => {
+  const { runs } = await run('replicated-stuck', 'replicated', 'planned,connections=closed');
+  expect(runs).toMatchObject([{ failover: { recovery: 'recovered', closesConnections: true } }]);
+});
+
+it('gives Redis its delay before a full resync', { timeout }, async ({ expect }) => {
+  const { runs } = await run('reads-sync-delay', 'replicated', 'planned');
+  expect(runs[0].failover?.lastError).toContain('the delay is 5');
+});
+
+it('finds two primaries after a planned Sentinel failover', { timeout }, async ({ expect }) => {
+  // The old process is in a job nearly all the time, so the jobs of the new process cannot avoid it.
+  const load = { contenders: '1', hold: '500ms', think: '0', ttl: '5s' };
+  const { exitCode, runs } = await run('sentinel-stuck', 'sentinel', 'planned', load);
   expect(runs[0].verdicts).toContainEqual(expect.objectContaining({ check: 'mutual-exclusion', verdict: 'fail' }));
   expect(exitCode).toBe(exitCodes.violation);
 });
