@@ -13,12 +13,12 @@ import { privateServers } from '../src/servers/private.testing.js';
 import { serverUrl } from '../src/backends/registry.js';
 import { every } from '../src/base/clock.js';
 import { median } from '../src/base/statistics.js';
-import { loadCalls } from '../src/base/user-code/calls-file.js';
-import { effect } from '../src/base/user-code/effect.js';
+import { loadCalls } from '../src/user-code/calls-file.js';
+import { effect } from '../src/user-code/effect.js';
 import type { Result } from '../src/contract/index.js';
 import { CallsSession } from '../src/measure/calls/session.js';
 import { learnLocks } from '../src/measure/calls/quiet-run.js';
-import { GuardFolder } from '../src/base/user-code/guard/guard-folder.js';
+import { GuardFolder } from '../src/user-code/guard/guard-folder.js';
 import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');

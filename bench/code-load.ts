@@ -10,12 +10,12 @@ import { parseArgs } from 'node:util';
 import type { PoolClient } from 'pg';
 import { ServerHosts, type ServerControl } from '../src/backends/open-servers.js';
 import { serverUrl } from '../src/backends/registry.js';
-import { answerRequests, RequestChild } from '../src/base/child-process.js';
+import { answerRequests, RequestChild } from '../src/user-code/child-process.js';
 import { backgroundDelay, delay, nowMs } from '../src/base/clock.js';
 import { seededRandom } from '../src/base/random.js';
 import { newProcessFolder } from '../src/base/temp-folder.js';
 import { formatCount, formatMs, parseDurationMs } from '../src/base/units.js';
-import { importFile } from '../src/base/user-code/import-file.js';
+import { importFile } from '../src/user-code/import-file.js';
 import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 /** Every folder may import these. */
-const foundation = ['src/contract', 'src/base'];
+const foundation = ['src/contract', 'src/base', 'src/rules', 'src/user-code'];
 
 /** The folders of src/. Each one may import only folders that come after it, also if it needs only a type. */
 const order = [
@@ -21,6 +21,8 @@ const order = [
   'faults',
   'backends',
   'servers',
+  'user-code',
+  'rules',
   'base',
   'contract',
 ].map((name) => `src/${name}`);
@@ -29,6 +31,8 @@ const order = [
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/contract': [],
   'src/base': [],
+  'src/rules': [],
+  'src/user-code': [],
   'src/servers': [],
   'src/backends': ['src/servers'],
   strategies: ['src/backends/registry.ts'],
@@ -110,11 +114,11 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 const restricted: readonly { readonly use: RegExp; readonly allowed: readonly string[] }[] = [
   {
     use: /\bMath\.random\b|\bDate\.now\b|\bnew Date\b|\bperformance\.now\b|\bprocess\.hrtime\b/,
-    allowed: ['src/base', 'src/judge/virtual-time/virtual-globals.ts', 'src/judge/calls/app'],
+    allowed: ['src/base', 'src/user-code', 'src/judge/virtual-time/virtual-globals.ts', 'src/judge/calls/app'],
   },
   {
     use: /\bset(Timeout|Interval|Immediate)\(/,
-    allowed: ['src/base', 'src/judge/virtual-time', 'src/judge/calls/app'],
+    allowed: ['src/base', 'src/user-code', 'src/judge/virtual-time', 'src/judge/calls/app'],
   },
   { use: /\btmpdir\(/, allowed: ['src/base/temp-folder.ts'] },
   { use: /\bconsole\./, allowed: ['src/cli', 'src/measure/worker/client-warnings.ts'] },
@@ -122,7 +126,7 @@ const restricted: readonly { readonly use: RegExp; readonly allowed: readonly st
     use: /\bprocess\.exit\(/,
     allowed: [
       'src/cli',
-      'src/base/user-code/user-code.ts',
+      'src/user-code/user-code.ts',
       'src/measure/worker/thread-entry.ts',
       'src/measure/worker/process-entry.ts',
       'src/servers/guardian-main.ts',

@@ -28,7 +28,7 @@ export * from './api/earlier/deprecated.js';
 export { openCatalogue, resolvePlan, runBenchmark, type BenchmarkOptions } from './api/benchmark.js';
 export type { LockStrategy } from './api/earlier/strategy.js';
 export { simulateLock as simulate, type SimulateOptions, type SimulatedLock } from './api/simulate.js';
-export { effect } from './base/user-code/effect.js';
+export { effect } from './user-code/effect.js';
 export type { RawOptions } from './plan/options.js';
 export type { Observer, Tick } from './base/observer.js';
 export {

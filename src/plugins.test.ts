@@ -1,7 +1,7 @@
 /** Tests all plug-ins, which are found by listing their folders. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Check, LoadShape, LockStrategy, Topology, Workload } from './contract/index.js';
-import { listPlugins, loadPlugin, loadPluginFile, nearest } from './base/plugins.js';
+import { listPlugins, loadPlugin, loadPluginFile, nearest } from './user-code/plugins.js';
 import { nowMs } from './base/clock.js';
 import { seededRandom } from './base/random.js';
 import { openCatalogue } from './plan/catalogue.js';

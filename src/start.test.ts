@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { choosePlugins, listPlugins } from './base/plugins.js';
+import { choosePlugins, listPlugins } from './user-code/plugins.js';
 
 const here = new URL('./', import.meta.url);
 

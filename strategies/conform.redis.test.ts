@@ -1,4 +1,4 @@
-import { listPlugins } from '../src/base/plugins.js';
+import { listPlugins } from '../src/user-code/plugins.js';
 import type { Contestant } from '../src/judge/conform/types.js';
 import type { ClientName, LockStrategy, Options, Topology } from '../src/contract/index.js';
 import { testClaims } from './claims.testing.js';

@@ -1,6 +1,6 @@
 import { after, nowMs, sleep } from '../../src/base/clock.js';
 import { noCancel } from '../../src/base/cancel.js';
-import { listPlugins } from '../../src/base/plugins.js';
+import { listPlugins } from '../../src/user-code/plugins.js';
 import { seededRandom, tokenSource } from '../../src/base/random.js';
 import { openNodes } from '../../src/backends/redis/client/open.js';
 import type { LockStrategy, StrategyEnv, Topology } from '../../src/contract/index.js';

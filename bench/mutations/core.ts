@@ -18,7 +18,7 @@ export const coreFiles: Readonly<Record<string, readonly string[]>> = {
     'src/measure/worker/load/closed',
     'src/measure/worker/load/random',
     'src/measure/worker/load/rate',
-    'src/base/arrivals',
+    'src/rules/arrivals',
   ],
   histograms: ['src/measure/record/histogram', 'src/measure/record/hdr'],
   overlaps: [
@@ -29,12 +29,12 @@ export const coreFiles: Readonly<Record<string, readonly string[]>> = {
   ],
   thresholds: ['src/measure/metrics/thresholds', 'src/plan/resolve-thresholds'],
   outages: [
-    'src/base/outages',
+    'src/rules/outages',
     'src/measure/metrics/outage',
     'src/measure/run/outages/account',
     'src/measure/run/outages/find-outages',
     'src/measure/run/outages/grant-gaps',
     'src/measure/run/outages/unsent',
   ],
-  zones: ['src/base/zones', 'src/plan/resolve-zones', 'src/backends/redis/redis-zones'],
+  zones: ['src/rules/zones', 'src/plan/resolve-zones', 'src/backends/redis/redis-zones'],
 };

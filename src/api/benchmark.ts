@@ -12,10 +12,10 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { addressesInFirstVersion, addressesOf, withEarlierNames, withEngine } from '../base/earlier-names.js';
-import { withBackups } from '../base/user-code/backups/backup-run.js';
+import { withBackups } from '../user-code/backups/backup-run.js';
 import { omit } from '../base/omit.js';
 import { missingLibrary } from '../base/packages.js';
-import { loadPluginFile } from '../base/plugins.js';
+import { loadPluginFile } from '../user-code/plugins.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
 import { openCatalogue as openCurrentCatalogue, type Catalogue as CurrentCatalogue } from '../plan/catalogue.js';
 import { checkStrategy } from '../plan/check-strategy.js';

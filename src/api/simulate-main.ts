@@ -1,12 +1,12 @@
 /** The child process of `simulate()`. A separate process is needed, because the caller's test may use fake timers. */
-import { answerRequests } from '../base/child-process.js';
+import { answerRequests } from '../user-code/child-process.js';
 import { LockbenchError } from '../contract/index.js';
-import { setLoading } from '../base/user-code/load-limit.js';
-import { isCallsFile } from '../base/user-code/calls-file.js';
+import { setLoading } from '../user-code/load-limit.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 import { simulateCalls } from '../judge/calls/simulate-calls.js';
 import { callsText } from '../reports/simulation/calls-page.js';
 import { planCalls } from '../cli/calls-options.js';
-import { nearest } from '../base/plugins.js';
+import { nearest } from '../user-code/plugins.js';
 import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { simulationText } from '../reports/simulation/page.js';
 import { removeCheckouts } from '../plan/revisions/checkout.js';

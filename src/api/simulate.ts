@@ -1,7 +1,7 @@
 /** Implements the exported function `simulate()`, with which users check their lock from their own test suite. */
 import { fileURLToPath } from 'node:url';
-import { Child } from '../base/child-process.js';
-import { finishBackups, startBackups } from '../base/user-code/backups/backup-run.js';
+import { Child } from '../user-code/child-process.js';
+import { finishBackups, startBackups } from '../user-code/backups/backup-run.js';
 import { fromErrorData } from '../contract/errors.js';
 import { LockbenchError, type ErrorData, type Simulation } from '../contract/index.js';
 

@@ -5,8 +5,8 @@
  */
 import type { Socket } from 'node:net';
 import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
-import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../base/user-code/connections.js';
-import { adviceFor } from '../base/user-code/server-use.js';
+import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../user-code/connections.js';
+import { adviceFor } from '../user-code/server-use.js';
 import { backends } from './registry.js';
 
 export interface OtherServer {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { unescape } from 'node:querystring';
-import { nearest } from '../base/plugins.js';
+import { nearest } from '../user-code/plugins.js';
 import { callFindingNames } from '../contract/finding-names.js';
 import { LockbenchError } from '../contract/index.js';
 import type { CallsRequest } from '../judge/calls/simulate-calls.js';
@@ -10,7 +10,7 @@ import { callFaults, callsOf, parseCallStory, type CallFault } from '../judge/ca
 import type { RawOptions } from '../plan/options.js';
 import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
 import { parsedOption } from './args.js';
-import { parseLimit, splitSize } from '../base/limits.js';
+import { parseLimit, splitSize } from '../rules/limits.js';
 import { callCostKinds } from '../contract/costs.js';
 
 export type CallsSettings = Omit<CallsRequest, 'signal' | 'onNote' | 'onProgress'>;

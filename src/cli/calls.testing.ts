@@ -1,5 +1,5 @@
 /** Searches the calls of an app from the process of the test, so that lockbench and its SQL parser load only once. */
-import { withBackups } from '../base/user-code/backups/backup-run.js';
+import { withBackups } from '../user-code/backups/backup-run.js';
 import { exitCodes, type Simulation } from '../contract/index.js';
 import { simulateCalls } from '../judge/calls/simulate-calls.js';
 import { callsText } from '../reports/simulation/calls-page.js';

@@ -17,7 +17,7 @@ import { invalidity } from '../measure/metrics/run-validity.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { nowMs } from '../base/clock.js';
-import { listPlugins, loadPlugin } from '../base/plugins.js';
+import { listPlugins, loadPlugin } from '../user-code/plugins.js';
 import { parseStoredPlan } from '../plan/stored-plan.js';
 import { checkedPage } from '../reports/benchmark/page.js';
 import { readHistograms, readResult, readRounds, readStored, type StoredRound } from '../measure/record/stored-run.js';
@@ -30,7 +30,7 @@ import type { Progress } from './progress.js';
 import { runFolder } from './report.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { progressFor } from './step.js';
-import { runsOfPlan } from '../base/failover-runs.js';
+import { runsOfPlan } from '../rules/failover-runs.js';
 
 const progressEveryMs = 2000;
 

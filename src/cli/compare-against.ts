@@ -21,7 +21,7 @@ import { chooseComparison } from './compare-options.js';
 import { givenOptions } from './make-plan.js';
 import type { PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
-import { isCallsFile } from '../base/user-code/calls-file.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 import { growthKinds, growthNames } from '../contract/growth.js';
 
 const example = (): string => `Example: ${commandLine('compare ./our-lock.mjs --against main --env REDIS_URL')}`;

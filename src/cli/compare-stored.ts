@@ -6,7 +6,7 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { LockbenchError, type Result, type RunResult } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { holdOption } from '../base/hold.js';
+import { holdOption } from '../rules/hold.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { withBaseline } from '../measure/compare/count-changes.js';
 import { currentResult } from '../measure/record/stored-run.js';

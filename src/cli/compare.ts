@@ -4,7 +4,7 @@
  */
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { holdText } from '../base/lease-text.js';
+import { holdText } from '../rules/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import type { CompareDocument } from '../measure/compare/document.js';
 import { comparePlanInFirstVersion, comparePlanWithEarlierNames } from '../measure/compare/earlier-fields.js';

@@ -4,7 +4,7 @@
  */
 import yargs from 'yargs';
 import { typedName } from '../base/command-line.js';
-import { listPlugins, type Named } from '../base/plugins.js';
+import { listPlugins, type Named } from '../user-code/plugins.js';
 import { exitCodes } from '../contract/index.js';
 import { allOptions } from '../plan/command-options.js';
 import { commandHelp } from './help.js';

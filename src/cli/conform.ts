@@ -3,10 +3,10 @@
  * ends.
  */
 import { LockbenchError, type ClientName, type LockStrategy, type StrategyPlan } from '../contract/index.js';
-import { isCallsFile } from '../base/user-code/calls-file.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { installedPackage, packageVersion } from '../base/packages.js';
-import { listPlugins, unknownName } from '../base/plugins.js';
+import { listPlugins, unknownName } from '../user-code/plugins.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatMs } from '../base/units.js';
 import { conform, type ConformPlan } from '../judge/conform/conform.js';

@@ -6,7 +6,7 @@ import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import type { LockStrategy } from '../contract/index.js';
-import { listPlugins } from '../base/plugins.js';
+import { listPlugins } from '../user-code/plugins.js';
 import { runOptions, type Option } from '../plan/options.js';
 import { describeField, showDefault } from '../plan/read-options.js';
 import { listedOptions } from '../plan/timer-option.js';

@@ -8,7 +8,7 @@ import {
   type OptionSpec,
 } from '../contract/index.js';
 import { installedPackage } from '../base/packages.js';
-import { listPlugins, nearest, type Named, type PluginKind } from '../base/plugins.js';
+import { listPlugins, nearest, type Named, type PluginKind } from '../user-code/plugins.js';
 import { formatSettingMs } from '../base/units.js';
 import { describeField, showDefault } from '../plan/read-options.js';
 import { listedOptions } from '../plan/timer-option.js';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { LockbenchError, type Addresses, type Plan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { loadPlugin, type Named } from '../base/plugins.js';
+import { loadPlugin, type Named } from '../user-code/plugins.js';
 import { hidePasswords } from '../base/passwords.js';
 import { freshSeed } from '../base/random.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';

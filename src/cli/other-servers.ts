@@ -1,7 +1,7 @@
 /** Stops a user's lock from silently using servers other than the test servers, such as a production Redis. */
 import { createInterface } from 'node:readline';
 import { announcement, notAllowedError, wrongServerError, type Permission } from '../backends/other-servers.js';
-import { unseenText } from '../base/user-code/server-use.js';
+import { unseenText } from '../user-code/server-use.js';
 import { printable } from '../base/terminal-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';

@@ -1,7 +1,7 @@
 import yargs from 'yargs';
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { listPlugins, nearest } from '../base/plugins.js';
+import { listPlugins, nearest } from '../user-code/plugins.js';
 import { allOptions } from '../plan/command-options.js';
 import { configSections } from '../plan/config.js';
 import { infoOptions, type Command, type Option } from '../plan/options.js';

@@ -123,7 +123,7 @@ it('lock files can have all forms that Node reads, and the message names the oth
   for (const [extension, text] of Object.entries(sources))
     for (const [form, save] of Object.entries(forms)) writeFileSync(join(folder, `${form}.${extension}`), save(text));
   cpSync(fileURLToPath(new URL('../../../package.json', import.meta.url)), join(folder, 'package.json'));
-  const lockFile = new URL('../base/user-code/lock-file.js', import.meta.url).href;
+  const lockFile = new URL('../user-code/lock-file.js', import.meta.url).href;
   const program = `import { importPlugin } from ${JSON.stringify(lockFile)};
     const found = {};
     for (const name of ${JSON.stringify(readdirSync(folder).filter((name) => name !== 'package.json'))})

@@ -1,6 +1,6 @@
 /** `lockbench simulate`: searches for bugs in a lock, or in the calls of an app, with simulated test runs. */
 import { LockbenchError, exitCodes, type Simulation } from '../contract/index.js';
-import { isCallsFile } from '../base/user-code/calls-file.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';

@@ -3,7 +3,7 @@
  * steps before it runs the first one.
  */
 import { exitCodes } from '../contract/index.js';
-import { setLoading } from '../base/user-code/load-limit.js';
+import { setLoading } from '../user-code/load-limit.js';
 import { parsedOption, type Args } from './args.js';
 import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
-import { isCallsFile } from '../base/user-code/calls-file.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 import { appsFolder as folder, installPackages } from './apps.testing.js';
 import { searchCalls } from './calls.testing.js';
 

@@ -7,7 +7,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { commandLine, typedName } from '../base/command-line.js';
 import { sanitizeForTerminal, visible } from '../base/terminal-text.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { loadPlugin } from '../base/plugins.js';
+import { loadPlugin } from '../user-code/plugins.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { makeFolder } from '../measure/record/run-folder.js';

@@ -1,5 +1,5 @@
 /** Replaces the primary as it happens in production. No lock is made to get lost. */
-import { failoverKindsOf } from '../base/failover-runs.js';
+import { failoverKindsOf } from '../rules/failover-runs.js';
 import { failoverKinds } from '../contract/failover.js';
 import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
 import { names } from './shared/held-lock.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../contract/index.js';
-import { listPlugins } from '../base/plugins.js';
+import { listPlugins } from '../user-code/plugins.js';
 import { clientsUnder, expectedCases, missing, tagsOf } from './expected.testing.js';
 import { expectCase, expectNothingLeftBehind, runPlan } from './testing.js';
 

@@ -8,7 +8,7 @@ import {
   type StrategyPlan,
   type Workload,
 } from '../contract/index.js';
-import { choosePlugins, listPlugins, type Named, type PluginKind } from '../base/plugins.js';
+import { choosePlugins, listPlugins, type Named, type PluginKind } from '../user-code/plugins.js';
 import { backendOfModule } from './module-backend.js';
 import { parseFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
@@ -16,7 +16,7 @@ import { defaultValues, readOptions, type GivenOptions } from './read-options.js
 import type { RawOptions } from './options.js';
 import { describeStrategyFile, type StrategyDescription } from './strategy-file.js';
 import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyText } from './strategy-text.js';
-import { isCallsFile } from '../base/user-code/calls-file.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { backendOfVariables } from '../backends/registry.js';

@@ -4,7 +4,7 @@
  */
 import { LockbenchError, type OptionValue } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { nearest } from '../base/plugins.js';
+import { nearest } from '../user-code/plugins.js';
 import { optionsOf } from './command-options.js';
 import type { Option, RawOptions } from './options.js';
 import { parseJson } from './parse-json.js';

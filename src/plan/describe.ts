@@ -1,8 +1,8 @@
 import type { Plan } from '../contract/index.js';
-import { holdText } from '../base/lease-text.js';
+import { holdText } from '../rules/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { formatRetry } from './retry-text.js';
-import { runsOfPlan } from '../base/failover-runs.js';
+import { runsOfPlan } from '../rules/failover-runs.js';
 
 function durationText(plan: Plan): string {
   const length = `${plan.endsWhenDecided ? 'at most ' : ''}${formatSettingMs(plan.durationMs)}`;

@@ -5,7 +5,7 @@
  * - clients release the lock after it has expired
  * Options such as --keys or --fault replace these cases with a single measurement.
  */
-import { freeKeySettings } from '../base/keys.js';
+import { freeKeySettings } from '../rules/keys.js';
 import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs } from './threshold-time.js';
 import type { GivenOptions } from './read-options.js';

@@ -1,5 +1,5 @@
 /** Chooses the kind of server for a lock from a user's file. */
-import { moduleJudgement } from '../base/user-code/lock-file.js';
+import { moduleJudgement } from '../user-code/lock-file.js';
 import type { BackendName } from '../contract/index.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyDescription } from './strategy-file.js';

@@ -4,9 +4,9 @@
  */
 import { availableParallelism } from 'node:os';
 import type { BackendName, OptionField, OptionValue } from '../contract/index.js';
-import { usualLoadLimitMs } from '../base/user-code/load-limit.js';
-import { mostClients } from '../base/needed-clients.js';
-import type { PluginKind } from '../base/plugins.js';
+import { usualLoadLimitMs } from '../user-code/load-limit.js';
+import { mostClients } from '../rules/needed-clients.js';
+import type { PluginKind } from '../user-code/plugins.js';
 import { allClients } from './resolve-client.js';
 import { backendNames, backends } from '../backends/registry.js';
 

@@ -1,7 +1,7 @@
 /** Collects all wrong options, so that one error message can list them together. */
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { nearest } from '../base/plugins.js';
+import { nearest } from '../user-code/plugins.js';
 
 /** Matches a number with a comma instead of a decimal point, such as `1,5s`, `kill@1,5s` or `jain>0,9`. */
 const decimalComma = /(?:(?:^|[@+])\d+,\d+ ?[a-zµμ]+|[<>=] ?\d+,\d+.*)$/;

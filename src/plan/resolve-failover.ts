@@ -1,6 +1,6 @@
 /** Checks the fault `failover`, and chooses the length of its runs. */
 import { commandLine } from '../base/command-line.js';
-import { failoverTimerMs, isFailover, recoveryLimitMs, fullSyncDelayMs } from '../base/failover-runs.js';
+import { failoverTimerMs, isFailover, recoveryLimitMs, fullSyncDelayMs } from '../rules/failover-runs.js';
 import { shellQuoted } from '../base/shell-text.js';
 import type { FaultPlan, Plan, StrategyPlan } from '../contract/index.js';
 import type { Problems } from './problems.js';

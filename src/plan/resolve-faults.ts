@@ -10,14 +10,14 @@ import {
 } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
-import { zoneNumberIn } from '../base/zones.js';
+import { zoneNumberIn } from '../rules/zones.js';
 import { persistenceOf } from '../faults/shared/fault-needs.js';
 import { targetOf } from '../faults/shared/targets.js';
 import { faultKinds } from '../judge/stories/faults.js';
 import { parseField } from './read-options.js';
 import type { Problems } from './problems.js';
 import { clusterConnects } from './resolve-zones.js';
-import { isFailover } from '../base/failover-runs.js';
+import { isFailover } from '../rules/failover-runs.js';
 
 /** Default start of a fault, in ms after the start of the measurement. The load is stable by then. */
 const defaultStartMs = 1000;

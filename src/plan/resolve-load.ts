@@ -1,6 +1,6 @@
 /** Reads the options that describe the load: the clients, their rate, and the length of their jobs. */
-import { parseHold } from '../base/hold.js';
-import { neededContenders } from '../base/needed-clients.js';
+import { parseHold } from '../rules/hold.js';
+import { neededContenders } from '../rules/needed-clients.js';
 import { isPythonPackage } from '../base/python-packages.js';
 import { acceptedContenders } from '../backends/registry.js';
 import type { Hold, Plan } from '../contract/index.js';

@@ -29,9 +29,9 @@ import type { StrategyDescription } from './strategy-file.js';
 import { fileKey, isPath, parseStrategies, strategyText, type StrategyText } from './strategy-text.js';
 import { timerField } from './timer-option.js';
 import { checkSentinelVariables, whyNoTimer, whyNoTopology } from './wrong-topology.js';
-import { serverVariables } from '../base/user-code/server-variables.js';
+import { serverVariables } from '../user-code/server-variables.js';
 import { growthKinds } from '../contract/growth.js';
-import { parseLimit, splitSize } from '../base/limits.js';
+import { parseLimit, splitSize } from '../rules/limits.js';
 
 export const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 

@@ -7,8 +7,8 @@ import {
   type ThresholdOperator,
 } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { nearest } from '../base/plugins.js';
-import { parseLimit } from '../base/limits.js';
+import { nearest } from '../user-code/plugins.js';
+import { parseLimit } from '../rules/limits.js';
 import { metricNamed, metrics, type Metric } from '../measure/metrics/metrics.js';
 import type { Problems } from './problems.js';
 

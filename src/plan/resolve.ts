@@ -27,7 +27,7 @@ import type { RawOptions, RunValues } from './options.js';
 import { readLoadOptions, resolveLoad, withEnoughClients } from './resolve-load.js';
 import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
 import { checkFailover, failoverDurationMs, failoverEnding } from './resolve-failover.js';
-import { isFailover } from '../base/failover-runs.js';
+import { isFailover } from '../rules/failover-runs.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;

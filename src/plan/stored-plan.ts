@@ -11,7 +11,7 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { addressesOf, backendOf, planWithEarlierNames, type Engine } from '../base/earlier-names.js';
-import { holdOption } from '../base/hold.js';
+import { holdOption } from '../rules/hold.js';
 import { failureTimerOf } from '../backends/registry.js';
 import { omit } from '../base/omit.js';
 import { parseJson } from './parse-json.js';

@@ -3,12 +3,12 @@
  * crash the process or block it forever.
  */
 import type { LockStrategy } from '../contract/index.js';
-import { answerRequests } from '../base/child-process.js';
+import { answerRequests } from '../user-code/child-process.js';
 import { after } from '../base/clock.js';
-import { watchConnections, watchUnseenCode } from '../base/user-code/connections.js';
-import { loadPluginFile, strategyOf } from '../base/plugins.js';
-import { serverVariables } from '../base/user-code/server-variables.js';
-import { standInMasterName, startStandInServer } from '../base/user-code/stand-in-server.js';
+import { watchConnections, watchUnseenCode } from '../user-code/connections.js';
+import { loadPluginFile, strategyOf } from '../user-code/plugins.js';
+import { serverVariables } from '../user-code/server-variables.js';
+import { standInMasterName, startStandInServer } from '../user-code/stand-in-server.js';
 import { checkStrategy } from './check-strategy.js';
 import { backendOfModule } from './module-backend.js';
 import { Problems } from './problems.js';

@@ -4,13 +4,13 @@
  */
 import { LockbenchError, type Judgement, type LockStrategy, type Options, type Topology } from '../contract/index.js';
 import { backendOfVariables } from '../backends/registry.js';
-import { RequestChild } from '../base/child-process.js';
-import { loadLimitMs, whileLoading } from '../base/user-code/load-limit.js';
-import { thrownHint } from '../base/user-code/import-file.js';
-import { slowLoadHint } from '../base/user-code/lock-file.js';
+import { RequestChild } from '../user-code/child-process.js';
+import { loadLimitMs, whileLoading } from '../user-code/load-limit.js';
+import { thrownHint } from '../user-code/import-file.js';
+import { slowLoadHint } from '../user-code/lock-file.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
-import { compiledFolder } from '../base/user-code/compiled-folder.js';
+import { compiledFolder } from '../user-code/compiled-folder.js';
 
 export type StrategyDescription = Omit<LockStrategy, 'open' | 'scripts'>;
 
@@ -42,7 +42,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
       `the strategy ${path} cannot be loaded: ${reason}`,
       `The file must not end or block the process when it is imported, or when its function judge() is called. ${slowLoadHint}`,
     );
-  const { tsconfigWithMetadata } = await import('../base/user-code/project-compiler.js');
+  const { tsconfigWithMetadata } = await import('../user-code/project-compiler.js');
   if (tsconfigWithMetadata(order.file) !== null) compiledFolder();
   const main = new URL('./strategy-file-main.js', import.meta.url);
   const child = new RequestChild<DescribeRequest, DescribeAnswer>(path, main, {

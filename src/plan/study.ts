@@ -3,7 +3,7 @@
  * combinations of these values.
  */
 import { LockbenchError, type Settings, type VariedOption } from '../contract/index.js';
-import { hasPercentiles } from '../base/hold.js';
+import { hasPercentiles } from '../rules/hold.js';
 import { hasMixedUnits, mixedUnits } from './missing-units.js';
 import { runOptions, type RawOptions } from './options.js';
 import { Problems } from './problems.js';

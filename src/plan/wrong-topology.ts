@@ -2,7 +2,7 @@
 import type { StrategyPlan, TopologyKind } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { isSentinelVariable } from '../base/user-code/server-variables.js';
+import { isSentinelVariable } from '../user-code/server-variables.js';
 import type { Problems } from './problems.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyDescription } from './strategy-file.js';

@@ -3,7 +3,7 @@ import { HistogramLogReader } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
 import { latencyNames, type Result, type StoredHistograms, type ThresholdResult } from '../contract/index.js';
 import { omit } from '../base/omit.js';
-import { listPlugins } from '../base/plugins.js';
+import { listPlugins } from '../user-code/plugins.js';
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
 import { documentOf, generationsOf, still } from '../measure/compare/testing.js';

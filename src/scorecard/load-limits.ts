@@ -1,6 +1,6 @@
 /** Calculates whether a workload is feasible, and which TTL and retry delays suit it, without running a lock. */
-import { longestJobMs } from '../base/hold.js';
-import { hottestShare } from '../base/keys.js';
+import { longestJobMs } from '../rules/hold.js';
+import { hottestShare } from '../rules/keys.js';
 import type { Load } from '../contract/index.js';
 import { keyLimitHz } from '../measure/metrics/capacity.js';
 

@@ -1,7 +1,7 @@
 /** Tests locks under the workload that the user describes, and chooses a TTL and a retry delay. */
 import { availableParallelism } from 'node:os';
 import { commandLine } from '../base/command-line.js';
-import { holdOption, longestJobMs } from '../base/hold.js';
+import { holdOption, longestJobMs } from '../rules/hold.js';
 import { omit } from '../base/omit.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';

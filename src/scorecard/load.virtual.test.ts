@@ -1,6 +1,6 @@
 /** Holds loads in virtual time against formulas. */
 import { expect, it } from 'vitest';
-import { randomArrivals } from '../base/arrivals.js';
+import { randomArrivals } from '../rules/arrivals.js';
 import { seededRandom } from '../base/random.js';
 import type { Load, LoadFigures } from '../contract/index.js';
 import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { noCancel } from '../../src/base/cancel.js';
 import { after, delay, nowMs, sleep } from '../../src/base/clock.js';
 import { installedPackage } from '../../src/base/packages.js';
-import { listPlugins } from '../../src/base/plugins.js';
+import { listPlugins } from '../../src/user-code/plugins.js';
 import { seededRandom, tokenSource } from '../../src/base/random.js';
 import { openBackend, type BackendClient } from '../../src/backends/open-client.js';
 import { startServer, type TestServer } from '../../src/backends/redis/client/testing.js';

@@ -5,7 +5,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { after, nowMs } from '../../src/base/clock.js';
-import { serverVariables } from '../../src/base/user-code/server-variables.js';
+import { serverVariables } from '../../src/user-code/server-variables.js';
 import type { LockFacts, LockServers } from '../../src/contract/index.js';
 import { parseAnswer, type Answer } from './exec-answer.js';
 import type { ProgramLock, RenewedLock } from './lock-module.js';

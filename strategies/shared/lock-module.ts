@@ -21,7 +21,7 @@ import type {
   StrategyEnv,
 } from '../../src/contract/index.js';
 import { monotonicMs } from '../../src/base/client-clock.js';
-import { moduleJudgement, whyNoLock } from '../../src/base/user-code/lock-file.js';
+import { moduleJudgement, whyNoLock } from '../../src/user-code/lock-file.js';
 import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { Lease, letGo } from './lease.js';

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { currentCheck, withoutEarlierVerdicts } from '../../base/earlier-names.js';
 import { omit } from '../../base/omit.js';
-import { listPlugins } from '../../base/plugins.js';
+import { listPlugins } from '../../user-code/plugins.js';
 import { formatNumber, formatUs } from '../../base/units.js';
 import { pageOf } from '../../cli/report.js';
 import { bench, removeTempFolders } from '../../cli/testing.js';

@@ -1,7 +1,7 @@
 /** Creates ioredis clients for lock libraries from npm, and counts the commands that these libraries send. */
 import { Cluster, Redis } from 'ioredis';
 import type { Failure, LibraryClientOptions } from '../../contract/index.js';
-import { socketsOfLockbench } from '../../base/user-code/connections.js';
+import { socketsOfLockbench } from '../../user-code/connections.js';
 import {
   hostAndPortOf,
   reportedAddresses,

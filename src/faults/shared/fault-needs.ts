@@ -1,6 +1,6 @@
 import { LockbenchError, type Fault, type Plan, type BackendName, type Persistence } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
-import { choosePlugins } from '../../base/plugins.js';
+import { choosePlugins } from '../../user-code/plugins.js';
 import type { RunningServers, ServerHost, ShimNeeds } from '../../backends/open-servers.js';
 import { backends } from '../../backends/registry.js';
 

@@ -4,7 +4,7 @@
  */
 import type { Endpoint, FaultLink, Topology } from '../../contract/index.js';
 import type { Callers, Peers } from '../../backends/open-servers.js';
-import { betweenZonesMs, zonesOf } from '../../base/zones.js';
+import { betweenZonesMs, zonesOf } from '../../rules/zones.js';
 import { openRelayThread, type RelayLink, type RelayThread } from '../relay/thread.js';
 
 /** A caller that is not one of the servers, or that does not say which one it is. */

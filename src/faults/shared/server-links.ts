@@ -3,7 +3,7 @@
  * worker has its own proxy to each server, so that a fault can affect a single worker.
  */
 import type { Endpoint, FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';
-import { betweenZonesMs, clientRoundTripsMs } from '../../base/zones.js';
+import { betweenZonesMs, clientRoundTripsMs } from '../../rules/zones.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { openRelayThread, type RelayLink, type Route } from '../relay/thread.js';
 import type { RunningServers } from '../../backends/open-servers.js';

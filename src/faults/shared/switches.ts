@@ -1,5 +1,5 @@
 /** The way in which each topology replaces its primary, for the fault `failover`. */
-import { failoverTimerMs, fullSyncDelayMs } from '../../base/failover-runs.js';
+import { failoverTimerMs, fullSyncDelayMs } from '../../rules/failover-runs.js';
 import type { FailoverKind } from '../../contract/failover.js';
 import type { FaultLab, FaultServer } from '../../contract/index.js';
 import { eventTimeout, keepHolderInside, serversWithLock } from './held-lock.js';

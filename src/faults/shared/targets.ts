@@ -3,7 +3,7 @@
  * two servers, and `2/one` disturbs the connections of only one client.
  */
 import type { Topology } from '../../contract/index.js';
-import { zoneNumberIn, zonesOf } from '../../base/zones.js';
+import { zoneNumberIn, zonesOf } from '../../rules/zones.js';
 
 export interface Target {
   /** Indices of the target servers, or 'leader' for the server that is the leader when the fault begins. */

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
-import { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
+import { GuardFolder } from '../../user-code/guard/guard-folder.js';
 import { Player } from './player.js';
 import { CallServers } from './servers.js';
 

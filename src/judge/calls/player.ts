@@ -1,8 +1,8 @@
 /** Starts the app, and plays stories (test runs) on it. Before each one, restores the rows and keys of `setup`. */
 import { delay, nowMs, wallClock } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
-import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
-import { slowLoadHint } from '../../base/user-code/lock-file.js';
+import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
+import { slowLoadHint } from '../../user-code/lock-file.js';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
 import {
   background,
@@ -21,8 +21,8 @@ import type { CallServers, CallsPlan } from './servers.js';
 import { App, Stage } from './stage.js';
 import { ids as usualIds, isCrowd, letterOf, type CallStory } from './story.js';
 import { StartState } from './start-state.js';
-import { setupError, thrownText, withOutput } from '../../base/user-code/app-errors.js';
-import { placeText } from '../../base/user-code/user-code.js';
+import { setupError, thrownText, withOutput } from '../../user-code/app-errors.js';
+import { placeText } from '../../user-code/user-code.js';
 import { unmatched } from './rule/difference.js';
 
 export interface PlayOptions {

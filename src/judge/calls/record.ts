@@ -1,12 +1,12 @@
 /** The record of one run of calls: what they did, and which data they changed. The code in `rule/` judges it. */
 import type { TableChanges } from '../../backends/postgres/snapshot/postgres-snapshot.js';
-import type { Place } from '../../base/user-code/user-code.js';
+import type { Place } from '../../user-code/user-code.js';
 import type { CallPlan } from '../../contract/index.js';
 import type { Answer } from './app/protocol.js';
 import type { Access, Gate, GateRequest, Result } from './gates/gate.js';
 import type { KeyChange } from './gates/redis-snapshot.js';
 import type { CallFault } from './story.js';
-import { serverErrorIn } from '../../base/user-code/app-errors.js';
+import { serverErrorIn } from '../../user-code/app-errors.js';
 
 /**
  * A request or an effect of a call. An effect is an outside action, such as a mail, that the app reports with

@@ -5,7 +5,7 @@ import { ServerHosts } from '../../backends/open-servers.js';
 import { MissingTable, PostgresSnapshot } from '../../backends/postgres/snapshot/postgres-snapshot.js';
 import { runSqlFile, skippedText } from '../../backends/postgres/postgres-tables.js';
 import { serverUrl } from '../../backends/registry.js';
-import { serverVariables } from '../../base/user-code/server-variables.js';
+import { serverVariables } from '../../user-code/server-variables.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { ServerLink } from '../virtual-time/server-link.js';
 import { startVirtualServers } from '../virtual-time/virtual-servers.js';

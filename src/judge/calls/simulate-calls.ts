@@ -1,7 +1,7 @@
 /** Starts the servers and the app, searches for concurrency mistakes in the app's calls, and returns the result. */
 import { unescape } from 'node:querystring';
 import { LockbenchError, type Simulation, type Story } from '../../contract/index.js';
-import { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
+import { GuardFolder } from '../../user-code/guard/guard-folder.js';
 import { withFallbacks } from './fallbacks.js';
 import { Undecided } from './gates/gate.js';
 import { Player, withoutStoppedJobs } from './player.js';

@@ -2,10 +2,10 @@
  * Connects the processes of the app with the gates in front of the servers. A request whose timing cannot matter is
  * forwarded immediately. The other requests and the effects of calls are steps, which wait for the scheduler.
  */
-import { RequestChild } from '../../base/child-process.js';
+import { RequestChild } from '../../user-code/child-process.js';
 import { nowMs, wallClock } from '../../base/clock.js';
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
-import type { Place } from '../../base/user-code/user-code.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
+import type { Place } from '../../user-code/user-code.js';
 import { LockbenchError } from '../../contract/index.js';
 import {
   background,
@@ -29,8 +29,8 @@ import {
 import { JobBoard } from './job-board.js';
 import type { Step, Trip } from './record.js';
 import type { CallServers } from './servers.js';
-import type { Thrown } from '../../base/user-code/app-errors.js';
-import { stoppedText } from '../../base/user-code/guard/background-work.js';
+import type { Thrown } from '../../user-code/app-errors.js';
+import { stoppedText } from '../../user-code/guard/background-work.js';
 
 /** One process of the app. */
 export class App {

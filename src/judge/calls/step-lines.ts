@@ -1,5 +1,5 @@
 /** Describes the steps of a run in words. Each line gets a weight, because the report shows only the important ones. */
-import type { Place } from '../../base/user-code/user-code.js';
+import type { Place } from '../../user-code/user-code.js';
 import type { StoryEvent } from '../../contract/index.js';
 import { areInConflict } from './gates/gate.js';
 import { advisoryLocks } from './gates/sql-access.js';

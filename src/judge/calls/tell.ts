@@ -2,7 +2,7 @@
 import { basename, relative } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
-import { placeText, type Place } from '../../base/user-code/user-code.js';
+import { placeText, type Place } from '../../user-code/user-code.js';
 import type { LockFinding, StoryEvent, Trouble } from '../../contract/index.js';
 import { shortTokens } from '../findings/words.js';
 import { shortText } from './gates/gate.js';

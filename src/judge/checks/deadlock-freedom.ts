@@ -3,7 +3,7 @@ import type { Check, CheckContext, Evidence, History, StallEvidence } from '../.
 import { GapFinder, type Gap } from './shared/gaps.js';
 import { serversDown, type ServersDown } from './shared/servers-down.js';
 import { because, judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
-import { isFailover } from '../../base/failover-runs.js';
+import { isFailover } from '../../rules/failover-runs.js';
 
 const name = 'deadlock-freedom';
 const busyMachineMs = 1000;

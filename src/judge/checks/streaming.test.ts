@@ -1,6 +1,6 @@
 /** Tests that verdicts do not depend on how a history is divided into blocks. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { listPlugins } from '../../base/plugins.js';
+import { listPlugins } from '../../user-code/plugins.js';
 import { seededRandom, type Random } from '../../base/random.js';
 import {
   rowFlags,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { loadPluginFile } from '../../base/plugins.js';
+import { loadPluginFile } from '../../user-code/plugins.js';
 import type { LockStrategy, Topology } from '../../contract/index.js';
 import { conform } from './conform.js';
 import { firstCase, listCases, type Contestant } from './types.js';

@@ -3,7 +3,7 @@
  * block the event loop. In that case, a new process runs the remaining tests.
  */
 import { exitCodes } from '../../contract/index.js';
-import { RequestChild } from '../../base/child-process.js';
+import { RequestChild } from '../../user-code/child-process.js';
 import { nowMs } from '../../base/clock.js';
 import { claimsWithEarlierNames } from '../../base/earlier-names.js';
 import { ServerHosts } from '../../backends/open-servers.js';

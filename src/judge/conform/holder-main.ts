@@ -1,5 +1,5 @@
-import { answerRequests } from '../../base/child-process.js';
-import { loadStrategy } from '../../base/plugins.js';
+import { answerRequests } from '../../user-code/child-process.js';
+import { loadStrategy } from '../../user-code/plugins.js';
 import { openClient } from './client.js';
 import type { HolderAnswer, HolderRequest } from './holder.js';
 import { contend, enqueue } from './steps.js';

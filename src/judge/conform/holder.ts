@@ -1,5 +1,5 @@
 /** Runs a client in another process. A test case can then kill or freeze this process while the client holds a lock. */
-import { RequestChild } from '../../base/child-process.js';
+import { RequestChild } from '../../user-code/child-process.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Contestant, Contention, Interval, OtherProcess } from './types.js';
 import { Violation } from './verify.js';

@@ -1,7 +1,7 @@
 import type { LockStrategy, Topology } from '../../contract/index.js';
-import { answerRequests, sendToParent } from '../../base/child-process.js';
+import { answerRequests, sendToParent } from '../../user-code/child-process.js';
 import { every } from '../../base/clock.js';
-import { loadStrategy } from '../../base/plugins.js';
+import { loadStrategy } from '../../user-code/plugins.js';
 import type { SuiteAnswer, SuiteRequest, SuiteSetup } from './conform.js';
 import { listCases, firstCase, type Contestant } from './types.js';
 import { startCaseServers, type CaseServers } from './case-servers.js';

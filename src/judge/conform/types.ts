@@ -12,7 +12,7 @@ import type {
   StrategyPlan,
 } from '../../contract/index.js';
 import type { Relay } from '../../faults/relay/relay.js';
-import { listPlugins } from '../../base/plugins.js';
+import { listPlugins } from '../../user-code/plugins.js';
 
 export interface ConformCase {
   readonly name: string;

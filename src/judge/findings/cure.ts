@@ -2,7 +2,7 @@
  * A cure is a change of one command that may repair a lock: an owner check, or an expiry. This file chooses the cure,
  * and applies it to the requests while a story is played.
  */
-import type { Place } from '../../base/user-code/user-code.js';
+import type { Place } from '../../user-code/user-code.js';
 import type { LockCure } from '../../contract/index.js';
 import { knowsWriters, roleOf, type History, type Request } from '../stories/history.js';
 import type { Violation } from '../stories/violation.js';

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
-import type { Place } from '../../base/user-code/user-code.js';
+import type { Place } from '../../user-code/user-code.js';
 import type { StoryEvent } from '../../contract/index.js';
 import { faultKinds, serversText } from '../stories/faults.js';
 import { hasFailed, takenSpans, type History, type Job, type KeyState, type Request } from '../stories/history.js';

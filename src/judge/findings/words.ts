@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
-import type { Place } from '../../base/user-code/user-code.js';
+import type { Place } from '../../user-code/user-code.js';
 import { faultKinds } from '../stories/faults.js';
 import type { History, Request } from '../stories/history.js';
 

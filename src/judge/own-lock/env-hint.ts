@@ -1,7 +1,7 @@
 /** Finds out whether a user's lock has failed because `--env` was forgotten, or names the wrong variable. */
 import { backendOfVariables, backends } from '../../backends/registry.js';
-import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
-import { adviceFor } from '../../base/user-code/server-use.js';
+import { isEndlessLoop } from '../../user-code/endless-loops.js';
+import { adviceFor } from '../../user-code/server-use.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { lookAtLock } from './first-look.js';

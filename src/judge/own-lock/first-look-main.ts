@@ -2,14 +2,14 @@
  * Calls a user's lock once, and reports the addresses that it tries to connect to. The lock can reach only local fake
  * servers. This code runs in a child process, because it patches Node.js functions.
  */
-import { answerRequests, failOnEndlessLoop } from '../../base/child-process.js';
+import { answerRequests, failOnEndlessLoop } from '../../user-code/child-process.js';
 import { after, delay } from '../../base/clock.js';
-import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../../base/user-code/connections.js';
-import { standInPackages } from '../../base/user-code/import-file.js';
-import { loadLockModule } from '../../base/user-code/lock-file.js';
-import { serverVariables } from '../../base/user-code/server-variables.js';
-import { standInMasterName, startStandInServer } from '../../base/user-code/stand-in-server.js';
-import { isUserCode, replaceExit } from '../../base/user-code/user-code.js';
+import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../../user-code/connections.js';
+import { standInPackages } from '../../user-code/import-file.js';
+import { loadLockModule } from '../../user-code/lock-file.js';
+import { serverVariables } from '../../user-code/server-variables.js';
+import { standInMasterName, startStandInServer } from '../../user-code/stand-in-server.js';
+import { isUserCode, replaceExit } from '../../user-code/user-code.js';
 import { sentinelCount, type BackendName, type ModuleLock, type StrategyPlan } from '../../contract/index.js';
 import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';

@@ -1,7 +1,7 @@
 /** Detects the servers that a user's lock tries to connect to. No data is sent to those servers. */
-import { RequestChild } from '../../base/child-process.js';
-import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
-import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
+import { RequestChild } from '../../user-code/child-process.js';
+import { isEndlessLoop } from '../../user-code/endless-loops.js';
+import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
 import type { OtherServer } from '../../backends/other-servers.js';
 import type { BackendName } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';

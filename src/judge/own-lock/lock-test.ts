@@ -1,8 +1,8 @@
 /** Searches for bugs in a lock from a user's file. Uses simulated time if possible, and real time otherwise. */
 import { ServerHosts } from '../../backends/open-servers.js';
-import { addressOf } from '../../base/user-code/connections.js';
-import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
-import { otherServersText } from '../../base/user-code/server-use.js';
+import { addressOf } from '../../user-code/connections.js';
+import { isEndlessLoop } from '../../user-code/endless-loops.js';
+import { otherServersText } from '../../user-code/server-use.js';
 import {
   LockbenchError,
   troubles as allTroubles,

@@ -1,6 +1,6 @@
 import { guardConnections, type GuardSetup } from '../../backends/other-servers.js';
-import type { Connected } from '../../base/user-code/connections.js';
-import { placeOfUrl, serverVariables } from '../../base/user-code/server-variables.js';
+import type { Connected } from '../../user-code/connections.js';
+import { placeOfUrl, serverVariables } from '../../user-code/server-variables.js';
 import type { LockServers } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 

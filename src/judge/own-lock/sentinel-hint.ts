@@ -2,8 +2,8 @@
 import { relative } from 'node:path';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { isSentinelVariable } from '../../base/user-code/server-variables.js';
-import { standInMasterName } from '../../base/user-code/stand-in-server.js';
+import { isSentinelVariable } from '../../user-code/server-variables.js';
+import { standInMasterName } from '../../user-code/stand-in-server.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { lookAtLock } from './first-look.js';

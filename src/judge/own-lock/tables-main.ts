@@ -3,14 +3,14 @@
  * it leaves open are closed on exit.
  */
 import { alreadyExists } from '../../backends/postgres/sql-rules.js';
-import { answerRequests } from '../../base/child-process.js';
-import { importFile } from '../../base/user-code/import-file.js';
-import { importPlugin } from '../../base/user-code/lock-file.js';
-import { errorOf } from '../../base/user-code/user-code.js';
+import { answerRequests } from '../../user-code/child-process.js';
+import { importFile } from '../../user-code/import-file.js';
+import { importPlugin } from '../../user-code/lock-file.js';
+import { errorOf } from '../../user-code/user-code.js';
 import { LockbenchError, type LockServers } from '../../contract/index.js';
 import { nameServers } from './named-servers.js';
 import type { SetupAnswer, SetupRequest } from './tables.js';
-import { runAs } from '../../base/user-code/guard/background-work.js';
+import { runAs } from '../../user-code/guard/background-work.js';
 
 interface WithSetup {
   setup?(servers: LockServers): unknown;

@@ -1,8 +1,8 @@
 /** Creates the PostgreSQL tables for a user's lock before the clients start. */
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { RequestChild } from '../../base/child-process.js';
+import { RequestChild } from '../../user-code/child-process.js';
 import { printable } from '../../base/terminal-text.js';
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { serverUrl } from '../../backends/registry.js';

@@ -1,10 +1,10 @@
 /** Entry point of a child process that runs a user's lock. A separate process lets tests pause and kill the clients. */
-import { exitWithParent, sendToParentNow } from '../../base/child-process.js';
+import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
 import { stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
-import { watchUnseenCode } from '../../base/user-code/connections.js';
-import { loadLockModule, whyNoLock } from '../../base/user-code/lock-file.js';
-import { errorOf, replaceExit } from '../../base/user-code/user-code.js';
+import { watchUnseenCode } from '../../user-code/connections.js';
+import { loadLockModule, whyNoLock } from '../../user-code/lock-file.js';
+import { errorOf, replaceExit } from '../../user-code/user-code.js';
 import { errorData } from '../../contract/errors.js';
 import type { ModuleLock } from '../../contract/index.js';
 import { runCall } from '../stories/call.js';

@@ -2,12 +2,12 @@
  * Controls a child process that runs a user's lock. Where possible, the child connects through fault-injecting proxies.
  */
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { Child } from '../../base/child-process.js';
+import { Child } from '../../user-code/child-process.js';
 import { after } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
 import { printable } from '../../base/terminal-text.js';
-import type { LockError } from '../../base/user-code/user-code.js';
+import type { LockError } from '../../user-code/user-code.js';
 import { fromErrorData } from '../../contract/errors.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../stories/call.js';

@@ -1,5 +1,5 @@
 /** Messages between the real-time test runner and the child processes that run a user's lock. */
-import type { LockError } from '../../base/user-code/user-code.js';
+import type { LockError } from '../../user-code/user-code.js';
 import type { ErrorData, LockServers, StrategyPlan } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../stories/call.js';
 

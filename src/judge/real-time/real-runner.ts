@@ -1,7 +1,7 @@
 /** Runs stories with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
-import { addressOf } from '../../base/user-code/connections.js';
+import { addressOf } from '../../user-code/connections.js';
 import type { OtherServer } from '../../backends/other-servers.js';
 import type { LockbenchError } from '../../contract/index.js';
 import { keptText } from '../findings/describe.js';

@@ -1,7 +1,7 @@
 /** Acquires a lock, runs a test job, and releases the lock. Reports each step as the client sees it. */
 import { inspect } from 'node:util';
 import { delay, nowMs, wallClock } from '../../base/clock.js';
-import { errorOf, type LockError } from '../../base/user-code/user-code.js';
+import { errorOf, type LockError } from '../../user-code/user-code.js';
 import type { HandleLock, ModuleLock } from '../../contract/index.js';
 
 export interface CallOrder {

@@ -5,7 +5,7 @@
  * - Final clients run after the last fault and check that the lock still works.
  */
 import { seededRandom, type Random } from '../../base/random.js';
-import type { LockError } from '../../base/user-code/user-code.js';
+import type { LockError } from '../../user-code/user-code.js';
 import type { CallEvent } from './call.js';
 import { lastMomentMs } from './faults.js';
 import { FaultRunner } from './fault-runner.js';

@@ -2,7 +2,7 @@
  * Types for the record of everything that happened in one test run, in simulated or in real time. All times are in ms
  * on one clock. Infinity means that an event has not happened yet.
  */
-import type { LockError, Place } from '../../base/user-code/user-code.js';
+import type { LockError, Place } from '../../user-code/user-code.js';
 
 export interface StoredKey {
   readonly name: string;

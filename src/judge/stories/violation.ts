@@ -1,4 +1,4 @@
-import type { LockError } from '../../base/user-code/user-code.js';
+import type { LockError } from '../../user-code/user-code.js';
 import type { LockFindingName, LockRule } from '../../contract/index.js';
 import type { Job, KeyState, Request } from './history.js';
 

@@ -1,7 +1,7 @@
 /** Wraps a built-in lock or a lock library in the `LockModule` interface, so that the simulator can run it. */
 import { noCancel } from '../../base/cancel.js';
 import { after, nowMs, sleep, wallClock } from '../../base/clock.js';
-import { loadStrategy } from '../../base/plugins.js';
+import { loadStrategy } from '../../user-code/plugins.js';
 import { freshSeed, seededRandom, tokenSource } from '../../base/random.js';
 import { retryPolicy } from '../../base/retry.js';
 import { loadBackend, openBackend } from '../../backends/open-client.js';

@@ -1,7 +1,7 @@
 /** Reads the values of `--fault` for the search. */
 import { LockbenchError, severeTroubles, type Trouble } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
-import { nearest } from '../../base/plugins.js';
+import { nearest } from '../../user-code/plugins.js';
 import { faultKinds, severeFaults, usualFaults } from '../stories/faults.js';
 import { earlierFaultNames } from '../stories/story.js';
 

@@ -2,7 +2,7 @@
  * Gives each simulated process its own variables on `globalThis`. This applies only to the user's code. All simulated
  * processes share the npm packages and their global variables.
  */
-import { isUserCode } from '../../base/user-code/user-code.js';
+import { isUserCode } from '../../user-code/user-code.js';
 import type { VirtualTime } from './virtual-time.js';
 
 export class ProcessGlobals {

@@ -5,7 +5,7 @@
  */
 import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
-import { addressIn, isCompiling } from '../../base/user-code/connections.js';
+import { addressIn, isCompiling } from '../../user-code/connections.js';
 import type { LockbenchError } from '../../contract/errors.js';
 import { notSimulated, otherServer } from './refusal.js';
 import { builtin, type Functions, type Replacements } from './replacements.js';

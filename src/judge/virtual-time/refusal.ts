@@ -1,5 +1,5 @@
 import { relative } from 'node:path';
-import { envAdvice } from '../../base/user-code/server-use.js';
+import { envAdvice } from '../../user-code/server-use.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';

@@ -1,6 +1,6 @@
 /** The same run with the same seed sends the same commands at the same times. */
 import { expect, it } from 'vitest';
-import { listPlugins } from '../../base/plugins.js';
+import { listPlugins } from '../../user-code/plugins.js';
 import { eachCase, long } from '../../base/cases.testing.js';
 import type { LockStrategy } from '../../contract/index.js';
 import { conditionSets } from './conditions.testing.js';

@@ -4,10 +4,10 @@
  */
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
-import { answerRequests, failOnEndlessLoop } from '../../base/child-process.js';
-import { loadLockModule, lockModuleOf, pluginIn } from '../../base/user-code/lock-file.js';
-import { quickCopiesOf } from '../../base/user-code/quick-copies.js';
-import { folderInRevision } from '../../base/user-code/revision-folder.js';
+import { answerRequests, failOnEndlessLoop } from '../../user-code/child-process.js';
+import { loadLockModule, lockModuleOf, pluginIn } from '../../user-code/lock-file.js';
+import { quickCopiesOf } from '../../user-code/quick-copies.js';
+import { folderInRevision } from '../../user-code/revision-folder.js';
 import type {
   Costs,
   Leak,

@@ -2,8 +2,8 @@
  * Runs stories in virtual time. Nothing else may run in the same process, because the clocks of
  * Node.js are replaced.
  */
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
-import { unshare, unsharedPackages } from '../../base/user-code/unshared-packages.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
+import { unshare, unsharedPackages } from '../../user-code/unshared-packages.js';
 import { seededRandom } from '../../base/random.js';
 import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../../contract/index.js';
 import { changeOf, type CurePlan } from '../findings/cure.js';

@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { loadBackend } from '../../backends/open-client.js';
-import { listPlugins, loadPlugin, loadStrategy } from '../../base/plugins.js';
+import { listPlugins, loadPlugin, loadStrategy } from '../../user-code/plugins.js';
 import { seededRandom } from '../../base/random.js';
 import { contextOf, judgeHistory } from '../checks/shared/run-checks.js';
 import type { Check, Evidence, Verdict, Workload } from '../../contract/index.js';

@@ -5,8 +5,8 @@
 import { Socket, type TcpNetConnectOpts } from 'node:net';
 import { basename } from 'node:path';
 import { addAbortSignal } from 'node:stream';
-import { addressIn } from '../../base/user-code/connections.js';
-import { ExitCall, placeIn } from '../../base/user-code/user-code.js';
+import { addressIn } from '../../user-code/connections.js';
+import { ExitCall, placeIn } from '../../user-code/user-code.js';
 import { epochMs } from './network.js';
 import { builtin, type Replacements } from './replacements.js';
 import { SimSocket } from './sim-socket.js';

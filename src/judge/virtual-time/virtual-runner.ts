@@ -1,7 +1,7 @@
 /** Starts and manages the child processes and the Redis servers that run simulations. */
-import { RequestChild } from '../../base/child-process.js';
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
-import { serverVariables } from '../../base/user-code/server-variables.js';
+import { RequestChild } from '../../user-code/child-process.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
+import { serverVariables } from '../../user-code/server-variables.js';
 import type {
   Costs,
   Leak,

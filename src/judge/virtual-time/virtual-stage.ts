@@ -3,9 +3,9 @@
  * to a listener.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { whyNoLock } from '../../base/user-code/lock-file.js';
+import { whyNoLock } from '../../user-code/lock-file.js';
 import { seededRandom } from '../../base/random.js';
-import { errorOf, placeIn } from '../../base/user-code/user-code.js';
+import { errorOf, placeIn } from '../../user-code/user-code.js';
 import type { LockModule, ModuleLock } from '../../contract/index.js';
 import type { Change } from '../findings/cure.js';
 import { runCall } from '../stories/call.js';

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { noteProgress } from '../../base/user-code/endless-loops.js';
+import { noteProgress } from '../../user-code/endless-loops.js';
 
 /**
  * The event queue and the clock of the simulation. An event can belong to a simulated process. The events of a paused

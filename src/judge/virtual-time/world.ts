@@ -2,7 +2,7 @@
  * The simulated environment of a lock: a virtual clock, a network and servers. It replaces the clocks and sockets of
  * this Node.js process until it is closed.
  */
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
 import { seededRandom, type Random } from '../../base/random.js';
 import { LockbenchError } from '../../contract/errors.js';
 import { watchListeners, type OnListener } from './listeners.js';

@@ -1,12 +1,12 @@
 /** Entry point of the process that runs `setup` before a load test, or `check` after it. */
-import { answerRequests } from '../../base/child-process.js';
-import { messageOf, thrownOf, thrownText, type Thrown } from '../../base/user-code/app-errors.js';
-import { copyOfGiven } from '../../base/user-code/calls-file.js';
-import { replaceExit } from '../../base/user-code/user-code.js';
+import { answerRequests } from '../../user-code/child-process.js';
+import { messageOf, thrownOf, thrownText, type Thrown } from '../../user-code/app-errors.js';
+import { copyOfGiven } from '../../user-code/calls-file.js';
+import { replaceExit } from '../../user-code/user-code.js';
 import { LockbenchError, type CallsOutcome, type Plan } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';
 import type { Outcomes } from './session.js';
-import { runAs, usualRules } from '../../base/user-code/guard/background-work.js';
+import { runAs, usualRules } from '../../user-code/guard/background-work.js';
 
 export type AppRequest = { readonly app: AppSource } & (
   | { readonly kind: 'setup'; readonly ids: readonly number[]; readonly thresholds: Plan['thresholds'] }

@@ -1,9 +1,9 @@
 /** Loads the file of calls in a process of a load test, where it can reach only the servers of the test. */
-import { loadCalls } from '../../base/user-code/calls-file.js';
-import { OwnNetwork, type NetworkRules } from '../../base/user-code/guard/own-network.js';
-import { serverVariables } from '../../base/user-code/server-variables.js';
+import { loadCalls } from '../../user-code/calls-file.js';
+import { OwnNetwork, type NetworkRules } from '../../user-code/guard/own-network.js';
+import { serverVariables } from '../../user-code/server-variables.js';
 import type { Calls, CallsRun, StrategyPlan } from '../../contract/index.js';
-import { guardBackgroundWork, type BackgroundRules } from '../../base/user-code/guard/background-work.js';
+import { guardBackgroundWork, type BackgroundRules } from '../../user-code/guard/background-work.js';
 
 export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
   readonly file: string;

@@ -4,11 +4,11 @@ import { closeConnection, openConnection } from '../../backends/postgres/postgre
 import { readCatalog } from '../../backends/postgres/snapshot/app-catalog.js';
 import { runSqlFile, skippedText } from '../../backends/postgres/postgres-tables.js';
 import { serverUrl } from '../../backends/registry.js';
-import { RequestChild } from '../../base/child-process.js';
+import { RequestChild } from '../../user-code/child-process.js';
 import type { Observer } from '../../base/observer.js';
-import { setupError, withOutput } from '../../base/user-code/app-errors.js';
-import { refusalIn } from '../../base/user-code/guard/guard-folder.js';
-import { loadLimitMs, whileLoading } from '../../base/user-code/load-limit.js';
+import { setupError, withOutput } from '../../user-code/app-errors.js';
+import { refusalIn } from '../../user-code/guard/guard-folder.js';
+import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
 import { LockbenchError, type CallsRun, type Plan, type StrategyPlan, type Verdict } from '../../contract/index.js';
 import { BypassedPolicies } from '../../judge/calls/start-state.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';

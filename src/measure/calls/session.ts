@@ -3,9 +3,9 @@ import { foreignServerError } from '../../backends/postgres/foreign-servers.js';
 import { watchSessions, type SessionWatch } from '../../backends/postgres/postgres-waits.js';
 import { nowMs, nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
-import { messageOf, serverErrorIn, wholeMessageOf } from '../../base/user-code/app-errors.js';
-import { plainData } from '../../base/user-code/calls-file.js';
-import { effect, handleEffects } from '../../base/user-code/effect.js';
+import { messageOf, serverErrorIn, wholeMessageOf } from '../../user-code/app-errors.js';
+import { plainData } from '../../user-code/calls-file.js';
+import { effect, handleEffects } from '../../user-code/effect.js';
 import type { AcquireOutcome, Calls, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { watchClients, type Seen } from './clients.js';
@@ -14,7 +14,7 @@ import { Locks } from './locks.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
-import { runAs, stoppedText } from '../../base/user-code/guard/background-work.js';
+import { runAs, stoppedText } from '../../user-code/guard/background-work.js';
 
 export interface CallCounts {
   readonly share: number;

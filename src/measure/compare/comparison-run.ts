@@ -3,7 +3,7 @@
  * confirm this.
  */
 import { LockbenchError, type LoadShape, type Plan, type Workload } from '../../contract/index.js';
-import { loadPlugin } from '../../base/plugins.js';
+import { loadPlugin } from '../../user-code/plugins.js';
 import { median, minClusters } from '../../base/statistics.js';
 import { formatSettingMs } from '../../base/units.js';
 import { silent, type Observer } from '../../base/observer.js';

@@ -4,7 +4,7 @@
  */
 import { costKinds, costNames, isRise, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
-import { accepts } from '../../base/limits.js';
+import { accepts } from '../../rules/limits.js';
 
 export interface CostChange {
   readonly name: CostName;

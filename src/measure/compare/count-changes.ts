@@ -1,7 +1,7 @@
 /** Compares the counted costs of a free lock in two runs. Counts hold on any machine, and times do not. */
 import type { CountChange } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type CostName, type Result, type RunResult } from '../../contract/index.js';
-import { accepts } from '../../base/limits.js';
+import { accepts } from '../../rules/limits.js';
 import { verdictOf } from './cost-changes.js';
 
 type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null>>;

@@ -1,6 +1,6 @@
 /** Decides which costs of a lock grow in its new version, but not or much less in the old one. */
 import { growthKinds, isGrowth, type Growth, type GrowthFigure } from '../../contract/growth.js';
-import { accepts } from '../../base/limits.js';
+import { accepts } from '../../rules/limits.js';
 
 export interface GrowthChange {
   readonly baseline: GrowthFigure | null;

@@ -1,6 +1,6 @@
 /** The result of `compare --against` if both versions have the same files and packages. */
 import type { Observer } from '../../base/observer.js';
-import { isEndlessLoop } from '../../base/user-code/endless-loops.js';
+import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import {
   LockbenchError,
   type LockTest,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { newProcessFolder } from '../../base/temp-folder.js';
-import { revisionPrefix } from '../../base/user-code/revision-folder.js';
+import { revisionPrefix } from '../../user-code/revision-folder.js';
 import { LockbenchError } from '../../contract/index.js';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));

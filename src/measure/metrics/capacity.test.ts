@@ -1,7 +1,7 @@
 /** Feeds the request log from a model of one queue, whose capacity and waiting times are known. */
 import { describe, expect, it } from 'vitest';
-import { evenArrivals, randomArrivals } from '../../base/arrivals.js';
-import { wantedHz } from '../../base/ramp.js';
+import { evenArrivals, randomArrivals } from '../../rules/arrivals.js';
+import { wantedHz } from '../../rules/ramp.js';
 import { seededRandom } from '../../base/random.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import { run } from '../../reports/benchmark/testing.js';

@@ -4,7 +4,7 @@
  * - the backlog of requests does not keep growing, and
  * - at least 99 of 100 requests succeed.
  */
-import { hottestShare } from '../../base/keys.js';
+import { hottestShare } from '../../rules/keys.js';
 import type { KeyChoice, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
 
 export const toleratedLoss = 0.01;

@@ -1,5 +1,5 @@
-/** Reads the outages of a result. `src/base/outages.ts` defines them. */
-import { leastOutageMs, lengthOf, longestFirst, shortestOutageMs } from '../../base/outages.js';
+/** Reads the outages of a result. `src/rules/outages.ts` defines them. */
+import { leastOutageMs, lengthOf, longestFirst, shortestOutageMs } from '../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage, RunResult } from '../../contract/index.js';
 
 export interface OutageOfRun {

@@ -1,6 +1,6 @@
 /** Holds the verdicts on capacity against a model of a polling lock, whose true capacity a long run shows. */
 import { describe, expect, it } from 'vitest';
-import { parseHold } from '../../base/hold.js';
+import { parseHold } from '../../rules/hold.js';
 import { median } from '../../base/statistics.js';
 import type { Hold, RunResult } from '../../contract/index.js';
 import { lostShare, requestsOf, standingQueueOf } from './capacity.js';

@@ -2,10 +2,10 @@
  * A discrete-event model of clients that poll for locks under `--rate`. It gives the result of a run in a few
  * milliseconds, so a test can judge many seeds. Its true capacity follows from a long run.
  */
-import { evenArrivals, randomArrivals } from '../../base/arrivals.js';
-import { jobMsAt } from '../../base/hold.js';
-import { hottestShare } from '../../base/keys.js';
-import { wantedHz } from '../../base/ramp.js';
+import { evenArrivals, randomArrivals } from '../../rules/arrivals.js';
+import { jobMsAt } from '../../rules/hold.js';
+import { hottestShare } from '../../rules/keys.js';
+import { wantedHz } from '../../rules/ramp.js';
 import { seededRandom, type Random } from '../../base/random.js';
 import { retryPolicy } from '../../base/retry.js';
 import { defaultRetry } from '../../contract/index.js';

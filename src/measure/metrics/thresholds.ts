@@ -7,7 +7,7 @@ import { omit } from '../../base/omit.js';
 import { formatMs } from '../../base/units.js';
 import { longestOutage } from './outage.js';
 import { metricNamed, valueOrReason, type Metric } from './metrics.js';
-import { lockLabelOf } from '../../base/failover-runs.js';
+import { lockLabelOf } from '../../rules/failover-runs.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(

@@ -1,5 +1,5 @@
 /** Records when requests of one worker went without the lock, but only while this worker got no lock for a long time. */
-import { shortestOutageMs } from '../../base/outages.js';
+import { shortestOutageMs } from '../../rules/outages.js';
 
 /** Requests for one key that followed each other closely. The times are in ms since the start of the measurement. */
 export interface FailedSpan {

@@ -18,7 +18,7 @@ import {
 import { wallClock, yieldTurn } from '../../base/clock.js';
 import { faultWithTarget, planWithEarlierNames } from '../../base/earlier-names.js';
 import { silent, type Observer } from '../../base/observer.js';
-import { loadPlugin } from '../../base/plugins.js';
+import { loadPlugin } from '../../user-code/plugins.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { keysOfRun, leftoverKeys } from '../../base/run-keys.js';
 import { explainSystemError } from '../../base/system-errors.js';
@@ -42,7 +42,7 @@ import { placeContestants, provisionAll, type ServersInUse } from './servers-in-
 import { subjectOf, type Subject } from './subject.js';
 import { windowOf, UncontendedResults } from './window.js';
 import type { JudgedRound } from './summarise.js';
-import { lockLabelOf, runsOfPlan } from '../../base/failover-runs.js';
+import { lockLabelOf, runsOfPlan } from '../../rules/failover-runs.js';
 
 export interface RunOptions {
   /** Path of the folder in which a new folder for this run is created. */

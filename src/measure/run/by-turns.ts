@@ -14,7 +14,7 @@ import type { MeasuredRound } from './measure.js';
 import { runRound } from './run-round.js';
 import { isSteady, sampleEveryMs } from './steady-state.js';
 import closed from '../worker/load/closed.js';
-import { freeKeySettings } from '../../base/keys.js';
+import { freeKeySettings } from '../../rules/keys.js';
 import { omit } from '../../base/omit.js';
 import { windowOf } from './window.js';
 import { withAfterFault } from './after-fault.js';

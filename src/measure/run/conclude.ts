@@ -15,9 +15,9 @@ import {
   latencyNames,
   type StoredHistograms,
 } from '../../contract/index.js';
-import { longestJobMs } from '../../base/hold.js';
-import { tooFarServers } from '../../base/zones.js';
-import { listPlugins } from '../../base/plugins.js';
+import { longestJobMs } from '../../rules/hold.js';
+import { tooFarServers } from '../../rules/zones.js';
+import { listPlugins } from '../../user-code/plugins.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
@@ -46,7 +46,7 @@ import { encodeHistogram } from '../record/hdr.js';
 import type { RunStore } from '../record/run-folder.js';
 import { longestOutage } from '../metrics/outage.js';
 import { capacityOfRamp } from '../metrics/ramp-capacity.js';
-import { lockLabelOf } from '../../base/failover-runs.js';
+import { lockLabelOf } from '../../rules/failover-runs.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {

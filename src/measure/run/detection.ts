@@ -4,7 +4,7 @@
  */
 import type { GrantHistory, LockStrategy, Plan, RunResult, StrategyPlan } from '../../contract/index.js';
 import { omit } from '../../base/omit.js';
-import { loadPlugin } from '../../base/plugins.js';
+import { loadPlugin } from '../../user-code/plugins.js';
 import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';
 import { type BenchmarkContext, type RoundSpec, planFor } from './round-spec.js';
 import { killWorkers, startWorkers } from '../worker/start-workers.js';

@@ -10,12 +10,12 @@ import {
   type Verdict,
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
-import { serverUseText } from '../../base/user-code/server-use.js';
+import { serverUseText } from '../../user-code/server-use.js';
 import { testLock } from '../../judge/own-lock/lock-test.js';
 import { refuseLatency } from '../../judge/own-lock/sentinel-hint.js';
 import type { Contestant } from './by-turns.js';
 import { growthKinds } from '../../contract/growth.js';
-import { lockLabelOf } from '../../base/failover-runs.js';
+import { lockLabelOf } from '../../rules/failover-runs.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;

@@ -3,7 +3,7 @@ import type { Measurement, Plan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
 import type { Observer, Tick } from '../../base/observer.js';
 import { lockTestMs } from '../../judge/own-lock/lock-test.js';
-import { runsOfPlan } from '../../base/failover-runs.js';
+import { runsOfPlan } from '../../rules/failover-runs.js';
 
 type Name = Measurement['name'] | 'warmup';
 

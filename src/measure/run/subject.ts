@@ -1,6 +1,6 @@
 /** The steps of a benchmark that differ between a lock and the calls of an app. */
 import type { CallsRun, StrategyPlan } from '../../contract/index.js';
-import type { GuardFolder } from '../../base/user-code/guard/guard-folder.js';
+import type { GuardFolder } from '../../user-code/guard/guard-folder.js';
 import type { ServerHosts } from '../../backends/open-servers.js';
 import type { Contestant } from './by-turns.js';
 import type { BenchmarkContext } from './round-spec.js';
@@ -48,7 +48,7 @@ function app({ plan, observer, signal }: BenchmarkContext): Subject {
         [strategy.backend]: servers.endpoints[0],
         ...(second && { [second.backend]: second.servers.endpoints[0] }),
       };
-      const { GuardFolder } = await import('../../base/user-code/guard/guard-folder.js');
+      const { GuardFolder } = await import('../../user-code/guard/guard-folder.js');
       guard = new GuardFolder((text) => observer.note(text));
       const { prepareCalls } = await import('../calls/prepare.js');
       return { callsRun: await prepareCalls(strategy, plan, endpoints, guard.path, observer, signal) };

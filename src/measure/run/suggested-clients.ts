@@ -1,6 +1,6 @@
 import type { Plan, RunResult } from '../../contract/index.js';
 import { acceptedContenders } from '../../backends/registry.js';
-import { neededContenders } from '../../base/needed-clients.js';
+import { neededContenders } from '../../rules/needed-clients.js';
 import { startedOnTime } from '../metrics/run-validity.js';
 
 /** Requests that start later than this on average, in microseconds, count as delayed. */

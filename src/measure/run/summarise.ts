@@ -29,7 +29,7 @@ import { jainIndex, starvedCount, median } from '../../base/statistics.js';
 import { summariseLatency } from '../record/hdr.js';
 import { combineRounds } from '../metrics/metrics.js';
 import { failureTimerOf } from '../../backends/registry.js';
-import { zonesOf } from '../../base/zones.js';
+import { zonesOf } from '../../rules/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 import { worstFailover } from './failover/recovery-verdict.js';
 

@@ -12,10 +12,10 @@ import {
   type Result,
   type RunResult,
 } from '../../contract/index.js';
-import { longestJobMs } from '../../base/hold.js';
+import { longestJobMs } from '../../rules/hold.js';
 import { invalidity, overloadOfRun } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
-import { runsOfPlan } from '../../base/failover-runs.js';
+import { runsOfPlan } from '../../rules/failover-runs.js';
 
 /** Initial request rate, per second. At this rate, a run of ten seconds has enough samples for the 99th percentile. */
 export const firstHz = 200;

@@ -13,12 +13,12 @@ import {
 import { openBackend, type BackendClient } from '../../backends/open-client.js';
 import { delay, backgroundDelay, nowMs } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
 import { publishedPackage } from '../../base/packages.js';
-import { loadStrategy } from '../../base/plugins.js';
-import { watchWrites } from '../../base/server-waits.js';
+import { loadStrategy } from '../../user-code/plugins.js';
+import { watchWrites } from '../../rules/server-waits.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
-import { placeIn, replaceExit } from '../../base/user-code/user-code.js';
+import { placeIn, replaceExit } from '../../user-code/user-code.js';
 import { nodeFailuresSince } from '../record/counters.js';
 import { controlOf, windowIndex } from '../record/shared.js';
 import type { CallsTally } from '../calls/session.js';

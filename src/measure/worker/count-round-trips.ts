@@ -1,8 +1,8 @@
 /** Counts the round trips of one client alone. Under load, the commands of several clients travel together. */
 import { backgroundDelay, delay } from '../../base/clock.js';
 import { CancelSource } from '../../base/cancel.js';
-import { countWaits } from '../../base/server-waits.js';
-import { socketsOfLockbench } from '../../base/user-code/connections.js';
+import { countWaits } from '../../rules/server-waits.js';
+import { socketsOfLockbench } from '../../user-code/connections.js';
 import type { AcquireOutcome, Cancel } from '../../contract/index.js';
 import type { Connection } from './connection.js';
 import type { TripCounts } from './protocol.js';

@@ -10,7 +10,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { errorsIn, statementsIn } from '../../backends/postgres/postgres-wire.js';
 import { FailureCounts } from '../../backends/shared/failure-counts.js';
 import { serverFailure } from '../../backends/shared/failures.js';
-import { addressOf, socketsOfLockbench, watchConnections } from '../../base/user-code/connections.js';
+import { addressOf, socketsOfLockbench, watchConnections } from '../../user-code/connections.js';
 import { hideSecrets } from '../../base/passwords.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */

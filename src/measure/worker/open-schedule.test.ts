@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { burstArrivals, evenArrivals, randomArrivals } from '../../base/arrivals.js';
+import { burstArrivals, evenArrivals, randomArrivals } from '../../rules/arrivals.js';
 import { seededRandom } from '../../base/random.js';
 import { OpenSchedule, partOf } from './open-schedule.js';
 

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { Plan } from '../../contract/index.js';
-import { exitWithParent, sendToParent, sendToParentNow } from '../../base/child-process.js';
+import { exitWithParent, sendToParent, sendToParentNow } from '../../user-code/child-process.js';
 import { after, nowNs } from '../../base/clock.js';
 import { errorData, LockbenchError } from '../../contract/errors.js';
 import { FrameSource } from '../record/frame.js';

@@ -1,6 +1,6 @@
 import { guardConnections } from '../../backends/other-servers.js';
 import { LockbenchError } from '../../contract/index.js';
-import { loadPlugin, loadStrategy } from '../../base/plugins.js';
+import { loadPlugin, loadStrategy } from '../../user-code/plugins.js';
 import { loadBackend } from '../../backends/open-client.js';
 import { shortenClientWarnings } from './client-warnings.js';
 import { printError } from './lock-log.js';

@@ -3,10 +3,10 @@
  * tasks later.
  */
 import { Worker } from 'node:worker_threads';
-import { withBackupsInThread } from '../../base/user-code/backups/backup-run.js';
+import { withBackupsInThread } from '../../user-code/backups/backup-run.js';
 import { hideSecrets } from '../../base/passwords.js';
 import type { Plan } from '../../contract/index.js';
-import { Child, semiSpaceMb } from '../../base/child-process.js';
+import { Child, semiSpaceMb } from '../../user-code/child-process.js';
 import { backgroundDelay } from '../../base/clock.js';
 import { FrameSink } from '../record/frame.js';
 import { controlOf, workerColumns } from '../record/shared.js';

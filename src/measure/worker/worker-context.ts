@@ -11,9 +11,9 @@ import type {
   Resource,
 } from '../../contract/index.js';
 import { after, nowMs, sleep } from '../../base/clock.js';
-import { jobMsAt } from '../../base/hold.js';
-import { loadPlugin } from '../../base/plugins.js';
-import { wantedHz } from '../../base/ramp.js';
+import { jobMsAt } from '../../rules/hold.js';
+import { loadPlugin } from '../../user-code/plugins.js';
+import { wantedHz } from '../../rules/ramp.js';
 import { seededRandom, tokenSource, type Random } from '../../base/random.js';
 import { retryPolicy } from '../../base/retry.js';
 import { ConflictDetector } from '../record/cell.js';
@@ -21,7 +21,7 @@ import { HistoryWriter, type WriterEnd } from '../record/history-writer.js';
 import { controlOf, windowIndex, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
 import { WaitLog } from '../record/waits.js';
 import type { TraceRecorder } from './trace-recorder.js';
-import { keyNames } from '../../base/keys.js';
+import { keyNames } from '../../rules/keys.js';
 import type { WorkerTask } from './protocol.js';
 import { Tally } from './tally.js';
 import type { Triggers } from './triggers.js';

@@ -1,4 +1,4 @@
-import { loadLimitMs } from '../../base/user-code/load-limit.js';
+import { loadLimitMs } from '../../user-code/load-limit.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { LockbenchError } from '../../contract/index.js';
 import { delay, backgroundDelay } from '../../base/clock.js';

@@ -86,7 +86,7 @@ describe('the copy of a revision', () => {
     const cwd = join(app.folder, 'apps', 'web');
     const url = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
     const program = `const { checkOut, fileIn } = await import(${url('./checkout.js')});
-      const { importFile } = await import(${url('../../base/user-code/import-file.js')});
+      const { importFile } = await import(${url('../../user-code/import-file.js')});
       const module = await importFile(await fileIn(await checkOut(process.cwd(), 'main'), process.cwd() + '/lock.ts'), false);
       const { inPackage, byAlias } = module.default ?? module;
       console.log(inPackage, byAlias);

@@ -14,7 +14,7 @@ import {
 import { basename, delimiter, dirname, isAbsolute, join, relative } from 'node:path';
 import { hidePasswords } from '../../base/passwords.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { currentName, revisionPrefix, treeName } from '../../base/user-code/revision-folder.js';
+import { currentName, revisionPrefix, treeName } from '../../user-code/revision-folder.js';
 import { newProcessFolder } from '../../base/temp-folder.js';
 import { printable } from '../../base/terminal-text.js';
 import { LockbenchError } from '../../contract/index.js';

@@ -1,5 +1,5 @@
 /** Finds the commit that a revision names, and the commit that the user's change is built on. */
-import { nearest } from '../../base/plugins.js';
+import { nearest } from '../../user-code/plugins.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { LockbenchError } from '../../contract/index.js';
 import { ask, reasonOf } from './git.js';

@@ -1,4 +1,4 @@
-import { longestFirst } from '../../base/outages.js';
+import { longestFirst } from '../../rules/outages.js';
 import type { NodeFailure, Result, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent, formatSettingMs } from '../../base/units.js';
 import { refusedWrites } from '../../measure/metrics/run-validity.js';

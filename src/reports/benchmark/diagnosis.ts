@@ -3,7 +3,7 @@
  * this file, to avoid contradictory warnings.
  */
 import { timeOfDay } from '../../base/clock.js';
-import { longestFirst } from '../../base/outages.js';
+import { longestFirst } from '../../rules/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
 import { backlogGrows, keyLimitOf, type Overload } from '../../measure/metrics/capacity.js';

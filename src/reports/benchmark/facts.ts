@@ -5,7 +5,7 @@ import {
   type ThresholdResult,
   type Verdict,
 } from '../../contract/index.js';
-import { holdText } from '../../base/lease-text.js';
+import { holdText } from '../../rules/lease-text.js';
 import {
   formatCount,
   formatFigure,

@@ -1,7 +1,7 @@
 /** The conclusion and the notes of a run with the fault `failover`. */
 import { failureTimerOf } from '../../backends/registry.js';
 import { documentPath } from '../../base/documents.js';
-import { recoveryLimitMs } from '../../base/failover-runs.js';
+import { recoveryLimitMs } from '../../rules/failover-runs.js';
 import { formatCount, formatMs, formatSettingMs } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';

@@ -7,7 +7,7 @@ import type { Table, TestCase, Trend } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { throughputOf } from './contestant.js';
 import { countText } from './costs.js';
-import { acceptValue } from '../../base/limits.js';
+import { acceptValue } from '../../rules/limits.js';
 import { acceptSentence, changeTable, endSentence, notCounted, type ChangeRow } from '../shared/changes.js';
 
 const titles: Readonly<Record<CountChange['name'], string>> = {

@@ -2,7 +2,7 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatMs, formatSettingMs, noFigure } from '../../base/units.js';
-import { tooFarServers } from '../../base/zones.js';
+import { tooFarServers } from '../../rules/zones.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';

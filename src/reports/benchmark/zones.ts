@@ -1,7 +1,7 @@
 /** The answer of a run with `--zones`: what each design costs across the zones, and what a fault does to it. */
 import type { RunResult } from '../../contract/index.js';
 import { formatMs, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
-import { betweenZonesMs } from '../../base/zones.js';
+import { betweenZonesMs } from '../../rules/zones.js';
 import { heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { serversWaitForEachOther } from '../../measure/metrics/estimate.js';
 import { longestOutage } from '../../measure/metrics/outage.js';

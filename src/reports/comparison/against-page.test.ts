@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { acceptValue, accepts } from '../../base/limits.js';
+import { acceptValue, accepts } from '../../rules/limits.js';
 import { growthKinds, isGrowth, type Growth } from '../../contract/growth.js';
 import { callCostKinds, costKinds, costNames, type Costs } from '../../contract/index.js';
 import { exitCodeAgainst, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';

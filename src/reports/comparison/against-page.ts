@@ -39,7 +39,7 @@ import {
   lostGrowthSentences,
   mendedGrowths,
 } from './growth-words.js';
-import { acceptValue } from '../../base/limits.js';
+import { acceptValue } from '../../rules/limits.js';
 import { decidingMetrics } from '../../measure/compare/judge.js';
 import { acceptSentence, changeTable, endSentence, type ChangeRow } from '../shared/changes.js';
 import { gapSentences, whyUncounted } from './gap-words.js';

@@ -1,5 +1,5 @@
 /** Builds the report of `lockbench compare --against` for a file of calls. */
-import { acceptValue } from '../../base/limits.js';
+import { acceptValue } from '../../rules/limits.js';
 import { formatCount } from '../../base/units.js';
 import { exitCodes, type LockFinding } from '../../contract/index.js';
 import {

@@ -5,7 +5,7 @@ import { newGrowths as growthsBetween, type GrowthChange } from '../../measure/c
 import { growthText, largeText, worstGrowth } from '../shared/growth.js';
 import type { TestCase } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
-import { acceptValue } from '../../base/limits.js';
+import { acceptValue } from '../../rules/limits.js';
 import { omit } from '../../base/omit.js';
 
 export const growthChangeText = ({ baseline, candidate }: GrowthChange): string =>

@@ -1,5 +1,5 @@
 /** Draws locks per second, waiting times and errors over time as SVG, with faults, outages and violations. */
-import { longestFirst } from '../../base/outages.js';
+import { longestFirst } from '../../rules/outages.js';
 import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import type { Timeline } from '../shared/page.js';

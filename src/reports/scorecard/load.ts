@@ -1,7 +1,7 @@
 /** Builds the part of the scorecard that says whether each lock can handle the user's load (`--rate`, `--hold`). */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
-import { holdOption } from '../../base/hold.js';
-import { hottestShare } from '../../base/keys.js';
+import { holdOption } from '../../rules/hold.js';
+import { hottestShare } from '../../rules/keys.js';
 import { whyAcceptable } from './answers.js';
 import type { Load } from '../../contract/index.js';
 import { assumedPauseMs, ceilingHz, coveredJobMs, shortagesOf } from '../../scorecard/load-limits.js';

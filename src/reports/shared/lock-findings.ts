@@ -15,7 +15,7 @@ import { commandLine, withFullStop } from '../../base/command-line.js';
 import { documentPath } from '../../base/documents.js';
 import { isMistakeName, mistakeRules, ruleTexts } from '../../contract/finding-names.js';
 import { formatCount, formatMs } from '../../base/units.js';
-import { serverUseText } from '../../base/user-code/server-use.js';
+import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { faultKinds } from '../../judge/stories/faults.js';
 import { inWords, plural } from './text.js';

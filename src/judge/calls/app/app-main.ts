@@ -1,14 +1,14 @@
 /** Entry point of one process of the app under test. See `protocol.ts`. */
 import type { ChildProcess } from 'node:child_process';
 import { Server } from 'node:http';
-import { answerRequests } from '../../../base/child-process.js';
+import { answerRequests } from '../../../user-code/child-process.js';
 import { documentPath } from '../../../base/documents.js';
-import { copyOfGiven, loadCalls, plainData } from '../../../base/user-code/calls-file.js';
-import { messageOf, thrownOf } from '../../../base/user-code/app-errors.js';
-import { effect, handleEffects } from '../../../base/user-code/effect.js';
-import { OwnNetwork } from '../../../base/user-code/guard/own-network.js';
-import { around } from '../../../base/user-code/guard/started-code.js';
-import { placeIn, placeText, replaceExit, stackHere } from '../../../base/user-code/user-code.js';
+import { copyOfGiven, loadCalls, plainData } from '../../../user-code/calls-file.js';
+import { messageOf, thrownOf } from '../../../user-code/app-errors.js';
+import { effect, handleEffects } from '../../../user-code/effect.js';
+import { OwnNetwork } from '../../../user-code/guard/own-network.js';
+import { around } from '../../../user-code/guard/started-code.js';
+import { placeIn, placeText, replaceExit, stackHere } from '../../../user-code/user-code.js';
 import { LockbenchError, type Calls } from '../../../contract/index.js';
 import { Replacements } from '../../virtual-time/replacements.js';
 import { installClocks, real } from '../../virtual-time/virtual-globals.js';
@@ -32,7 +32,7 @@ import {
 } from './protocol.js';
 import { areThreadsBusy, startsJob } from './threads.js';
 import { placesOf, setTracing, traceHere } from './tracer.js';
-import { guardBackgroundWork, runAs } from '../../../base/user-code/guard/background-work.js';
+import { guardBackgroundWork, runAs } from '../../../user-code/guard/background-work.js';
 import { watchPendingTimers } from './jobs/pending-timers.js';
 
 /** Longest real time in ms for which a call may keep threads busy. */

@@ -1,7 +1,7 @@
 /** Intercepts the app's sockets to the test servers. They exchange bytes with the scheduler, and never connect. */
 import { AsyncResource } from 'node:async_hooks';
 import type { Socket } from 'node:net';
-import { packagesIn } from '../../../base/user-code/user-code.js';
+import { packagesIn } from '../../../user-code/user-code.js';
 import type { AppTime } from './app-time.js';
 import type { AppEvent } from './protocol.js';
 import { continueTrace, placesOf, traceHere, type Trace } from './tracer.js';

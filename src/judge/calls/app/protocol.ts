@@ -3,8 +3,8 @@
  * stimulus, such as a call to start or a server's reply. Then it runs until it has to wait, and reports what it did.
  */
 import type { CallContext, CallsOutcome } from '../../../contract/index.js';
-import type { Place } from '../../../base/user-code/user-code.js';
-import type { Thrown } from '../../../base/user-code/app-errors.js';
+import type { Place } from '../../../user-code/user-code.js';
+import type { Thrown } from '../../../user-code/app-errors.js';
 
 /** Identifies one run of a call, of `setup` or of `check`. */
 export type Owner = number;

@@ -4,7 +4,7 @@
  * created. This is slow, so it is turned on only for runs that need source lines.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
-import { stackHere, userPlacesIn, type Place } from '../../../base/user-code/user-code.js';
+import { stackHere, userPlacesIn, type Place } from '../../../user-code/user-code.js';
 
 export interface Trace {
   readonly stack: Error;

@@ -1,6 +1,6 @@
 import { isMistakeName, mistakeRules } from '../../../contract/finding-names.js';
-import { tooFarServers } from '../../../base/zones.js';
-import { longestJobMs } from '../../../base/hold.js';
+import { tooFarServers } from '../../../rules/zones.js';
+import { longestJobMs } from '../../../rules/hold.js';
 import { standstillEvidence } from '../assumptions.js';
 import type {
   Check,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { tooFarServers } from '../../../base/zones.js';
+import { tooFarServers } from '../../../rules/zones.js';
 import { context, faultOf, historyOf } from '../testing.js';
 import { serversDown } from './servers-down.js';
 

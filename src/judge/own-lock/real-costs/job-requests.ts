@@ -1,9 +1,9 @@
 /** Reads the requests of a lock from the writes of this process, each with the line of the user's code that sent it. */
 import { Socket } from 'node:net';
 import { relative } from 'node:path';
-import { watchWrites, type ServerStream } from '../../../base/server-waits.js';
-import { addressOf, watchConnections } from '../../../base/user-code/connections.js';
-import { packagesIn, placeIn, stackHere } from '../../../base/user-code/user-code.js';
+import { watchWrites, type ServerStream } from '../../../rules/server-waits.js';
+import { addressOf, watchConnections } from '../../../user-code/connections.js';
+import { packagesIn, placeIn, stackHere } from '../../../user-code/user-code.js';
 import type { BackendName, JobCommand } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { RedisConversation, type Conversation } from '../../real-time/conversation.js';

@@ -1,6 +1,6 @@
 /** Counts the costs of a free lock at lockbench's own servers, for a lock file that cannot run in virtual time. */
-import { RequestChild } from '../../../base/child-process.js';
-import { loadLimitMs } from '../../../base/user-code/load-limit.js';
+import { RequestChild } from '../../../user-code/child-process.js';
+import { loadLimitMs } from '../../../user-code/load-limit.js';
 import { LockbenchError, type Costs, type Leak, type Plan, type StrategyPlan } from '../../../contract/index.js';
 import type { RealSetup } from '../../real-time/real-runner.js';
 import { withOwnServers } from '../lock-test.js';

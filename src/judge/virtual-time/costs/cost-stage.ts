@@ -1,7 +1,7 @@
 /** Runs jobs under a lock in a fault-free simulation, and records the Redis commands that the clients send. */
 import { relative } from 'node:path';
 import { seededRandom, type Random } from '../../../base/random.js';
-import { errorOf, packagesIn, placeIn } from '../../../base/user-code/user-code.js';
+import { errorOf, packagesIn, placeIn } from '../../../user-code/user-code.js';
 import { LockbenchError, type LockModule, type ModuleLock, type Origin } from '../../../contract/index.js';
 import { runCall } from '../../stories/call.js';
 import type { LockFacts, Sender } from '../../stories/history.js';

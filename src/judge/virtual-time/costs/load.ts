@@ -2,9 +2,9 @@
  * Simulates a user's workload in virtual time. Servers execute commands instantly, so only the lock and the network
  * limit the throughput.
  */
-import { burstArrivals, evenArrivals, randomArrivals } from '../../../base/arrivals.js';
-import { jobMsAt } from '../../../base/hold.js';
-import { keyChooser } from '../../../base/keys.js';
+import { burstArrivals, evenArrivals, randomArrivals } from '../../../rules/arrivals.js';
+import { jobMsAt } from '../../../rules/hold.js';
+import { keyChooser } from '../../../rules/keys.js';
 import { seededRandom, shuffled } from '../../../base/random.js';
 import type { LoadFigures, LoadTrial } from '../../../contract/index.js';
 import { CostStage, type Client, type CostSetup } from './cost-stage.js';

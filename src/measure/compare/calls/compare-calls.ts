@@ -1,6 +1,6 @@
 /** Compares the calls of an app with their version at a git revision: their costs, and their mistakes. */
 import { wallClock } from '../../../base/clock.js';
-import { folderInRevision } from '../../../base/user-code/revision-folder.js';
+import { folderInRevision } from '../../../user-code/revision-folder.js';
 import {
   exitCodes,
   LockbenchError,
@@ -20,7 +20,7 @@ import { countCosts } from './costs.js';
 import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument, type Regression } from './document.js';
 import { ageOf, harmsLike, hasTwoIds, type Searched } from './mistake-age.js';
 import { acceptTarget, regressionsOf } from './regressions.js';
-import { accepts, splitSize } from '../../../base/limits.js';
+import { accepts, splitSize } from '../../../rules/limits.js';
 
 type Settings = Omit<CallsRequest, 'signal'>;
 type Found = Omit<

@@ -1,7 +1,7 @@
 /** Follows each worker through the fault `failover`, and connects one more worker after the switch. */
 import { nowMs } from '../../../base/clock.js';
-import { isFailover, recoveryLimitMs } from '../../../base/failover-runs.js';
-import { shortestOutageMs, type GrantGap } from '../../../base/outages.js';
+import { isFailover, recoveryLimitMs } from '../../../rules/failover-runs.js';
+import { shortestOutageMs, type GrantGap } from '../../../rules/outages.js';
 import type { FaultPlan, InjectedFault, Plan } from '../../../contract/index.js';
 import { probePauseMs } from '../../worker/own-key-probe.js';
 import type { Probed } from '../../worker/protocol.js';

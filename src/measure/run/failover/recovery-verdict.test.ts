@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { runsOfPlan } from '../../../base/failover-runs.js';
+import { runsOfPlan } from '../../../rules/failover-runs.js';
 import type { FaultRecord, Plan } from '../../../contract/index.js';
 import { openCatalogue } from '../../../plan/catalogue.js';
 import type { RawOptions } from '../../../plan/options.js';

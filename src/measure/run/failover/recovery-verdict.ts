@@ -1,6 +1,6 @@
 /** Decides whether a lock has recovered from a failover. The records are in ms since the start of the measurement. */
-import { isFailover, recoveryLimitMs } from '../../../base/failover-runs.js';
-import { lengthOf, type GrantGap } from '../../../base/outages.js';
+import { isFailover, recoveryLimitMs } from '../../../rules/failover-runs.js';
+import { lengthOf, type GrantGap } from '../../../rules/outages.js';
 import type { FailoverResult, FailoverRun } from '../../../contract/failover.js';
 import type { MeasuredOutage } from '../../../contract/index.js';
 import { findOutages, type RoundFacts } from '../outages/find-outages.js';

@@ -3,7 +3,7 @@
  * election. It asks the servers only while clients wait in vain, so it does not disturb a healthy measurement.
  */
 import { fieldsOf } from '../../../backends/redis/redis-facts.js';
-import { longestJobMs } from '../../../base/hold.js';
+import { longestJobMs } from '../../../rules/hold.js';
 import type { FaultServer, History } from '../../../contract/index.js';
 import type { RoundSpec } from '../round-spec.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { wantedHz } from '../../../base/ramp.js';
+import { wantedHz } from '../../../rules/ramp.js';
 import type { Plan } from '../../../contract/index.js';
 import { OutageWatch } from './outages.js';
 

@@ -1,8 +1,8 @@
 /** Follows an outage while it lasts, and checks which servers still respond. Reports take its times from the records. */
-import { longestJobMs } from '../../../base/hold.js';
+import { longestJobMs } from '../../../rules/hold.js';
 import type { Outage, Plan } from '../../../contract/index.js';
 import type { Observer } from '../../../base/observer.js';
-import { leastOutageMs, lengthOf, longestFirst, outageIn, type Demand } from '../../../base/outages.js';
+import { leastOutageMs, lengthOf, longestFirst, outageIn, type Demand } from '../../../rules/outages.js';
 import { formatMs } from '../../../base/units.js';
 
 /** If no client gets a lock for this many ms longer than expected, lockbench checks the health of the servers. */

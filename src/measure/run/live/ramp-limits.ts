@@ -2,7 +2,7 @@
  * Finds the request rate at which a threshold starts to fail, in runs with a rising rate (`--rate 50..2000`).
  * Only thresholds such as `wait.p99` or `wait.max` are supported. Other metrics are not known during the run.
  */
-import { wantedHz } from '../../../base/ramp.js';
+import { wantedHz } from '../../../rules/ramp.js';
 import { judgeFigure, thresholdsFor } from '../../metrics/thresholds.js';
 import type { Plan, RampLimit, SeriesPoint, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
 import { slotMsOf, type LoggedRequests } from '../../record/request-log.js';

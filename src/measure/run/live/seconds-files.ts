@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { csvLine } from '../../../base/csv.js';
-import { wantedHz } from '../../../base/ramp.js';
+import { wantedHz } from '../../../rules/ramp.js';
 import type { RoundSpec } from '../round-spec.js';
 import { quantileUs, type Snapshot } from './snapshot.js';
 

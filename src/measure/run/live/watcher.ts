@@ -4,7 +4,7 @@
  */
 import { nowNs, wallClockIn } from '../../../base/clock.js';
 import type { MachineTick } from '../../../base/observer.js';
-import { wantedHz } from '../../../base/ramp.js';
+import { wantedHz } from '../../../rules/ramp.js';
 import type { Course, SeriesPoint } from '../../../contract/index.js';
 import {
   controlIndex,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Demand, GrantGap } from '../../../base/outages.js';
+import type { Demand, GrantGap } from '../../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage } from '../../../contract/index.js';
 import { faultOf } from '../../../judge/checks/testing.js';
 import { run } from '../../../reports/benchmark/testing.js';

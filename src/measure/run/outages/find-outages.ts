@@ -1,4 +1,4 @@
-/** Applies the definition in `src/base/outages.ts` to the records of a round. */
+/** Applies the definition in `src/rules/outages.ts` to the records of a round. */
 import {
   leastOutageMs,
   lengthOf,
@@ -8,7 +8,7 @@ import {
   shortestOutageMs,
   type GrantGap,
   type Span,
-} from '../../../base/outages.js';
+} from '../../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage, Outage, StrategyPlan } from '../../../contract/index.js';
 import { takesDown } from '../../../judge/checks/shared/servers-down.js';
 

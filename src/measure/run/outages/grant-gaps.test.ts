@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Demand, Span } from '../../../base/outages.js';
+import type { Demand, Span } from '../../../rules/outages.js';
 import { rowFlags } from '../../../contract/index.js';
 import type { AffectedHolder } from '../../../faults/shared/completed-fault.js';
 import { historyOf, type Step } from '../../../judge/checks/testing.js';

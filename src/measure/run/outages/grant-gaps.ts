@@ -1,5 +1,5 @@
 /** Reads the records of a round, and finds the times without a grant, with the requests that waited in them. */
-import { shortestOutageMs, type Demand, type GrantGap } from '../../../base/outages.js';
+import { shortestOutageMs, type Demand, type GrantGap } from '../../../rules/outages.js';
 import { rowFlags, type GrantRows } from '../../../contract/index.js';
 import type { AffectedHolder } from '../../../faults/shared/completed-fault.js';
 import type { FailedSpan } from '../../record/failure-log.js';

@@ -3,7 +3,7 @@
  * run has the fewest samples. This file adds the requests that they would have sent at their earlier pace. Each one
  * waits until the outage ends, or fails after the same time as the real ones.
  */
-import { lengthOf, overlapOf, type Span } from '../../../base/outages.js';
+import { lengthOf, overlapOf, type Span } from '../../../rules/outages.js';
 import type { MeasuredOutage, UnsentRequests } from '../../../contract/index.js';
 import { emptyHistogram, recordManyNs } from '../../record/histogram.js';
 import {

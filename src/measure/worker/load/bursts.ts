@@ -1,4 +1,4 @@
-import { burstArrivals } from '../../../base/arrivals.js';
+import { burstArrivals } from '../../../rules/arrivals.js';
 import type { LoadShape } from '../../../contract/index.js';
 
 export default {

@@ -1,4 +1,4 @@
-import { randomArrivals } from '../../../base/arrivals.js';
+import { randomArrivals } from '../../../rules/arrivals.js';
 import type { LoadShape } from '../../../contract/index.js';
 
 export default {

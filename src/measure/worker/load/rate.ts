@@ -2,7 +2,7 @@
  * Arrival rate: operations start on a fixed schedule, as in wrk2 by Gil Tene. Latency is measured from the
  * planned start, so it includes the time for which an operation had to wait for a free client.
  */
-import { evenArrivals } from '../../../base/arrivals.js';
+import { evenArrivals } from '../../../rules/arrivals.js';
 import type { LoadShape } from '../../../contract/index.js';
 
 export default {

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { resourceOps, type Fencing } from '../../../contract/index.js';
-import { answerRequests } from '../../../base/child-process.js';
+import { answerRequests } from '../../../user-code/child-process.js';
 import { delay, nowNs } from '../../../base/clock.js';
 import { resourceLogFile } from '../../record/resource-rows.js';
 import {

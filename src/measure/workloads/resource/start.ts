@@ -1,6 +1,6 @@
 import { resolve as absolute } from 'node:path';
 import { LockbenchError, type Fencing } from '../../../contract/index.js';
-import { RequestChild } from '../../../base/child-process.js';
+import { RequestChild } from '../../../user-code/child-process.js';
 import type { ResourceAddress } from './frames.js';
 
 const startMs = 10_000;

@@ -1,8 +1,8 @@
 /** Lets the scheduler start the jobs of each BullMQ `Worker`, also of one that Nest has made. BullMQ itself runs them. */
-import { around } from '../../../../base/user-code/guard/started-code.js';
+import { around } from '../../../../user-code/guard/started-code.js';
 import type { Handler, Watcher } from './handler.js';
-import { onBullmqWorker } from '../../../../base/user-code/on-load.js';
-import { messageOf } from '../../../../base/user-code/app-errors.js';
+import { onBullmqWorker } from '../../../../user-code/on-load.js';
+import { messageOf } from '../../../../user-code/app-errors.js';
 
 interface Worker {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Finds the running jobs of the package `cron`, which the scheduler of Nest uses too. A job of another form keeps its timer, which the report names. */
-import { around } from '../../../../base/user-code/guard/started-code.js';
+import { around } from '../../../../user-code/guard/started-code.js';
 import { cronFacts, type Watcher } from './handler.js';
-import { onLoad } from '../../../../base/user-code/on-load.js';
+import { onLoad } from '../../../../user-code/on-load.js';
 
 interface CronJob {
   readonly cronTime: {

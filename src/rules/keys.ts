@@ -1,0 +1,74 @@
+import type { KeyChoice, Measurement, Plan } from '../contract/index.js';
+import type { Random } from '../base/random.js';
+
+/** Exponent of Zipf's law. 0.99 is the default of the YCSB benchmark. */
+const zipfExponent = 0.99;
+
+/**
+ * Returns a function that chooses the key (lock) for each operation.
+ * - hot: key 0 for 90 % of the operations, otherwise a random key
+ * - own: each client has its own key
+ * - uniform: all keys are equally likely
+ * - zipf: key k has the weight 1 / (k + 1) ^ 0.99
+ */
+export function keyChooser(choice: KeyChoice, keys: number, contender: number, random: Random): () => number {
+  if (keys === 1) return () => 0;
+  switch (choice) {
+    case 'hot':
+      return () => (random() < 0.9 ? 0 : Math.floor(random() * keys));
+    case 'own':
+      return () => contender;
+    case 'uniform':
+      return () => Math.floor(random() * keys);
+    case 'zipf': {
+      const cumulative = new Float64Array(keys);
+      let sum = 0;
+      for (let k = 0; k < keys; k += 1) cumulative[k] = sum += 1 / (k + 1) ** zipfExponent;
+      return () => firstAbove(cumulative, random() * sum);
+    }
+  }
+}
+
+/** Returns the settings with which each client takes a lock of its own, as fast as it can. */
+export function freeKeySettings({
+  workers,
+  contenders,
+}: Pick<Plan, 'workers' | 'contenders'>): Measurement['settings'] {
+  const keys = workers * contenders;
+  return { workload: 'hold', resource: 'none', extendEveryMs: null, keys, keyChoice: 'own', holdMs: 0, thinkMs: 0 };
+}
+
+/** The result of `hottestShare` for Zipf's law, by the number of keys. A report asks for it many times. */
+const zipfShares = new Map<number, number>();
+
+/** Returns the share of all operations that the most popular key gets. */
+export function hottestShare(choice: KeyChoice, keys: number): number {
+  if (choice === 'hot') return 0.9 + 0.1 / keys;
+  if (choice !== 'zipf') return 1 / keys;
+  const known = zipfShares.get(keys);
+  if (known !== undefined) return known;
+  let sum = 0;
+  for (let k = 0; k < keys; k += 1) sum += 1 / (k + 1) ** zipfExponent;
+  zipfShares.set(keys, 1 / sum);
+  return 1 / sum;
+}
+
+/**
+ * Returns a function that returns the name of a key. Each name is created only once, because creating it for every
+ * command would be slower.
+ */
+export function keyNames(prefix: string): (key: number) => string {
+  const names: string[] = [];
+  return (key) => (names[key] ??= prefix + key);
+}
+
+function firstAbove(cumulative: Float64Array, value: number): number {
+  let low = 0;
+  let high = cumulative.length - 1;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (cumulative[middle] > value) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}

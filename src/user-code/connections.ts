@@ -1,0 +1,135 @@
+/** Intercepts the outgoing connections of this process, to observe or block them. */
+import childProcesses from 'node:child_process';
+import { statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
+import { basename } from 'node:path';
+import threads from 'node:worker_threads';
+import type { BackendName } from '../contract/index.js';
+import { stackHere } from './user-code.js';
+
+export interface Connected {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Returns `host:port`. Normalises `localhost` and `::1` to `127.0.0.1`. */
+export function addressOf({ host, port }: Connected): string {
+  const plain = host.toLowerCase().replace(/^\[|\]$/g, '');
+  if (plain === 'localhost' || plain === '::1') return `127.0.0.1:${port}`;
+  return `${plain.includes(':') ? `[${plain}]` : plain}:${port}`;
+}
+
+/**
+ * Returns the `host:port` or the Unix socket path from the arguments of `Socket.connect`. Returns null for the internal
+ * pipe of the TypeScript loader tsx.
+ */
+export function addressIn(args: readonly unknown[]): string | null {
+  // Node.js sometimes wraps the arguments of `connect` in an array.
+  const [first, second] = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
+  const isPath = typeof first === 'string' && !/^\d+$/.test(first);
+  const { port, host, path } = (
+    typeof first === 'object' && first !== null
+      ? first
+      : { [isPath ? 'path' : 'port']: first, host: typeof second === 'string' ? second : undefined }
+  ) as { port?: unknown; host?: string | null; path?: string | null };
+  // Ignores the pipe through which the TypeScript loader tsx talks to its parent process.
+  if (typeof path === 'string' && path !== '') return /\/tsx-[^/]+\/\d+\.pipe$/.test(path) ? null : path;
+  return addressOf({ host: host || 'localhost', port: Number(port) });
+}
+
+/**
+ * Returns whether the address is a Unix socket that was created after this process started. Native add-ons use such
+ * sockets internally.
+ */
+function isOwnSocket(address: string): boolean {
+  try {
+    return address.startsWith('/') && statSync(address).ctimeMs > Date.now() - 1000 * process.uptime();
+  } catch {
+    return false;
+  }
+}
+
+/** Sockets that lockbench itself has opened. Their traffic is not counted as traffic of the user's lock. */
+export const socketsOfLockbench = new WeakSet<object>();
+
+type Connect = (this: Socket, ...args: unknown[]) => Socket;
+
+/**
+ * Calls `onConnect` before each new connection of this process is opened. If `onConnect` returns false, the socket
+ * never connects, and only buffers the data that is written to it.
+ */
+export function watchConnections(onConnect: (address: string, socket: Socket) => boolean): void {
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with the socket as `this`
+  const connect = Socket.prototype.connect as Connect;
+  Socket.prototype.connect = function watched(this: Socket & { connecting: boolean }, ...args: unknown[]): Socket {
+    const address = addressIn(args);
+    if (address === null || isOwnSocket(address) || onConnect(address, this)) return connect.apply(this, args);
+    this.connecting = true;
+    return this;
+  } as typeof Socket.prototype.connect;
+}
+
+/** Detects the Redis or PostgreSQL protocol from the first bytes that a client sends. Null for other protocols. */
+export function protocolOf(first: Buffer | string): BackendName | null {
+  const start = Buffer.from(first.slice(0, 16));
+  if (/^\*\d+\r\n/.test(start.toString())) return 'redis';
+  // PostgreSQL's first message starts with its length, followed by protocol version 3 or an encryption request code.
+  return /^0000.{4}(0003|04d2)/.test(start.toString('hex')) ? 'postgres' : null;
+}
+
+/**
+ * Intercepts the first write to a socket, before any encryption.
+ * @param decide Receives the detected protocol. If it returns false, the socket never sends anything.
+ */
+export function beforeFirstByte(socket: Socket, decide: (protocol: BackendName | null) => boolean): void {
+  const sends = (chunk: Buffer | string): boolean => {
+    Reflect.deleteProperty(socket, '_write');
+    Reflect.deleteProperty(socket, '_writev');
+    if (decide(protocolOf(chunk))) return true;
+    socket._write = socket._writev = () => {};
+    return false;
+  };
+  socket._write = (chunk: Buffer | string, encoding, done) => {
+    if (sends(chunk)) socket._write(chunk, encoding, done);
+  };
+  socket._writev = (parts, done) => {
+    if (sends(parts[0]!.chunk as Buffer | string)) socket._writev!(parts, done);
+  };
+}
+
+/**
+ * Calls `onStart` before this process starts a native add-on, a thread or another program. The connections of such code
+ * cannot be intercepted.
+ * @param onStart Receives a description, such as "loads the native add-on glide.node".
+ */
+export function watchUnseenCode(onStart: (what: string) => void): void {
+  const wrap = (target: object, name: string, describe: (first: unknown, second: unknown) => string): void => {
+    const check = ([first, second]: unknown[]): void => {
+      if (!isCompiling()) onStart(describe(first, second));
+    };
+    const watched = new Proxy(Reflect.get(target, name) as (...args: unknown[]) => unknown, {
+      apply: (original, self, args: unknown[]) => (check(args), original.apply(self, args)),
+      construct: (original, args: unknown[], subclass) => (
+        check(args),
+        Reflect.construct(original, args, subclass) as object
+      ),
+    });
+    Reflect.set(target, name, watched);
+  };
+  wrap(process, 'dlopen', (_, file) => `loads the native add-on ${basename(String(file))}`);
+  wrap(childProcesses.ChildProcess.prototype, 'spawn', () => 'starts other programs');
+  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
+    wrap(childProcesses, name, () => 'starts other programs');
+  wrap(threads, 'Worker', () => 'starts threads');
+  syncBuiltinESMExports();
+}
+
+/**
+ * Returns whether the caller compiles the user's TypeScript: esbuild, which the loader tsx uses, or `project-compiler.ts`.
+ * Their threads and processes do not belong to the user's code.
+ */
+export function isCompiling(): boolean {
+  const { stack = '' } = stackHere(20);
+  return ['/node_modules/esbuild/', '/src/user-code/project-compiler.'].some((path) => stack.includes(path));
+}

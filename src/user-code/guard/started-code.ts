@@ -1,0 +1,148 @@
+/** Guards the code that this process starts, but whose sockets it cannot intercept: programs and native add-ons. */
+import childProcesses, { type ChildProcess, type SpawnOptions } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isMainThread } from 'node:worker_threads';
+import type { LockbenchError } from '../../contract/errors.js';
+import { isCompiling } from '../connections.js';
+import { placeIn, placeText, stackHere } from '../user-code.js';
+import { addressesIn, addressesOfVariables, libpqAddresses } from './given-addresses.js';
+import { preloadOption, shimsIn } from './guard-folder.js';
+import { guardVariable, judgePrograms, type GuardSettings } from './guard-rules.js';
+import { inspectProgram, surroundingAddresses, type Inspected } from './inspect-program.js';
+import type { Variables } from './shell-commands.js';
+
+export interface StartRules {
+  settings(): GuardSettings;
+  refuse(error: LockbenchError): void;
+  /**
+   * Called before a program starts. May throw to prevent that.
+   * @param child Null if this process blocks until the program has ended.
+   */
+  onProgram(command: string, child: ChildProcess | null): void;
+  afterProgram(): void;
+}
+
+type Around = (args: unknown[], go: (args: unknown[]) => unknown, self: never) => unknown;
+
+/** Wraps a function or a class. It keeps its name and its properties, because libraries read them. */
+export function around(target: object, name: string, run: Around): void {
+  const wrapped = new Proxy(Reflect.get(target, name) as () => unknown, {
+    apply: (original, self, args) => run(args, (given) => Reflect.apply(original, self, given), self as never),
+    construct: (original, args, subclass) =>
+      run(args, (given) => Reflect.construct(original, given, subclass), null as never) as object,
+  });
+  Object.defineProperty(target, name, { value: wrapped, writable: true, configurable: true });
+}
+
+function check(programs: readonly Inspected[], settings: GuardSettings, rules: StartRules): void {
+  const error = judgePrograms(programs, settings);
+  if (error === null) return;
+  rules.refuse(error);
+  throw error;
+}
+
+/** Returns the name of a program, or of the first program in `sh -c`. */
+export const programOf = (words: readonly string[]): string =>
+  basename(words[1] === '-c' ? words[2]!.trim().split(/\s/)[0]! : words[0]!);
+
+export function guardPrograms(rules: StartRules): void {
+  /** Checks a program, and returns its environment with the guard. */
+  const admit = (words: string[], { env, cwd }: SpawnOptions, child: ChildProcess | null): Variables => {
+    rules.onProgram(programOf(words), child);
+    const [known, place, given] = [rules.settings(), placeIn(stackHere()), env ?? process.env];
+    const settings = { ...known, origin: known.origin ?? (place === null ? undefined : placeText(place)) };
+    const shims = shimsIn(settings.folder);
+    const guarded = {
+      ...given,
+      [guardVariable]: JSON.stringify(settings),
+      NODE_OPTIONS: `${preloadOption} ${(given['NODE_OPTIONS'] ?? '').replaceAll(preloadOption, '')}`.trim(),
+      PATH: `${shims}:${(given['PATH'] ?? '/usr/bin:/bin').replaceAll(`${shims}:`, '')}`,
+      // npm and Prisma would look for updates.
+      npm_config_update_notifier: 'false',
+      CHECKPOINT_DISABLE: '1',
+    };
+    const folder = cwd == null || typeof cwd === 'string' ? resolve(cwd ?? '') : fileURLToPath(cwd);
+    check(inspectProgram(words, { env: guarded, cwd: folder, shims, preload: preloadOption }), settings, rules);
+    return guarded;
+  };
+  around(childProcesses.ChildProcess.prototype, 'spawn', ([first], go, child: ChildProcess) => {
+    if (isCompiling()) return go([first]);
+    const options = first as SpawnOptions & { file: string; args: string[]; envPairs: string[] };
+    const env = Object.fromEntries(options.envPairs.map((pair) => pair.split(/=(.*)/s) as [string, string]));
+    const guarded = admit([options.file, ...options.args.slice(1).map(String)], { ...options, env }, child);
+    child.prependOnceListener('exit', () => rules.afterProgram());
+    return go([{ ...options, envPairs: Object.entries(guarded).map((pair) => pair.join('=')) }]);
+  });
+  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
+    around(childProcesses, name, ([file, ...rest], go) => {
+      if (isCompiling()) return go([file, ...rest]);
+      const args = (rest.find(Array.isArray) ?? []).map(String);
+      const options: SpawnOptions = rest.find((one) => one instanceof Object && !Array.isArray(one)) ?? {};
+      const words = [String(file), ...args];
+      const shell = typeof options.shell === 'string' ? options.shell : '/bin/sh';
+      const env = admit(name === 'execSync' || options.shell ? [shell, '-c', words.join(' ')] : words, options, null);
+      try {
+        return go([file, ...(name === 'execSync' ? [] : [args]), { ...options, env }]);
+      } finally {
+        rules.afterProgram();
+      }
+    });
+}
+
+interface AddOn {
+  /** The connection class of the package libpq, which pg-native uses. */
+  readonly PQ?: { readonly prototype: object };
+  /** The query engine of Prisma up to version 6. */
+  readonly QueryEngine?: unknown;
+}
+
+interface PrismaOptions {
+  readonly datamodel?: string;
+  readonly env?: Variables;
+  readonly datasourceOverrides?: Variables;
+}
+
+/** Returns the URL that Prisma's query engine uses. */
+function prismaUrl({ datamodel = '', env = {}, datasourceOverrides = {} }: PrismaOptions): string | undefined {
+  const [, isVariable, text = ''] = /^\s*url\s*=\s*(env\s*\(\s*)?"([^"]*)"/m.exec(datamodel) ?? [];
+  return Object.values(datasourceOverrides)[0] ?? (isVariable ? (env[text] ?? process.env[text]) : text || undefined);
+}
+
+export function guardAddOns(rules: StartRules): void {
+  const checkAddresses = (program: string, found: readonly string[]): void => {
+    const known = addressesOfVariables(process.env);
+    const addresses = found.map(
+      (address) => known.find((one) => one.address === address) ?? { address, variables: [] },
+    );
+    check([{ program, addresses, isComplete: true }], rules.settings(), rules);
+  };
+  const checkUnknown = (file: string): void => {
+    const bytes = readFileSync(file);
+    const isClient = ['PQconnect', 'postgresql://', 'redis://'].some((text) => bytes.includes(text));
+    // A library that opens sockets has the name of the system call in its table of symbols.
+    if (!isClient && !['\0connect\0', '\0_connect\0', 'uv_tcp_connect'].some((text) => bytes.includes(text))) return;
+    const addresses = isClient ? surroundingAddresses({ env: process.env, cwd: process.cwd() }) : [];
+    check([{ program: `the native add-on ${basename(file)}`, addresses, isComplete: false }], rules.settings(), rules);
+  };
+  around(process, 'dlopen', (args, go) => {
+    go(args);
+    const [addOn, file] = [Object((args[0] as { exports: unknown }).exports) as AddOn, String(args[1])];
+    if (addOn.PQ !== undefined && '$connect' in addOn.PQ.prototype)
+      for (const name of ['$connect', '$connectSync'])
+        around(addOn.PQ.prototype, name, (given, connect) => {
+          // A thread has a copy of the environment, which libpq does not read.
+          checkAddresses('libpq', libpqAddresses(String(given[0]), isMainThread ? process.env : {}));
+          return connect(given);
+        });
+    else if (typeof addOn.QueryEngine === 'function')
+      around(addOn, 'QueryEngine', (given, create) => {
+        const [url, hasAdapter] = [prismaUrl(Object(given[0]) as PrismaOptions), given[2] != null];
+        if (!hasAdapter && url === undefined) checkUnknown(file);
+        else if (!hasAdapter) checkAddresses("Prisma's engine", addressesIn(url!));
+        return create(given);
+      });
+    else checkUnknown(file);
+  });
+}

@@ -1,0 +1,266 @@
+/** Imports a user's JavaScript or TypeScript file: a full strategy, a lock file or a file of calls. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import Module, { createRequire, register } from 'node:module';
+import { basename } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { installedPackage } from '../base/packages.js';
+import { enterRevision } from './revision-folder.js';
+import { encodingOf } from '../base/small-file.js';
+import { thrownOf } from './app-errors.js';
+import { ExitCall } from './user-code.js';
+import { guardBackgroundWork, runAs, watchNewFile } from './guard/background-work.js';
+import { isLoaderError, loadersFor, type Loader } from './typescript.js';
+import { around } from './guard/started-code.js';
+import { isShared, packagePattern, unsharedNames, unshareThrowers } from './unshared-packages.js';
+
+export type UserModule = Readonly<Record<string, unknown>>;
+
+const { cache, resolve: resolveHere } = createRequire(import.meta.url);
+/** Maps each file to the URL of its latest import. A retry needs a new URL, because Node.js caches failed imports. */
+const latestUrls = new Map<string, string>();
+/**
+ * Names of the packages that were missing in the user's project and were loaded from lockbench's dependencies instead.
+ * A module hook in another thread writes the names to this buffer.
+ */
+const standIns = new SharedArrayBuffer(1024);
+const loadedFiles = new Set<string>();
+let copies = 0;
+let isHookRegistered = false;
+/** True once a loader for TypeScript is chosen. */
+let hasLoader = false;
+/** The module hook sets this to 1 when it sees a TypeScript file. */
+const sawTypeScript = new Int32Array(new SharedArrayBuffer(4));
+/** The loaders that were not tried yet. */
+let loaders: Loader[] | undefined;
+let removeLoader = (): unknown => null;
+/** Other imports wait for the first import of a file, because its failure changes the loader. */
+let importing: Promise<unknown> = Promise.resolve();
+
+/**
+ * Imports a file. For a file from a git revision, also changes the working directory, so call it in a child process.
+ * @param isNew If true, bypasses the module cache for the file and for the user's other modules. Their top-level code
+ *   runs again, and can open new Redis connections.
+ * @param needsLoader True to choose a loader for TypeScript at once. Default: if the file is or imports TypeScript
+ */
+export function importFile(
+  file: string,
+  isNew: boolean,
+  needsLoader = /\.([cm]?ts|tsx)$/.test(file),
+): Promise<UserModule> {
+  const imported = importing.then(async () => {
+    registerHook();
+    enterRevision(file);
+    const isFirst = !latestUrls.has(file);
+    const isMixed = isFirst && !needsLoader && !hasLoader && (await importsTypeScript(file));
+    if ((needsLoader || isMixed) && !hasLoader) await nextLoader(file);
+    guardBackgroundWork();
+    if (isFirst) watchNewFile();
+    // Node has cached the modules that it has read without the loader, so they need new URLs.
+    if (isMixed) latestUrls.set(file, pathToFileURL(file).href);
+    const module = await (isNew && loadedFiles.has(file)
+      ? importCopy(file)
+      : importWithLoaders(file, isNew || isMixed));
+    loadedFiles.add(file);
+    // The file has called `import()` for TypeScript. Its later imports can need more than type stripping.
+    if (isFirst && !hasLoader && sawTypeScript[0] === 1) await nextLoader(file);
+    return module;
+  });
+  if (!latestUrls.has(file)) importing = imported.catch(() => {});
+  return imported;
+}
+
+const dataUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
+
+/**
+ * Returns whether Node would strip types from the static imports of a file. The project's loader is better for them,
+ * because it follows tsconfig.json. No code of the user runs: Node reads all modules first, and the first one throws.
+ */
+async function importsTypeScript(file: string): Promise<boolean> {
+  if (!Reflect.get(process.features, 'typescript')) return false;
+  const urls = [dataUrl(`throw new Error(${JSON.stringify(file)})`), pathToFileURL(file).href];
+  const code = urls.map((url) => `import ${JSON.stringify(url)};`).join('');
+  await import(dataUrl(code)).catch(() => {});
+  return sawTypeScript[0] === 1;
+}
+
+/** Returns false if no further loader is left. */
+async function nextLoader(file: string): Promise<boolean> {
+  const loader = (loaders ??= await loadersFor(file)).shift();
+  hasLoader = true;
+  if (loader === undefined) return false;
+  await removeLoader();
+  removeLoader = await loader();
+  return true;
+}
+
+/** If no loader can read the file, throws the error of the best one. */
+async function importWithLoaders(file: string, isNew: boolean): Promise<UserModule> {
+  try {
+    return (await runAs('load', () => import(urlOf(file, isNew)))) as UserModule;
+  } catch (error) {
+    const isTelling = hasLoader || error instanceof SyntaxError;
+    if (!isLoaderError(error) || !(await nextLoader(file))) throw error;
+    return importWithLoaders(file, true).catch((next: unknown) => {
+      throw isTelling && isLoaderError(next) ? error : next;
+    });
+  }
+}
+
+/** Imports a file that has loaded before. If a package refuses this second use, the copy gets that package for itself. */
+async function importCopy(file: string): Promise<UserModule> {
+  try {
+    return await importWithLoaders(file, true);
+  } catch (error) {
+    if (!unshareThrowers(error)) throw error;
+    return importCopy(file);
+  }
+}
+
+/** Removes the CommonJS files of the user and of unshared packages from the cache, so that they run again. */
+export function forgetOwnCommonJs(): void {
+  for (const path of Object.keys(cache)) if (!isShared(path)) delete cache[path];
+}
+
+function urlOf(file: string, isNew: boolean): string {
+  const latest = latestUrls.get(file);
+  if (latest !== undefined && !isNew) return latest;
+  let { href } = pathToFileURL(file);
+  if (latest !== undefined) {
+    forgetOwnCommonJs();
+    href += `?copy=${(copies += 1)}`;
+  }
+  latestUrls.set(file, href);
+  return href;
+}
+
+/**
+ * Registers a module resolution hook with four tasks:
+ * - It notes whether any module is TypeScript.
+ * - `import 'lockbench'` works in any folder.
+ * - A package that the user's project lacks, such as ioredis, is taken from lockbench's installation.
+ * - If a file is reloaded, the user's modules and the unshared packages that it imports are reloaded too.
+ */
+function registerHook(): void {
+  if (isHookRegistered) return;
+  isHookRegistered = true;
+  const index = new URL('../index.js', import.meta.url).href;
+  // The hook restores `context.parentURL`, because Node.js shares one context object between all hooks.
+  const hook = `let names, sawTypeScript, unshared;
+  export const initialize = (data) => void ([names, sawTypeScript, unshared] = data);
+  const isShared = (url) => {
+    const name = ${String(packagePattern)}.exec(url)?.[1];
+    return name !== undefined && !Buffer.from(unshared).toString().split('\\0', 1)[0].split(' ').includes(name);
+  };
+  const find = async (name, context, next) => {
+    try {
+      return await next(name, context);
+    } catch (error) {
+      if (error.code !== 'ERR_MODULE_NOT_FOUND' || !/^(@|\\w)[^:]*$/.test(name)) throw error;
+      const { parentURL } = context;
+      const found = await next(name, { ...context, parentURL: ${JSON.stringify(index)} }).catch(() => null);
+      context.parentURL = parentURL;
+      if (found === null) throw error;
+      const known = Buffer.from(names).toString().replaceAll('\\0', '');
+      if (!known.split(' ').includes(name)) Buffer.from(names).write(known + name + ' ');
+      return found;
+    }
+  };
+  export async function resolve(name, context, next) {
+    if (name === 'lockbench') return { url: ${JSON.stringify(index)}, shortCircuit: true };
+    const found = await find(name, context, next);
+    if (/^file:[^?]*[.][cm]?ts([?]|$)/.test(found.url)) sawTypeScript[0] = 1;
+    const [copy] = /[?]copy=[0-9]+$/.exec(context.parentURL) ?? [];
+    const isOwn = /^file:[^?]*$/.test(found.url) && !isShared(found.url);
+    return copy !== undefined && isOwn ? { ...found, url: found.url + copy } : found;
+  }`;
+  register(dataUrl(hook), { data: [standIns, sawTypeScript, unsharedNames] });
+  // A loader turns the imports of a CommonJS project into `require`, which does not ask the hook.
+  around(Module, '_resolveFilename', (args, go) => (args[0] === 'lockbench' ? resolveHere('../index.js') : go(args)));
+}
+
+/** Returns the packages that the user's code has loaded from lockbench's dependencies, such as "ioredis 6.2.0". */
+export function standInPackages(): readonly string[] {
+  const names = Buffer.from(standIns).toString().replaceAll('\0', '').split(' ');
+  const packages = names.flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
+  return [...new Set(packages)].map((name) => `${name} ${installedPackage(name)?.version ?? ''}`.trim());
+}
+
+export const thrownHint = 'The file, or a module that it imports, threw this error while it was loaded.';
+
+export interface Explained {
+  readonly reason: string;
+  readonly hint: string;
+}
+
+/** Returns the way out if the project needs decorator metadata, which tsx and Node cannot write. Otherwise returns null. */
+async function metadataHint(file: string): Promise<string | null> {
+  const { compilerOf, tsconfigWithMetadata } = await import('./project-compiler.js');
+  const tsconfig = tsconfigWithMetadata(file);
+  if (tsconfig === null || compilerOf(tsconfig) !== null) return null;
+  return 'tsconfig.json asks for decorator metadata, which only the compiler of TypeScript writes. Install it: npm install --save-dev typescript';
+}
+
+/** Returns a hint for a file whose extension or TypeScript syntax Node has refused with this message. */
+async function fileTypeHint(file: string, message: string): Promise<string> {
+  const [, extension = '.ts'] = /^Unknown file extension "(.*?)"/.exec(message) ?? [];
+  if (!/^\.([cm]?[jt]s|[jt]sx|json)$/i.test(extension))
+    return 'Node can import only JavaScript and TypeScript, with an extension such as .mjs, .js or .ts.';
+  const lowerCase = extension.toLowerCase();
+  if (extension !== lowerCase)
+    return `Node knows file extensions only in lower case. Rename the file from ${extension} to ${lowerCase}.`;
+  return (
+    (await metadataHint(file)) ??
+    `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`
+  );
+}
+
+/** Returns the reason why a file could not be imported, and a hint on how to fix it. */
+export async function explainImportError(file: string, error: unknown): Promise<Explained> {
+  if (!existsSync(file)) return { reason: 'the file does not exist', hint: 'Check the path.' };
+  const { code, name, message }: NodeJS.ErrnoException = error instanceof Error ? error : new Error(String(error));
+  const [, missing] = /^Cannot find (?:package|module) '([^./][^']*)'/.exec(message) ?? [];
+  if (missing !== undefined) {
+    const [, packageName] = /^((?:@[^/]+\/)?[^/]+)/.exec(missing)!;
+    return { reason: message.split('\n')[0]!, hint: `Install the package: npm install ${packageName}` };
+  }
+  if (code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
+    return { reason: message, hint: await fileTypeHint(file, message) };
+  // tsx reports syntax errors as TransformError.
+  const encoding = ['SyntaxError', 'TransformError'].includes(name) ? encodingOf(readFileSync(file)) : 'utf-8';
+  if (encoding !== 'utf-8')
+    return { reason: `the file is saved as ${encoding.toUpperCase()}`, hint: 'Save the file as UTF-8.' };
+  const isSyntaxError = error instanceof SyntaxError && lineIn(file, error) === null;
+  const line = isSyntaxError ? lineOfSyntaxError(file) : lineIn(file, error);
+  const { text, place } = thrownOf(error);
+  const isElsewhere = place !== null && !place.startsWith(`${basename(file)}:`);
+  // For a syntax error in a CommonJS file, or a missing export, the first line of the stack names the place.
+  const [, head] = error instanceof SyntaxError ? (/^.*\/([^/\n]+:\d+)\n/.exec(error.stack ?? '') ?? []) : [];
+  const other = head !== undefined && !head.startsWith(basename(file)) ? head : isElsewhere ? place : null;
+  const where = other ?? (line === null ? null : `line ${line}`);
+  return {
+    reason: `${error instanceof ExitCall ? '' : `${name}: `}${text}${where === null ? '' : ` (${where})`}`,
+    hint:
+      isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code))
+        ? 'The file must be a JavaScript module that Node can import.'
+        : ((hasLoader ? await metadataHint(file) : null) ?? thrownHint),
+  };
+}
+
+/** Returns the line of the file where the error was thrown. Null if the error does not come from the file. */
+export function lineIn(file: string, error: unknown): number | null {
+  const stack = error instanceof Error ? (error.stack ?? '') : '';
+  return lineAfter(pathToFileURL(file).href, stack) ?? lineAfter(file, stack);
+}
+
+function lineAfter(name: string, text: string): number | null {
+  const at = text.indexOf(name);
+  const [, line] = /^(?:\?copy=\d+)?:(\d+)/.exec(at === -1 ? '' : text.slice(at + name.length)) ?? [];
+  return line === undefined ? null : Number(line);
+}
+
+/** Finds the line of a syntax error with `node --check`, because the error of a failed import does not contain it. */
+function lineOfSyntaxError(file: string): number | null {
+  const { stderr } = spawnSync(process.execPath, ['--check', file], { encoding: 'utf8', env: {} });
+  return lineAfter(file, stderr);
+}
