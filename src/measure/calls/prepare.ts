@@ -82,6 +82,8 @@ export async function prepareCalls(
     );
   let learning = calls!.redis.length === 0 ? null : learn();
   try {
+    // The quiet run calls `setup` too. Two at once could damage the files that it writes.
+    await learning;
     if (sql !== null)
       for (const text of skippedText(sql, await runSqlFile(endpoints.postgres!, sql))) observer.note(text);
     const { given } = await ask(
