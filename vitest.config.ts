@@ -25,10 +25,17 @@ const closingLine: Reporter = {
     const suites = modules.flatMap((module) => [module, ...module.children.allSuites()]);
     const broken = suites.filter((suite) => suite.errors().length > 0).length;
     const skipped = tests.filter((test) => test.result().state === 'skipped');
-    const reasons = skipped.map((test) => {
+    const kinds = skipped.map((test) => {
       const result = test.result();
-      return `  ${test.fullName}${'note' in result && result.note ? `: ${result.note}` : ''}`;
+      const note = 'note' in result ? result.note : undefined;
+      return `${test.module.relativeModuleId}: ${note ?? `this machine lacks what "${test.fullName.split(' > ')[0]}" needs`}`;
     });
+    const reasons = [...new Set(kinds)].map((kind) => `  ${kinds.filter((one) => one === kind).length} in ${kind}`);
+    const slowest = modules
+      .map((module) => ({ name: module.relativeModuleId, seconds: Math.round(module.diagnostic().duration / 1000) }))
+      .filter(({ seconds }) => seconds >= 60)
+      .sort((one, other) => other.seconds - one.seconds)
+      .map(({ name, seconds }) => `  ${seconds} s ${name}`);
     const failed = count('failed') + broken + errors.length;
     const failures = [...tests, ...suites]
       .filter((one) => ('result' in one ? one.result().state === 'failed' : one.errors().length > 0))
@@ -42,6 +49,7 @@ const closingLine: Reporter = {
       return repeatedBecause.map((why) => `  ${test.fullName}: ${shortened(why)}`);
     });
     process.once('exit', () => {
+      if (slowest.length > 0) console.log(`slowest files:\n${slowest.join('\n')}`);
       if (reasons.length > 0) console.log(`skipped:\n${reasons.join('\n')}`);
       if (repeated.length > 0) console.log(`repeated, because a run tested nothing:\n${repeated.join('\n')}`);
       if (failures.length > 0) console.log(`failed:\n${failures.join('\n')}`);
