@@ -4,14 +4,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { coreFiles } from './core.js';
+import { type Scope } from './core.js';
 
 export const strykerVersion = '9.6.1';
 const packageName = '@stryker-mutator/instrumenter';
 
 export interface Mutant {
   readonly id: string;
-  /** One of `coreFiles`. */
+  /** A file of the scope. */
   readonly file: string;
   readonly right: string;
   readonly wrong: string;
@@ -69,10 +69,10 @@ function withHooks(name: string, instrumented: string): string {
   return `${hookImport(name)} setLoading(true);\n${code}\nsetLoading(false);`;
 }
 
-export async function instrumentCore(copy: string): Promise<readonly Mutant[]> {
+export async function instrumentCore(copy: string, { parts }: Scope): Promise<readonly Mutant[]> {
   const instrumenter = await installInstrumenter(join(copy, '..', 'stryker'));
   const read = (name: string): string => readFileSync(join(copy, 'dist', name), 'utf8');
-  const names = Object.values(coreFiles).flatMap((files) => files.map((file) => `${file}.js`));
+  const names = Object.values(parts).flatMap((files) => files.map((file) => `${file}.js`));
   const sources = names.map((name) => ({ name, content: read(name), mutate: true }));
   const result = await instrumenter.instrument(sources, { plugins: null, excludedMutations: [], ignorers: [] });
   const mutants = result.mutants.map((mutant) => ({

@@ -1,7 +1,7 @@
-/** Writes results/published/mutations.md. The figures of earlier samples stay on the page. */
+/** Writes the page of a sample. The figures of earlier samples stay on the page. */
 import { commit, publish, published } from '../publish.js';
 import { hang } from './copy.js';
-import { coreFiles } from './core.js';
+import { scopes, type Scope } from './core.js';
 import { strykerVersion } from './instrument.js';
 import type { Sample, TriedMutant } from './sample.js';
 
@@ -15,11 +15,11 @@ function codeText(code: string): string {
   return line.length > longestCode ? `\`${line.slice(0, longestCode)}…\`` : `\`${line}\``;
 }
 
-export function publishSample({ seed, population, tried }: Sample): void {
-  const earlier = published('mutations').match(/^\| [\da-f]{8}\b.*/gm) ?? [];
+export function publishSample({ seed, population, tried }: Sample, scope: Scope): void {
+  const earlier = published(scope.page).match(/^\| [\da-f]{8}\b.*/gm) ?? [];
   const hangs = tried.filter(({ failure }) => failure === hang).length;
   const samples = [...earlier, `| ${commit} | ${seed} | ${population} | ${caught(tried)} | ${hangs} |`];
-  const areas = Object.entries(coreFiles).map(
+  const areas = Object.entries(scope.parts).map(
     ([area, files]) => `| ${area} | ${caught(tried.filter(({ file }) => files.includes(file)))} |`,
   );
   const survivors = tried
@@ -27,7 +27,7 @@ export function publishSample({ seed, population, tried }: Sample): void {
     .map(({ file, right, wrong }) => `- \`${file}.ts\`: ${codeText(right)} becomes ${codeText(wrong)}`);
   const text = `# Bugs that \`npm test\` notices
 
-\`npm test\` catches ${caught(tried)} small bugs in the core of lockbench.
+\`npm test\` catches ${caught(tried)} small bugs ${scope.title}.
 
 The instrumenter of Stryker ${strykerVersion} makes these bugs (_mutants_) in the files that \`bench/mutations/core.ts\` lists. A seed draws a sample.
 Each mutant gets all test files of \`npm test\` that reach its code. It is caught if a test fails or hangs. No mutant is left out, although some cannot change any behaviour.
@@ -36,7 +36,7 @@ Each mutant gets all test files of \`npm test\` that reach its code. It is caugh
 | --- | --: | --: | --: | --: |
 ${samples.join('\n')}
 
-After the first sample, tests were written for surviving mutants of these files. So a later figure says nothing about other files, and little about other kinds of bugs.
+The first sample is drawn before any test is written for its mutants. Later tests know the survivors, so a later figure says nothing about other files, and little about other kinds of bugs.
 
 ## The last sample
 
@@ -47,5 +47,5 @@ ${areas.join('\n')}
 Not caught:
 
 ${survivors.join('\n')}`;
-  publish('mutations', text, `bench:mutations -- --seed ${seed}`);
+  publish(scope.page, text, `bench:mutations -- --seed ${seed}${scope === scopes.core ? '' : ' verdicts'}`);
 }

@@ -2,11 +2,11 @@
 import { availableParallelism } from 'node:os';
 import { seededRandom, shuffled } from '../../src/base/random.js';
 import { copyProject, firstFailure } from './copy.js';
+import { type Scope } from './core.js';
 import { measureCoverage, type Coverage, type TestFile } from './coverage.js';
 import { mutantVariable } from './coverage-hook.js';
 import { instrumentCore, type Mutant } from './instrument.js';
 
-const sampleSize = 200;
 const quickTestMs = 1000;
 /** Tests hang if they take this much longer than without a mutant. */
 const [hangFactor, hangMarginMs] = [5, 30_000];
@@ -45,9 +45,10 @@ async function failureOf(copy: string, mutant: Mutant, groups: readonly TestFile
   return null;
 }
 
-export async function trySample(seed: number): Promise<Sample> {
+export async function trySample(seed: number, scope: Scope): Promise<Sample> {
+  const { sampleSize } = scope;
   const copy = copyProject();
-  const all = await instrumentCore(copy);
+  const all = await instrumentCore(copy, scope);
   console.log(`${all.length} mutants. Running the tests without them ...`);
   const coverage = await measureCoverage(copy);
   const queue = shuffled(all, seededRandom(seed, 'mutants')).slice(0, sampleSize).values();

@@ -65,8 +65,9 @@ export async function ciCommand(args: Args): Promise<number> {
     for (const [at, step] of prepared.entries())
       permissions.push(await checkOtherServers(step, { ...steps[at].options, ...args }, progress));
     const codes = await runAll(steps, prepared, permissions, args);
-    await print(summary(steps, codes));
-    return mostSeriousExitCode(codes);
+    const { text, exitCode } = concludeSteps(steps, codes);
+    await print(text);
+    return exitCode;
   } finally {
     for (const step of prepared) step.dispose();
   }
@@ -127,7 +128,7 @@ async function prepare(
  * Adds the options from the command line to all steps that support them. They override the options from the
  * configuration file.
  */
-function withOverrides(steps: readonly ConfigStep[], args: Args): readonly ConfigStep[] {
+export function withOverrides(steps: readonly ConfigStep[], args: Args): readonly ConfigStep[] {
   const ciOptions = ['_', '$0', 'config', 'quiet', 'dry-run', 'allow-other-servers', 'help', 'version'];
   const given = Object.entries(args).filter(
     (entry): entry is [string, string] => !ciOptions.includes(entry[0]) && entry[1] !== undefined,
@@ -185,13 +186,17 @@ async function runStep(
   }
 }
 
-function summary(steps: readonly ConfigStep[], codes: readonly number[]): string {
+/** @param codes The exit codes of the steps that have run. */
+export function concludeSteps(
+  steps: readonly Pick<ConfigStep, 'title'>[],
+  codes: readonly number[],
+): { text: string; exitCode: number } {
   const lines = steps.map(({ title }, i) => {
     const code = codes[i];
     const word = code === undefined ? 'not run' : resultWords[code];
     return `  ${word.padEnd(18)}  ${printable(title)}${code === undefined || code === exitCodes.ok ? '' : ` (exit code ${code})`}`;
   });
-  return `\nbench ci\n${lines.join('\n')}\n`;
+  return { text: `\nbench ci\n${lines.join('\n')}\n`, exitCode: mostSeriousExitCode(codes) };
 }
 
 function commandOf({ section, options }: ConfigStep): string {

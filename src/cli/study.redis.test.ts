@@ -7,7 +7,7 @@ import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.
 afterAll(removeTempFolders);
 
 describe('several values for an option', { timeout: 180_000 }, () => {
-  it('measure each combination, and the same command continues after an interruption', { tags: ['long'] }, async () => {
+  it('measure each combination, and the same command continues after an interruption', async () => {
     const room = makeTempFolder();
     const args = '--strategy single --contenders 1,2 --ttl 1s,2s --duration 1s --format json'.split(' ');
     const first = bench(args, { room });
@@ -37,26 +37,5 @@ describe('several values for an option', { timeout: 180_000 }, () => {
     expect(JSON.parse(readFileSync(join(folder, 'study.json'), 'utf8'))).toEqual(after);
     expect(existsSync(join(folder, 'report.html'))).toBe(true);
     expect((await bench(['report', folder], { room }).ended).out).toContain('contenders, ttl');
-  });
-
-  it.each([
-    ['--hold 10ms..50ms', 10_000],
-    ['--hold 10ms..1s', 25_000],
-    ['--hold 10ms..1s --duration 3s', 3000],
-  ])('choose the length of the runs of --rate max %s', async (args, durationMs) => {
-    const { out, err } = await bench(`--strategy single --rate max --dry-run --json ${args}`.split(' ')).ended;
-    expect(JSON.parse(out), err).toMatchObject({ firstRun: { durationMs } });
-  });
-
-  it.each([
-    ['--contenders 1,many', '--contenders: got "many", expected a whole number'],
-    ['--ttl 1s --ttl 2s', '--ttl is set 2 times'],
-    ['--ttl 1s,2s --format hgrm', 'needs recorded latencies'],
-    ['--rate max --threshold throughput>5', 'is also low if the rate is low'],
-    ['--rate max --ttl 1s,2s --threshold violations==0', 'cannot be combined with several values for --ttl'],
-  ])('refuse %s', async (args, words) => {
-    const { code, err } = await bench(args.split(' ')).ended;
-    expect(err).toContain(words);
-    expect(code).toBe(2);
   });
 });

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, it, type TestContext } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import {
   bench,
   makeTempFolder,
@@ -41,23 +41,15 @@ function changedSingle(room: string, before: string): void {
 
 const hasTooFewParts = ({ generations }: CompareDocument): boolean => generations.length < minClusters;
 
-/**
- * Returns a valid comparison. Repeats it once if other programs disturbed it, and then skips the test. Even a disturbed
- * comparison must have measured which lock is the faster one.
- */
-async function validComparison(room: string, faster: Side, skip: TestContext['skip']): Promise<CompareDocument> {
+/** Compares a slower lock. Noise can make the comparison not valid, but it must never hide which lock is slower. */
+async function expectVerdict(room: string, faster: Side, expected: object): Promise<void> {
   const locks = faster === 'baseline' ? (['single', './changed.mjs'] as const) : (['./changed.mjs', 'single'] as const);
-  const run = async (): Promise<CompareDocument> => {
-    const document = json(await bench(compare(locks[0], locks[1], '--budget', '12s'), { room }).ended);
-    const { change } = document.metrics.find(({ name }) => name === 'acquireP50')!;
-    if (!hasTooFewParts(document)) expect(Math.sign(change!.estimate)).toBe(faster === 'baseline' ? 1 : -1);
-    return document;
-  };
-  const document = await repeatIfMissed(run, whyDisturbed, 2);
-  const why = whyDisturbed(document);
-  // Only the limits for noise and stalls can hide so large a difference. Any other reason is a wrong verdict.
-  skip(document.noise.tooNoisy.length > 0 || hasTooFewParts(document), why ?? undefined);
-  return document;
+  const run = async () => json(await bench(compare(locks[0], locks[1], '--budget', '12s'), { room }).ended);
+  const document = await repeatIfMissed(run, (one) => (hasTooFewParts(one) ? whyDisturbed(one) : null));
+  const { verdict } = document.metrics.find(({ name }) => name === 'acquireP50')!;
+  expect(verdict).toBe(faster === 'baseline' ? 'regression' : 'improvement');
+  expect(document.exact.candidate.commandsPerGrant).toBe(document.exact.baseline.commandsPerGrant);
+  expect(document).toMatchObject(document.noise.tooNoisy.length > 0 ? { verdict: 'invalid', exitCode: 6 } : expected);
 }
 
 /** A delay of 5 ms is about ten times as long as a lock operation, so every comparison must detect the delay. */
@@ -92,19 +84,16 @@ describe('bench compare', { timeout: 180_000 }, () => {
     );
   });
 
-  it('finds and confirms a regression if the candidate is slower', async ({ skip }) => {
+  it('finds and confirms a regression if the candidate is slower', async () => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
-    const document = await validComparison(room, 'baseline', skip);
-    expect(document).toMatchObject({ verdict: 'regression', exitCode: 4, confirmation: { confirmed: true } });
-    expect(document.exact.candidate.commandsPerGrant).toBe(document.exact.baseline.commandsPerGrant);
+    await expectVerdict(room, 'baseline', { verdict: 'regression', exitCode: 4, confirmation: { confirmed: true } });
   });
 
-  it('finds an improvement if the baseline is slower', { tags: ['long'] }, async ({ skip }) => {
+  it('finds an improvement if the baseline is slower', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
-    const document = await validComparison(room, 'candidate', skip);
-    expect(document).toMatchObject({ verdict: 'improvement', exitCode: 0 });
+    await expectVerdict(room, 'candidate', { verdict: 'improvement', exitCode: 0 });
   });
 
   it('leaves no processes behind after SIGKILL', async () => {
@@ -130,23 +119,8 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
   const root = fileURLToPath(new URL('../../../../', import.meta.url));
 
   it.concurrent.each([
-    [['compare', '--baseline', 'single'], 'compare needs one --baseline and one --candidate'],
-    [
-      ['compare', '--baseline', 'single', '--candidate', 'singel'],
-      '--candidate: there is no strategy "singel". Did you mean single?',
-    ],
-    [['compare', '--baseline', 'single,redlock', '--candidate', 'single'], 'expected one strategy'],
-    [['compare', '--baseline', 'single', '--candidate', 'single', '--workers', '2'], 'does not support --workers'],
-    [['compare', '--baseline', 'single', '--candidate', 'single', '--budget', '3s'], '--budget 3s is too short'],
-    [['compare', '--baseline', 'single', '--candidate', 'single', '--keys', '1'], 'a shorter --retry'],
-    [
-      ['compare', '--baseline', 'single', '--candidate', 'single', '--inconclusive', 'no'],
-      'expected one of pass, fail',
-    ],
     [['compare', '--baseline', 'single', '--candidate', '../../../strategies/none.js'], 'cannot be loaded'],
     [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'needs a repository'],
-    [['compare', '--strategy', './a.js'], 'after the command. Example: npx lockbench compare ./our-lock.mjs'],
-    [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],
   ])('%o', async (args, words) => {
     const { code, err } = await bench([...args]).ended;
     expect([code, err]).toEqual([2, expect.stringContaining(words)]);

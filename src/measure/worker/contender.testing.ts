@@ -163,7 +163,7 @@ const holdAndUpdate: Workload['section'] = (_, guard, { holdMs }) => guard.pause
 const maxTimers = 1000;
 
 /** Runs `action` and all its timers with a clock that starts at 0. */
-async function withFakeTimers(action: () => Promise<void>): Promise<void> {
+export async function withFakeTimers(action: () => Promise<void>): Promise<void> {
   // Callers of `nextTurn` share a promise, which must not be waiting for a real timer.
   await nextTurn();
   vi.useFakeTimers({ toFake: ['hrtime', 'setTimeout', 'clearTimeout', 'setImmediate'] });

@@ -1,0 +1,151 @@
+/** The logic of `docs/code/`, with a written store and a clock that only the test moves. */
+import { readFileSync } from 'node:fs';
+import { compileFunction } from 'node:vm';
+import { describe, expect, it, vi } from 'vitest';
+import { withFakeTimers } from '../measure/worker/contender.testing.js';
+import { delay, nowMs } from '../base/clock.js';
+
+/** Runs a compiled file with the given values in place of its imports and globals, and returns one export. */
+function load<T>(file: string, name: string, scope: object): T {
+  const code = readFileSync(new URL(`../../docs/code/${file}.js`, import.meta.url), 'utf8');
+  const body = `${code.replace(/^import .*|^export /gm, '')}\nreturn ${name};`;
+  return (compileFunction(body, Object.keys(scope)) as (...values: unknown[]) => T)(...Object.values(scope));
+}
+
+type Job = (lease: { signal: AbortSignal }) => Promise<unknown>;
+type WithLock = (name: string, ttlMs: number, job: Job, waitMs: number, maxHoldMs: number) => Promise<unknown>;
+type Answers = Partial<Record<'take' | 'extend' | 'release', () => Promise<unknown>>>;
+const broken = (): Promise<never> => Promise.reject(new Error('broken'));
+
+/** Returns the events of one call with a TTL of 900 ms, a wait of 50 ms and `maxHoldMs` 1400. */
+async function eventsOf(jobMs: number, answers: Answers = {}): Promise<string> {
+  const events: string[] = [];
+  const note = (text: string): void => void events.push(`${Math.round(nowMs())} ${text}`);
+  const call = (name: keyof Answers, usual: unknown) => async (_: string, owner: number) => {
+    note(`${name} ${owner}`);
+    return answers[name]?.() ?? usual;
+  };
+  const store = {
+    take: call('take', {}),
+    extend: call('extend', true),
+    release: call('release', 1),
+    isPermanent: (error: unknown) => error instanceof TypeError,
+  };
+  let owners = 0;
+  const withoutChance = Object.create(Math, { random: { value: () => 0.5 } }) as object;
+  const scope = { store, randomUUID: () => (owners += 1), performance: { now: nowMs }, Math: withoutChance };
+  const job: Job = ({ signal }) => {
+    signal.onabort = () => note('lost');
+    return delay(jobMs);
+  };
+  await withFakeTimers(async () => {
+    await load<WithLock>('with-lock', 'withLock', scope)('a', 900, job, 50, 1400).catch((error: Error) =>
+      note(error.name),
+    );
+  });
+  return events.join(', ');
+}
+
+it.each<[string, number, Answers, string]>([
+  ['renews after a third of the TTL', 700, {}, '0 take 1, 300 extend 1, 600 extend 1, 700 release 1'],
+  [
+    'stops at maxHoldMs',
+    2000,
+    {},
+    '0 take 1, 300 extend 1, 600 extend 1, 900 extend 1, 1200 extend 1, 1400 lost, 2000 release 1',
+  ],
+  ['aborts if the key is gone', 700, { extend: async () => false }, '0 take 1, 300 extend 1, 300 lost, 700 release 1'],
+  [
+    'counts 98 % of the TTL from its request',
+    950,
+    { take: () => delay(100).then(() => ({})), extend: () => delay(5000) },
+    '0 take 1, 300 extend 1, 882 lost, 1050 release 1',
+  ],
+  [
+    'repeats a failed renewal',
+    400,
+    { extend: broken },
+    '0 take 1, 300 extend 1, 345 extend 1, 390 extend 1, 400 release 1',
+  ],
+  [
+    'tries last at the deadline',
+    9,
+    { take: async () => null },
+    '0 take 1, 20 take 2, 40 take 3, 50 take 4, 50 LockTimeout',
+  ],
+  [
+    'gives a late grant back',
+    9,
+    { take: () => delay(450).then(() => ({})) },
+    '0 take 1, 450 release 1, 450 LockTimeout',
+  ],
+  [
+    'does not repeat a permanent error',
+    9,
+    { take: () => Promise.reject(new TypeError()) },
+    '0 take 1, 0 release 1, 0 TypeError',
+  ],
+  [
+    'tries a release four times',
+    9,
+    { release: broken },
+    '0 take 1, 9 release 1, 1009 release 1, 2009 release 1, 3009 release 1',
+  ],
+])('withLock %s', async (_, jobMs, answers, expected) => expect(await eventsOf(jobMs, answers)).toBe(expected));
+
+describe('Redlock', () => {
+  const answers: Record<string, () => Promise<boolean>> = {
+    yes: async () => true,
+    no: async () => false,
+    error: broken,
+    silent: () => new Promise(() => {}),
+  };
+
+  it.each([
+    ['yes yes yes silent silent', 'granted', 0],
+    ['error no yes yes yes', 'granted', 0],
+    ['yes yes no no no', 'taken', 5],
+    ['yes yes no no', 'taken', 4],
+    ['yes yes no no error', 'no majority: 2 yes, 2 no', 0],
+    ['yes silent error error error', 'no majority: 1 yes, 0 no', 0],
+  ])('with the votes "%s" answers "%s"', async (votes, expected, releases) => {
+    const release = vi.fn(async () => 1);
+    const serverAt = (address: string) => ({ address, take: answers[address.slice(1)], release });
+    const env = {
+      REDIS_URLS: votes
+        .split(' ')
+        .map((vote, at) => at + vote)
+        .join(),
+    };
+    const store = load<{ take(): Promise<unknown> }>('redlock', 'store', {
+      serverAt,
+      process: { env },
+      PermanentError: TypeError,
+    });
+    expect(await store.take().then((grant) => (grant ? 'granted' : 'taken'), String)).toContain(expected);
+    expect(release).toHaveBeenCalledTimes(releases);
+  });
+});
+
+it('the Sentinel lock does not trust a WAIT that is older than its write', async () => {
+  const ends: string[] = [];
+  const replicas = [1, 0];
+  async function call(command: string, count: string): Promise<unknown> {
+    if (command === 'SENTINEL') return ['primary', '1'];
+    return count === '0' ? 0 : delay(10).then(() => replicas.shift());
+  }
+  const server = { call, take: async () => true, release: async () => 1, isBroken: () => false, close() {}, fail() {} };
+  const env = { REDIS_SENTINELS: 'sentinel:1', REDIS_MASTER_NAME: 'main' };
+  const scope = { serverAt: () => server, process: { env }, PermanentError: TypeError };
+  const store = load<{ take(): Promise<unknown> }>('failover-sentinel', 'store', scope);
+  async function takeAt(ms: number): Promise<void> {
+    await delay(ms);
+    const outcome = await store.take().then(
+      () => 'granted',
+      () => 'refused',
+    );
+    ends.push(`${Math.round(nowMs())} ${outcome}`);
+  }
+  await withFakeTimers(async () => void (await Promise.all([1, 4, 7].map(takeAt))));
+  expect(ends).toEqual(['11 granted', '21 refused', '21 refused']);
+});

@@ -1,0 +1,68 @@
+/** Wrong command lines, in the process of the test. refusals.redis.test.ts shows how the program prints a refusal. */
+import { expect, it } from 'vitest';
+import { errorCodes, type LockbenchError } from '../contract/index.js';
+import { prepareComparison } from './compare.js';
+import { parseArguments } from './parse.js';
+import { prepareRun } from './run.js';
+
+async function planOf(words: readonly string[]): Promise<unknown> {
+  const args = await parseArguments(words, ['run', 'compare']);
+  const step = await (args._[0] === 'compare' ? prepareComparison : prepareRun)(args, () => {});
+  step.dispose();
+  return step.plan;
+}
+
+it.each([
+  [['--nodes', '0'], '--nodes: got "0"'],
+  [['--ttl', '-5'], '--ttl: got "-5"'],
+  [['--rate', '0'], '--rate: got "0"'],
+  [['--strategy', 'single@quorum=all'], 'quorum'],
+  [['--servers', 'process', '--redis', 'localhost:6379', '--strategy', 'single'], '--servers'],
+  [
+    ['--strategy', 'single', '--etcd', 'localhost:1'],
+    '--etcd has no effect, because no strategy of this run uses these servers (strategies: single)',
+  ],
+  [['--format', 'tabel'], 'Did you mean table'],
+  [['--scenario', 'nope'], 'there is no scenario'],
+  [['--plan', 'nowhere.json'], 'the plan nowhere.json cannot be read: the file does not exist'],
+  [['--plan', '/dev/zero'], 'is larger than 16 MB'],
+  [['--durration', '3s'], 'Did you mean --duration'],
+  [['--ttl'], 'ttl'],
+  [['--ttl', '1s', '--ttl', '2s'], 'set 2 times'],
+  [['redlock'], 'there is no command "redlock"'],
+
+  [['compare', '--baseline', 'single'], 'compare needs one --baseline and one --candidate'],
+  [
+    ['compare', '--baseline', 'single', '--candidate', 'singel'],
+    '--candidate: there is no strategy "singel". Did you mean single?',
+  ],
+  [['compare', '--baseline', 'single,redlock', '--candidate', 'single'], 'expected one strategy'],
+  [['compare', '--baseline', 'single', '--candidate', 'single', '--workers', '2'], 'does not support --workers'],
+  [['compare', '--baseline', 'single', '--candidate', 'single', '--budget', '3s'], '--budget 3s is too short'],
+  [['compare', '--baseline', 'single', '--candidate', 'single', '--keys', '1'], 'a shorter --retry'],
+  [['compare', '--baseline', 'single', '--candidate', 'single', '--inconclusive', 'no'], 'expected one of pass, fail'],
+  [['compare', '--strategy', './a.js'], 'after the command. Example: npx lockbench compare ./our-lock.mjs'],
+  [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],
+  [['--contenders', '1,many'], '--contenders: got "many", expected a whole number'],
+  [['--ttl', '1s', '--ttl', '2s'], '--ttl is set 2 times'],
+  [['--ttl', '1s,2s', '--format', 'hgrm'], 'needs recorded latencies'],
+  [['--rate', 'max', '--threshold', 'throughput>5'], 'is also low if the rate is low'],
+  [
+    ['--rate', 'max', '--ttl', '1s,2s', '--threshold', 'violations==0'],
+    'cannot be combined with several values for --ttl',
+  ],
+])('%j gives exit code 2', async (words, text) => {
+  const refusal = await planOf(words).catch(({ code, message, hint }: LockbenchError) => [
+    errorCodes[code],
+    `${message}\n${hint}`,
+  ]);
+  expect(refusal).toEqual([2, expect.stringContaining(text)]);
+});
+
+it.each([
+  ['--hold 10ms..50ms', 10_000],
+  ['--hold 10ms..1s', 25_000],
+  ['--hold 10ms..1s --duration 3s', 3000],
+])('chooses the length of the runs of --rate max %s', async (words, durationMs) => {
+  expect(await planOf(`--strategy single --rate max ${words}`.split(' '))).toMatchObject({ firstRun: { durationMs } });
+});

@@ -1,0 +1,204 @@
+/**
+ * Turns written requests into records, and records into a result, with the code of a real run. It needs no server,
+ * thread or clock. All times are in ms since the start of the measurement.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { Lease } from '../../../strategies/shared/lease.js';
+import type { AcquireOutcome, LoadShape, Plan, Result, Workload } from '../../contract/index.js';
+import { loadPlugin } from '../../user-code/plugins.js';
+import { slotMsOf } from '../record/request-log.js';
+import { withRequests } from '../record/request-series.js';
+import { chunkFile } from '../record/run-folder.js';
+import { allocateShared, controlOf } from '../record/shared.js';
+import { ContenderLog } from '../worker/contender-log.js';
+import { atMs } from '../worker/contender.testing.js';
+import type { WorkerReport } from '../worker/protocol.js';
+import { openWorkerContext, type WorkerContext } from '../worker/worker-context.js';
+import { collect, type ServersAfterRun } from './collect.js';
+import { conclude, judgeRound, type Ending } from './conclude.js';
+import type { Measured, MeasuredRound } from './measure.js';
+import type { BenchmarkContext, RoundSpec } from './round-spec.js';
+import { noServers } from './servers-in-use.js';
+import { UncontendedResults, windowOf } from './window.js';
+
+/** One request of the only client of a worker. */
+export interface WrittenRequest {
+  readonly worker: number;
+  readonly at: number;
+  readonly wait: number;
+  readonly hold?: number;
+  readonly release?: number;
+  readonly key?: number;
+  /** Default: the client gets the lock */
+  readonly refusal?: 'busy' | 'unreachable' | 'cancelled';
+}
+
+export interface WrittenRound {
+  readonly ms: number;
+  readonly requests: readonly WrittenRequest[];
+  /** Default: `chosen` */
+  readonly measurement?: RoundSpec['measurement'];
+  readonly reports?: readonly Partial<WorkerReport>[];
+  readonly measured?: Partial<Measured>;
+  readonly course?: MeasuredRound['course'];
+}
+
+const openMs = 1000;
+type Step = readonly [ms: number, action: () => unknown];
+
+function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
+  const { worker, wait, hold = 0, release = 0, key = 0, refusal } = request;
+  const log = new ContenderLog(context, worker, false, true);
+  const startMs = openMs + request.at;
+  const enterMs = startMs + wait;
+  const begin: Step = [startMs, () => log.begins(key, startMs * 1e6)];
+  const answer = (outcome: AcquireOutcome): Step => [enterMs, () => log.answered(outcome)];
+  if (refusal === 'cancelled') return [begin, answer({ kind: refusal, tries: 1 })];
+  if (refusal !== undefined) return [begin, answer({ kind: 'refused', why: refusal, tries: 4 })];
+  const grant = new Lease(String(key), 'token', enterMs + context.plan.ttlMs, startMs);
+  return [
+    begin,
+    answer({ kind: 'granted', grant, tries: 1, roundMs: wait, decidedMs: enterMs }),
+    [enterMs + hold, () => log.leaves(grant, grant.validUntilMs)],
+    [enterMs + hold + release, () => log.releaseEnded(context.tally.released({ kind: 'released' }, log.measured))],
+  ];
+}
+
+async function reportOf(
+  { tally, waits, writer, expectedUpdates }: WorkerContext,
+  more: Partial<WorkerReport> = {},
+): Promise<WorkerReport> {
+  return {
+    ...(await writer.close()),
+    requests: tally.requests.list(),
+    failures: tally.failures.list(),
+    waits: waits.list(),
+    errors: tally.errors,
+    expectedUpdates,
+    backlog: { pending: 0, peak: 0, dropped: 0 },
+    commands: null,
+    roundTrips: null,
+    nodeFailures: [],
+    errorSamples: [],
+    eventLoopUtilisation: 0,
+    eventLoopDelayUsP99: null,
+    eventLoopDelayMsMax: 0,
+    standstillMs: 0,
+    cpuNs: null,
+    queuedNs: null,
+    pacerCpuNs: null,
+    unsettled: 0,
+    stillWaiting: 0,
+    ...more,
+  };
+}
+
+function seriesOf({ ms, requests }: WrittenRound, slotMs: number): MeasuredRound['series'] {
+  const slots = requests.filter(({ refusal }) => !refusal).map(({ at, wait }) => Math.floor((at + wait) / slotMs));
+  return Array.from({ length: ms / slotMs }, (_, at) => ({
+    tMs: (at + 1) * slotMs,
+    grants: slots.filter((slot) => slot === at).length,
+    p50Us: null,
+    p99Us: null,
+    violations: 0,
+    violationMs: null,
+  }));
+}
+
+async function record(context: BenchmarkContext, written: WrittenRound, round: number): Promise<MeasuredRound> {
+  const { plan } = context;
+  const [strategy] = plan.strategies;
+  const historyFolder = mkdtempSync(join(tmpdir(), 'lockbench-records-'));
+  onTestFinished(() => rmSync(historyFolder, { recursive: true }));
+  const shared = allocateShared(plan);
+  controlOf(shared).window.set([openMs * 1e6, (openMs + written.ms) * 1e6, 0]);
+  const tasks = shared.workers.map((_, index) => ({
+    plan,
+    strategy,
+    shared,
+    index,
+    historyFile: chunkFile(historyFolder, index),
+  }));
+  const workers = await Promise.all(tasks.map((task) => openWorkerContext(task as never, {} as never, () => Infinity)));
+  const steps = written.requests.flatMap((request) => stepsOf(request, workers[request.worker]));
+  for (const [ms, action] of steps.sort(([one], [other]) => one - other)) atMs(ms, action);
+  const reports = await Promise.all(workers.map((worker, at) => reportOf(worker, written.reports?.[at])));
+  const usage = { servers: [], machine: null };
+  const { measurement = 'chosen', course } = written;
+  const spec: Partial<RoundSpec> = { ...context, strategy, measurement, round, historyFolder, servers: noServers };
+  const logs = reports.flatMap(({ requests }) => requests);
+  return {
+    spec: spec as RoundSpec,
+    shared,
+    incidents: [],
+    clientOptions: {},
+    series: withRequests(seriesOf(written, slotMsOf(plan)), logs, slotMsOf(plan)),
+    ...(course && { course }),
+    measured: {
+      begin: usage,
+      end: usage,
+      serverCpuMs: [],
+      busiestServerMs: null,
+      reports,
+      lost: [],
+      standstillMs: 0,
+      leaderless: [],
+      disturbances: [],
+      faults: [],
+      reachedLimit: false,
+      ...written.measured,
+    },
+  };
+}
+
+export interface Circumstances {
+  readonly servers?: Partial<ServersAfterRun>;
+  readonly ending?: Partial<Ending>;
+  readonly signal?: AbortSignal;
+  /** Receives the files of the run. */
+  readonly files?: Map<string, unknown>;
+}
+
+export async function resultOfRecords(
+  plan: Plan,
+  rounds: readonly WrittenRound[],
+  { servers, ending, files, signal = new AbortController().signal }: Circumstances = {},
+): Promise<Result> {
+  const [strategy] = plan.strategies;
+  const store = {
+    where: 'results/run',
+    isAsRequested: true,
+    writeJson: (name: string, value: unknown) => files?.set(name, value),
+  };
+  const workload = await loadPlugin<Workload>('workload', plan.workload);
+  const shape = await loadPlugin<LoadShape>('load shape', plan.load);
+  const context = { plan, store, signal, workload, shape, faults: [], machines: null } as unknown as BenchmarkContext;
+  const left = { keysLeft: [], hasWaiters: false, unreachable: [], disturbances: [], doubts: [], ...servers };
+  const free = new UncontendedResults();
+  const judged = [];
+  for (const [at, written] of rounds.entries()) {
+    const round = await record(context, written, at + 1);
+    if (written.measurement === 'free') free.add(0, windowOf(round), []);
+    else judged.push(await judgeRound(context, strategy, collect(round, left)));
+  }
+  const all = {
+    judged: new Map([[strategy.label, judged]]),
+    free: new Map(free.windows.length === 0 ? [] : [[strategy.label, free]]),
+    warmups: new Map(),
+    serversOf: new Map(),
+    lockTests: new Map(),
+    clients: {},
+  };
+  const usual = {
+    startedAt: new Date(0),
+    warnings: [],
+    failure: null,
+    endedEarly: null,
+    control: false,
+    interruptedExitCode: 130,
+  };
+  return conclude(context, all, { ...usual, ...ending });
+}
