@@ -2,7 +2,7 @@
 import { formatMs, formatUs } from '../../src/base/units.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
 import { isViolation } from '../../src/judge/checks/shared/run-checks.js';
-import { failedShare } from '../../src/measure/metrics/failed.js';
+import { sharesOf } from '../../src/measure/metrics/failed.js';
 import { longestOutage } from '../../src/measure/metrics/outage.js';
 import { invalidity, missedRateBeforeFault } from '../../src/measure/metrics/run-validity.js';
 import { runsWithoutLock } from '../../src/reports/benchmark/contestant.js';
@@ -43,7 +43,7 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
   'a lock that did not recover gets a sentence': ({ run, text }) =>
     run.faults.length === 0 || longestOutage(run)?.untilMs !== null || text.includes('did not recover'),
   'the table shows the failed requests': ({ run, cells }) => {
-    const percent = 100 * (failedShare(run) ?? 0);
+    const percent = 100 * (sharesOf(run).failed ?? 0);
     return Math.abs((parseFloat(cells['failed'] ?? '') || 0) - percent) <= 0.05 * percent;
   },
   'a median of failures is no speed': ({ run, cells }) =>
@@ -52,7 +52,7 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     (run.waitUs.atLeast ?? []).every((name) => !/^\d/.test(cells[`wait ${name}`] ?? '')),
   'added requests are named': ({ run, text }) => !run.unsent?.count || text.includes('would have sent'),
   'a threshold that misses failures points to them': ({ run, text }) =>
-    !failedShare(run) ||
+    !sharesOf(run).failed ||
     !run.thresholds.some(({ ok, metric }) => ok && /^(errors|wait)/.test(metric)) ||
     text.includes('--threshold failed'),
   'too few clients get a better number': ({ run, text }) =>
@@ -73,7 +73,7 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
 function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, boolean>> {
   const [conclusion, next] = screen.split('\n\n');
   const sentence = conclusion.replaceAll('\n', ' ');
-  const broken = runs.filter(({ verdicts }) => verdicts.some(isViolation));
+  const broken = runs.filter((run) => !runsWithoutLock(run) && run.verdicts.some(isViolation));
   const leading = broken.length > 0 ? broken : runs.filter((run) => invalidity(run).length > 0);
   const namesProblem = broken.length > 0 || /not valid|reached/.test(sentence);
   return {

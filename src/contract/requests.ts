@@ -12,7 +12,7 @@ export interface Requests {
   readonly open: number;
 }
 
-/** The requests that a closed loop would have sent in the outages of a fault, at its earlier pace. */
+/** The requests that a closed loop would have sent in outages, at its earlier pace. */
 export interface UnsentRequests {
   readonly count: number;
   /** Number of these requests that would have failed, as the real ones did. */
@@ -31,6 +31,13 @@ export interface MeasuredOutage {
   readonly untilMs: number;
   /** False if the lock had not recovered at the end of the round. */
   readonly hasEnded: boolean;
+}
+
+/** The clients whose commands failed or got no answer, while other clients got locks. */
+export interface CutOffClients {
+  readonly clients: number;
+  /** The longest such time of one worker. */
+  readonly ms: number;
 }
 
 /** The requests whose planned start was in one time interval. Their times count from that start. */
@@ -52,6 +59,8 @@ export interface SeriesPoint {
   readonly grants: number;
   /** Missing in results of older versions, which count a request at its end in all fields. */
   readonly planned?: PlannedRequests;
+  /** The requests that ended without a lock in this interval, whenever they had begun. Missing in older results. */
+  readonly ended?: Pick<Requests, 'gaveUp' | 'failed'>;
   /** Target request rate per second, from the option `--rate`. Missing without this option. */
   readonly wantedHz?: number;
   /**

@@ -11,7 +11,7 @@ import type { Options } from './options.js';
 import type { Claims, ClientName, BackendName, Persistence, Topology } from './design.js';
 import type { FaultRecord } from './fault.js';
 import type { FailureCode } from './redis.js';
-import type { Bottleneck, MeasuredOutage, Requests, SeriesPoint, UnsentRequests } from './requests.js';
+import type { Bottleneck, MeasuredOutage, Requests, SeriesPoint, CutOffClients, UnsentRequests } from './requests.js';
 import type {
   Fencing,
   Hold,
@@ -229,6 +229,9 @@ export interface RunResult extends Hold {
   readonly requests?: Requests;
   /** These requests count in `waitUs` and in the metric `failed`, but in no count. Missing if there were none. */
   readonly unsent?: UnsentRequests;
+  readonly cutOff?: CutOffClients;
+  /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
+  readonly cutShortJobs?: number;
   /** The outages of all rounds. Missing in results of older versions. */
   readonly outages?: readonly MeasuredOutage[];
   /** The highest rate that a ramp has carried. Null if it has not found the limit. Missing without a ramp. */

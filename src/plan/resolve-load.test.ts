@@ -10,6 +10,8 @@ const plan = (raw: RawOptions, external = {}) => resolvePlan({ ...load, ...raw }
 
 it.each<[RawOptions, number]>([
   [{}, 20],
+  [{ keys: 25 }, 100],
+  [{ hold: 0, keys: 20, fault: 'freeze@1s+2s' }, 200],
   [{ rate: '10..1000' }, 200],
   [{ hold: 0, latency: '200ms' }, 60],
   [{ hold: 0, zones: '1ms,200ms' }, 60],

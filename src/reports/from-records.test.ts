@@ -106,8 +106,8 @@ it('adds up all workers', async () => {
 
 it('puts each figure into its own cell', async () => {
   expect(cellsOf(await run([hot, free]))).toMatchObject({
-    'free key, full load: lock p50': '4.00ms',
-    'free key, full load: locks/s': '35.0',
+    'free key, 3 clients: lock p50': '4.00ms',
+    'free key, 3 clients: locks/s': '35.0',
     'one key, 3 clients: wait mean': '≥6.09ms',
     'one key, 3 clients: locks/s': '10.0',
     failed: '11 %',
@@ -206,4 +206,29 @@ it.each([
   [23, 6],
 ])('46 requests in 4 s with --rate %d give exit code %i', async (rate, exitCode) => {
   expect(await run([hot], { rate: String(rate) })).toMatchObject({ exitCode, runs: [{ load: { achievedHz: 11.5 } }] });
+});
+
+it('counts the jobs that their lease cuts short, as a share of all requests', async () => {
+  const requests = inTurn(
+    200,
+    [12, { worker: 0, wait: 1, hold: 99 }],
+    [3, { worker: 1, wait: 1, hold: 100 }],
+    [1, { worker: 2, wait: 1, refusal: 'busy' }],
+    [4, { worker: 2, wait: 1, refusal: 'cancelled' }],
+  );
+  expect(cellsOf(await run([{ ms: 4000, requests }], { ttl: '100ms' }))).toMatchObject({
+    'cut short': '15 %',
+    failed: '5.0 %',
+    'still open': '20 %',
+  });
+});
+
+it('says first that a threshold has too few samples', async () => {
+  const result = await run([hot], { threshold: 'wait.p99<1s' });
+  expect([result.exitCode, runPage(result).answer[0]]).toEqual([4, expect.stringMatching(/^Too few samples/)]);
+});
+
+it('counts a failure in the chart when it happens', async () => {
+  const { runs } = await run([{ ms: 1000, requests: [{ worker: 0, at: 10, wait: 600, refusal: 'unreachable' }] }]);
+  expect(runs[0].series.map(({ ended }) => ended?.failed)).toEqual([0, 0, 1, 0]);
 });

@@ -201,7 +201,7 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
     one.startedAt === undefined ? '' : `The time counts from ${timeOfDay(one.startedAt, 0)} UTC.`,
     one.series[0]?.planned === undefined
       ? ''
-      : 'The rate shows when requests succeeded. Their times and outcomes count at their planned start.',
+      : 'Successes and failures count when they happen. Times count at the planned start of their request.',
     one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
     (one.outages ?? []).length === 0
       ? ''

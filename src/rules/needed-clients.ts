@@ -17,6 +17,10 @@ const clusterRoundTrips = 8;
 const reserveFactor = 1.25;
 const reserveDeviations = 4;
 
+const usualRetryMs = 20;
+/** The queue of a key has no limit near full use, so the estimate ends at this share of free time. */
+const leastFreeShare = 0.1;
+
 type Load = Omit<Plan, 'measurements' | 'generations'>;
 
 function expectedLockMs({ strategies, latencyMs, zonesMs = [] }: Load): number {
@@ -38,7 +42,7 @@ function outageWaitMs({ faults, durationMs, waitMs, keyChoice, keys }: Load): nu
 }
 
 /**
- * Returns the number of clients that each worker needs, but no more than the keys can use. 0 for a closed loop.
+ * Returns the number of clients that each worker needs. With one key or an overload, they are limited to the keys. 0 for a closed loop.
  * @param measuredLockMs Time to get and release a lock, if a run has measured it.
  */
 export function neededContenders(plan: Load, measuredLockMs = 0): number {
@@ -50,10 +54,16 @@ export function neededContenders(plan: Load, measuredLockMs = 0): number {
   // With more holders than this, the hottest key is never free. Further clients would only wait for that key.
   const mostHolders = hasOwnKeys ? Infinity : 1 / hottestShare(keyChoice, keys);
   const holders = Math.min(requestsPerMs * requestMs, mostHolders);
+  const hottestUse = holders / mostHolders;
+  const canCarry = keys > 1 && hottestUse < 1;
+  // This share of the requests finds its key taken, and waits for the rest of a job and for a retry delay.
+  const waiters = canCarry
+    ? (requestsPerMs * (requestMs + usualRetryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse)
+    : 0;
   const burst = plan.load === 'bursts' ? requestsPerMs * plan.thinkMs : 0;
   const killedWorkers = plan.faults.filter(killsWorker).length;
-  const busy = (holders + burst + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);
+  const busy = (holders + waiters + burst + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);
   const needed = Math.ceil(reserveFactor * busy + reserveDeviations * Math.sqrt(busy));
-  const usable = hasOwnKeys ? mostClients : Math.min(keys, mostClients);
+  const usable = hasOwnKeys || canCarry ? mostClients : Math.min(keys, mostClients);
   return Math.min(needed, Math.floor(usable / workers));
 }

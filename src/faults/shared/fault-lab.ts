@@ -150,7 +150,7 @@ function newFaultRun(
   const contenders = contendersFor(random('who is struck'));
   const stopped: string[] = [];
   const catchOne = async (...[event, nth, action, timeoutMs]: CatchArgs): Promise<AffectedContender | null> => {
-    const found = await catchInAnyWorker(contenders, event, nth, action, timeoutMs);
+    const found = await catchInAnyWorker(plan, contenders, event, nth, action, timeoutMs);
     if (found === null) return null;
     // For a user's own lock, lockbench does not know the token that is stored on the servers.
     const caught =
@@ -218,11 +218,33 @@ type CatchArgs = Parameters<FaultContenders['affectAt']>;
 const maxWorkers = 4;
 const minWaitMs = 150;
 
+/** Waits in all workers at once. That is safe only for holders that are kept inside, because the others can be let go. */
+function keepFirstHolder(
+  workers: number,
+  keep: () => Promise<AffectedContender | null>,
+): Promise<AffectedContender | null> {
+  return new Promise((resolve, reject) => {
+    let first: AffectedContender | null = null;
+    const attempts = Array.from({ length: workers }, async () => {
+      const holder = await keep();
+      if (first !== null) return holder?.letGo();
+      first = holder;
+      if (holder !== null) resolve(holder);
+    });
+    Promise.all(attempts).then(() => resolve(null), reject);
+  });
+}
+
 async function catchInAnyWorker(
+  { workers, holdMs }: World['plan'],
   contenders: FaultContenders,
   ...[event, nth, action, eventTimeoutMs]: CatchArgs
 ): Promise<AffectedContender | null> {
-  const attemptCount = nth === 1 ? Math.max(1, Math.min(maxWorkers, Math.floor(eventTimeoutMs / minWaitMs))) : 1;
+  // With long jobs, the only grant in this time can go to any worker.
+  if (action.kind === 'keep-inside' && holdMs > minWaitMs)
+    return keepFirstHolder(workers, () => contenders.affectAt(event, nth, action, eventTimeoutMs));
+  const waitMs = Math.max(minWaitMs, workers * holdMs);
+  const attemptCount = nth === 1 ? Math.max(1, Math.min(maxWorkers, Math.floor(eventTimeoutMs / waitMs))) : 1;
   for (let i = 0; i < attemptCount; i += 1) {
     const caught = await contenders.affectAt(event, nth, action, eventTimeoutMs / attemptCount);
     if (caught !== null) return caught;

@@ -8,11 +8,12 @@ import type {
   InjectedFault,
 } from '../../contract/index.js';
 import { delay, backgroundDelay, nowMs, sleep } from '../../base/clock.js';
+import { longestJobMs } from '../../rules/hold.js';
 import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
 import type { Observer } from '../../base/observer.js';
 import type { AffectedHolder, CompletedFault, FaultRecordBase } from './completed-fault.js';
 
-/** Maximum time that a fault waits for its trigger event, such as the next grant of a lock. */
+/** Maximum time that a fault waits for its trigger event, such as the next grant, beyond one job of each worker. */
 const patienceLimitMs = 3000;
 /**
  * Share of the remaining measurement time that a fault may wait for its trigger event. The rest is needed to observe
@@ -97,7 +98,8 @@ export class FaultSchedule {
     const empty = this.#emptyRecord(fault, plan);
     await sleep(openMs + plan.startMs - nowMs(), ending);
     if (ending.cancelled) return { record: empty, preparationStartMs: plan.startMs };
-    const eventTimeoutMs = Math.min(patienceLimitMs, (closeMs - nowMs()) * patienceShare);
+    const jobsMs = this.world.plan.workers * longestJobMs(this.world.plan);
+    const eventTimeoutMs = Math.min(patienceLimitMs + jobsMs, (closeMs - nowMs()) * patienceShare);
     const preparationStartMs = nowMs() - openMs;
     const opened = await createRun(eventTimeoutMs, closeMs - nowMs()).catch(reason);
     if (typeof opened === 'string')

@@ -84,6 +84,7 @@ export async function prepareCalls(
   try {
     // The quiet run calls `setup` too. Two at once could damage the files that it writes.
     await learning;
+    signal.throwIfAborted();
     if (sql !== null)
       for (const text of skippedText(sql, await runSqlFile(endpoints.postgres!, sql))) observer.note(text);
     const { given } = await ask(

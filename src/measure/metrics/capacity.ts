@@ -69,6 +69,18 @@ export function keyLimitOf(run: RunResult): number {
   return claims.exclusion && /^(hold|counter)$/.test(workload) && !isCutShort ? keyLimitHz(run) : Infinity;
 }
 
+/** Returns the highest rate that the load itself allows: keys ÷ hold, or clients ÷ (hold + pause). */
+export function ceilingOf(run: RunResult): { readonly hz: number; readonly of: 'keys' | 'clients' } {
+  const { calls, contenders, holdMs, thinkMs, load, keyChoice } = run;
+  const keysHz = keyLimitOf(run);
+  const jobMs = keysHz === Infinity ? 0 : holdMs;
+  const clientsHz =
+    calls === undefined ? (1000 * contenders) / (jobMs + (load.targetHz === null ? thinkMs : 0)) : Infinity;
+  // More clients cannot help a rate that the keys rule out.
+  const isKeys = keyChoice !== 'own' && keysHz <= Math.max(clientsHz, load.targetHz ?? 0);
+  return isKeys ? { hz: keysHz, of: 'keys' } : { hz: clientsHz, of: 'clients' };
+}
+
 /** Returns true if waiting clients have asked for the lock again. A user's lock shows this only in its commands. */
 function hasPolled({ claims, calls, tries, attempts, commandsPerGrant, topology }: RunResult): boolean {
   if (claims.fifo === true || calls !== undefined) return false;

@@ -363,6 +363,9 @@ function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[numb
 /** Safety margin for the `--duration` that is suggested when there are too few samples. The next run may be slower. */
 const safetyFactor = 1.2;
 
+/** Recognises the reason that `figureOf` gives, also in a stored result. */
+export const isTooFewSamples = (why: string): boolean => why.includes(' latency was measured only ');
+
 function figureOf(
   latency: string,
   statistic: (typeof statistics)[number],

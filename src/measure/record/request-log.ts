@@ -25,6 +25,9 @@ export interface Slot<Buckets = ReadonlyMap<number, number>> {
   ended: number;
   /** Number of requests that have succeeded in this slot, also of the warm-up. */
   grants: number;
+  /** Number of requests that have given up or failed in this slot, whenever they had begun. Default: 0 */
+  gaveUp?: number;
+  failed?: number;
 }
 
 /** The requests of one call, or all requests for a lock. */
@@ -76,6 +79,8 @@ export class RequestLog {
         buckets,
         ended: 0,
         grants: 0,
+        gaveUp: 0,
+        failed: 0,
       });
     }
     return slots[at];
@@ -88,6 +93,8 @@ export class RequestLog {
       const end = this.#slotAt(call, endNs);
       if (isMeasured) end.ended += 1;
       if (outcome === outcomeIndex.succeeded) end.grants += 1;
+      else if (outcome === outcomeIndex.gaveUp) end.gaveUp = (end.gaveUp ?? 0) + 1;
+      else if (outcome === outcomeIndex.failed) end.failed = (end.failed ?? 0) + 1;
     }
     if (!isMeasured) return;
     const slot = this.#slotAt(call, plannedNs);

@@ -106,6 +106,7 @@ export function withRequests(
     return {
       ...point,
       failed: requests.gaveUp + requests.failed,
+      ended: { gaveUp: sum(slots, ({ gaveUp = 0 }) => gaveUp), failed: sum(slots, ({ failed = 0 }) => failed) },
       planned: {
         ...requests,
         minUs: known(Math.min(...slots.map(({ minNs }) => minNs)) / 1000),

@@ -10,6 +10,7 @@ import {
   type History,
   type LatencyName,
   type MeasuredOutage,
+  type CutOffClients,
   type UnsentRequests,
   type Measurement,
   type NodeFailure,
@@ -40,6 +41,9 @@ export interface Round {
   /** The requests of the workers that have sent their report. Missing in results of older versions. */
   readonly requests?: Requests;
   readonly unsent?: UnsentRequests;
+  readonly cutOff?: CutOffClients;
+  /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
+  readonly cutShortJobs?: number;
   /** Missing in results of older versions. */
   readonly outages?: readonly MeasuredOutage[];
   readonly grantsInWindow: number;

@@ -5,12 +5,13 @@ import type { LoggedTally } from '../calls/figures.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
-import { Handoffs, ViolationSeries, OrphanedLocks } from './grant-counts.js';
+import { Handoffs, ViolationSeries, OrphanedLocks, CutShortJobs } from './grant-counts.js';
 import { mergeHistograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import { readHistory } from '../record/stored-run.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
+import { WorkerGaps } from './outages/cut-off.js';
 import { mergeErrors } from './window.js';
 import { Recovery } from '../metrics/recovery.js';
 import type { RoundSpec } from './round-spec.js';
@@ -69,7 +70,9 @@ export function collect(
   const series = new ViolationSeries(read.rows.keys, otherFields.series, openNs);
   const paused = measured.faults.flatMap(({ sleep }) => sleep ?? []);
   const gaps = new GrantGaps(windowNs, paused, spec.plan.workers * spec.plan.contenders);
-  readRows(read, [...recoveries, gaps, handoffs, orphans, unheld, series]);
+  const workerGaps = new WorkerGaps(windowNs, spec.plan);
+  const cutShort = new CutShortJobs();
+  readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series]);
   const logs = reports.flatMap(({ requests }) => requests);
   const faults = recoveries.map((recovery) => recovery.result());
   const history: History = { ...read, faults };
@@ -96,6 +99,7 @@ export function collect(
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,
+    ...(cutShort.count > 0 && spec.plan.holder === 'guarded' && { cutShortJobs: cutShort.count }),
     grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
       [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),
@@ -123,7 +127,7 @@ export function collect(
   const kept = reports.flatMap((report) => report.kept);
   const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
   return {
-    round: withOutages(round, { spec, measured }, gaps, histograms),
+    round: withOutages(round, { spec, measured }, gaps, histograms, workerGaps.all),
     folder: basename(spec.historyFolder!),
     history,
     kept,

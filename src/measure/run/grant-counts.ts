@@ -61,6 +61,17 @@ export class Handoffs {
   }
 }
 
+/** Counts the measured jobs that stopped at the end of their lease. */
+export class CutShortJobs {
+  count = 0;
+
+  rows({ count, flags, leaveNs, validUntilNs }: GrantRows): void {
+    const kinds = rowFlags.measured | rowFlags.unknown | rowFlags.open;
+    for (let row = 0; row < count; row += 1)
+      if ((flags[row] & kinds) === rowFlags.measured && leaveNs[row] >= validUntilNs[row]) this.count += 1;
+  }
+}
+
 interface DeadHolder {
   readonly key: number;
   readonly contender: number;

@@ -25,20 +25,20 @@ export async function measureLightLoad(full: MeasuredRound): Promise<Float64Arra
   // A lock that is kept after its job is not free when the same client asks again.
   if (signal.aborted || strategy.isKeptAfterJob === true) return null;
   const cycleMs = (result.windowMs * plan.workers * plan.contenders) / result.locks;
-  const neededMs = wantedSamples * cycleMs;
-  // One client is enough, unless the servers are far away.
-  const contenders = Math.ceil(neededMs / longestMs);
-  // The clients of such a slow lock have hardly delayed each other.
-  if (contenders > plan.contenders) return timesOf(full);
-  const durationMs = Math.min(longestMs, Math.max(shortestMs, neededMs));
-  const light = await runRound({
-    ...spec,
-    plan: { ...plan, workers: 1, contenders, warmupMs: 0, durationMs },
-    round: 0,
-    secondsFolder: null,
-    observer: { ...observer, tick: () => {} },
-  });
-  return timesOf(light);
+  const durationMs = Math.min(longestMs, Math.max(shortestMs, wantedSamples * cycleMs));
+  const measureOneClient = async (): Promise<Float64Array | null> => {
+    if (signal.aborted) return null;
+    const light = await runRound({
+      ...spec,
+      plan: { ...plan, workers: 1, contenders: 1, warmupMs: 0, durationMs },
+      round: 0,
+      secondsFolder: null,
+      observer: { ...observer, tick: () => {} },
+    });
+    return timesOf(light);
+  };
+  const first = await measureOneClient();
+  return first && withEnoughSamples(first, durationMs, measureOneClient);
 }
 
 /**
@@ -64,5 +64,5 @@ export async function timesInZones(first: MeasuredRound, latency: 'service' | 'w
 
 function timesOf(round: MeasuredRound): Float64Array | null {
   const { result, histograms } = windowOf(round);
-  return result.locks === 0 ? null : histograms.service;
+  return result.grants === 0 || round.measured.lost.length > 0 ? null : histograms.service;
 }

@@ -86,7 +86,11 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
     // writes.
     const { lost } = (await resource?.stop()) ?? { lost: [] };
-    for (const text of remarks(measured.reports)) addIncident(text);
+    // The reports of the workers do not say when these events happened.
+    for (const text of remarks(measured.reports)) {
+      incidents.push(text);
+      spec.observer.note(`${spec.strategy.label}: ${text}`);
+    }
     const logs = measured.reports.flatMap(({ requests }) => requests);
     return {
       spec,

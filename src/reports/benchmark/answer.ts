@@ -2,7 +2,7 @@ import { defaultRetry, type Result, type RunResult } from '../../contract/index.
 import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation, withoutEffect } from '../../judge/checks/shared/run-checks.js';
-import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
+import { endedBeforeMetrics, isTooFewSamples } from '../../measure/metrics/metrics.js';
 import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { codeHint, lockNotes } from '../shared/lock-findings.js';
@@ -47,14 +47,15 @@ import {
   zonesTable,
 } from './zones.js';
 import { faultAnswer } from './fault-answer.js';
-import { waitNotes } from './waits.js';
+import { waitNotes, cutShortTexts } from './waits.js';
 import { partialText } from './doubts.js';
 
 /**
  * Returns the statements about a benchmark, of which the first one is its conclusion. A violation comes first, then a
  * run that cannot be trusted, and then the answer.
+ * @param comparison Replaces the sentences that compare locks.
  */
-export function statementsOf(result: Result): readonly Note[] {
+export function statementsOf(result: Result, comparison?: readonly string[]): readonly Note[] {
   const { runs } = result;
   if (runs.length === 0) return [];
   if (runs.some(({ calls }) => calls !== undefined))
@@ -68,10 +69,11 @@ export function statementsOf(result: Result): readonly Note[] {
   // A fault or a missed threshold matters more than the limit of a ramp.
   const lateRamps = runs.filter((run) => isRamp(run) && (wasHit(run) || thresholdAnswer(runs).length > 0));
   const optional = runs.some(wasHit) ? 'in full report' : 'if it fits';
+  const broken = runs.filter(({ verdicts }) => verdicts.some(isViolation));
   const isUndecided = runs.some((run) => heldTwice(run) === 'not decided');
-  return [
+  const leading = [
     ...noted('always', [
-      ...failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation))),
+      ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
       ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
       ...partialAnswer(result),
     ]),
@@ -83,14 +85,23 @@ export function statementsOf(result: Result): readonly Note[] {
       ...runs.flatMap(uniqueKeyAnswer),
       ...runs.flatMap(refusalAnswer),
       ...faultAnswer(runs),
+      ...cutShortTexts(runs),
       ...runs.flatMap(lateAnswer),
       ...(hasUntested ? searches : []),
       ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
     ]),
     ...loadNotes(lateRamps),
-    ...noted(optional, speedTexts(result)),
+    ...noted(optional, comparison ?? speedTexts(result)),
+    ...noted('always', failureAnswer(broken.filter(runsWithoutLock))),
+  ];
+  return [
+    ...(leading.length > 0 ? leading : noted('always', sentencesOf(runs, grantTexts))),
     ...tableNotes(runs),
-    ...noted('always', [...(hasUntested ? [] : searches), ...runs.flatMap(growthAnswer), ...untriedAnswer(runs)]),
+    ...noted('always', [
+      ...(hasUntested ? [] : searches),
+      ...runs.flatMap(growthAnswer),
+      ...(comparison ? [] : untriedAnswer(runs)),
+    ]),
     ...noted(isUndecided ? 'always' : optional, cleanAnswer(runs)),
     ...noted('in full report', [
       ...sentencesOf(runs, faultTexts),
@@ -99,6 +110,10 @@ export function statementsOf(result: Result): readonly Note[] {
     ]),
   ];
 }
+
+const grantTexts = ({ grants }: RunResult): string[] => [
+  `the clients got ${formatCount(grants)} ${plural(grants, 'lock')}`,
+];
 
 /** Returns the notes that change how to read the main table. */
 export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
@@ -231,6 +246,8 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
+  const rare = all.filter(({ why }) => isTooFewSamples(why));
+  if (rare.length === missed) return [`Too few samples for ${rare[0].text}, so it counts as not met.`];
   const texts = [...new Set(all.filter(({ ok }) => !ok).map(({ text }) => text))];
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}`;
   return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met${which}.`];

@@ -163,7 +163,7 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
   const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');
   return [
     ...problems.map(prefixed),
-    ...diagnosisOf(run, waitTexts(load).length > 0),
+    ...diagnosisOf(run),
     ...others,
     ...(run.grants === 0 ? [] : [prefixed(speedText(run, load), problems.length)]),
     ...load.leftOut.map((text) => `${text}.`),

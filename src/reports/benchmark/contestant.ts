@@ -24,7 +24,9 @@ export const namesOf = (runs: readonly RunResult[]): string => inWords(runs.map(
 const longestNames = 40;
 
 export function shortNamesOf(runs: readonly RunResult[]): string {
-  return runs.length > 1 && namesOf(runs).length > longestNames ? `${runs.length} locks` : namesOf(runs);
+  return runs.length > 1 && namesOf(runs).length > longestNames
+    ? `${runs.length} ${runs.every(({ design }) => design === runs[0].design) ? 'runs' : 'locks'}`
+    : namesOf(runs);
 }
 
 /** Returns a sentence for each different text, which begins with the names of the locks that have this text. */

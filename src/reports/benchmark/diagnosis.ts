@@ -1,13 +1,9 @@
-/**
- * Explains what limited the throughput of a run, such as an outage or a busy server. Keep all advice about the load in
- * this file, to avoid contradictory warnings.
- */
+/** Says whether a run kept up with its rate. It names ceilings that arithmetic proves, and guesses no cause. */
 import { timeOfDay } from '../../base/clock.js';
 import { longestFirst } from '../../rules/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
-import { backlogGrows, keyLimitOf, type Overload } from '../../measure/metrics/capacity.js';
-import { longestOutage } from '../../measure/metrics/outage.js';
+import { backlogGrows, keyLimitOf, type Overload, ceilingOf } from '../../measure/metrics/capacity.js';
 import { capacityOfRamp, type RampCapacity } from '../../measure/metrics/ramp-capacity.js';
 import {
   dueHzOf,
@@ -16,10 +12,10 @@ import {
   pileUp,
   rateReached,
 } from '../../measure/metrics/run-validity.js';
-import type { Outage, Resources, RunResult, SeriesPoint } from '../../contract/index.js';
+import type { Outage, RunResult, SeriesPoint } from '../../contract/index.js';
 import { isRamp, nounOf, rangeText, runsWithoutLock, sentencesOf, wasHit } from './contestant.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
+import { inWords, plural } from '../shared/text.js';
 import { noted } from '../shared/first-screen.js';
 import type { Cell, Column, Note } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
@@ -28,7 +24,7 @@ import { faultTitle } from './fault-answer.js';
 const growthFactor = 3;
 /** A time interval counts as too slow if its throughput is below this share of the requested rate. */
 const keptUpShare = 0.95;
-/** A run that reaches this share of what its hottest key allows would be hardly faster on another machine. */
+/** A ceiling is named for a rate from this share of it. */
 const nearLimitShare = 0.7;
 
 export const overloadTexts: Readonly<Record<Overload, string>> = {
@@ -37,22 +33,29 @@ export const overloadTexts: Readonly<Record<Overload, string>> = {
   lost: 'more than 1 of 100 requests do not succeed',
 };
 
-const keyLimitText = (run: RunResult): string =>
-  `The limit is ${run.keys === 1 ? 'the one key' : 'the hottest key'}, which allows at most ${formatNumber(keyLimitOf(run))} per second${run.keys === 1 ? '' : ' in all'}${run.calls === undefined ? ', with any lock on any machine' : ''}`;
+/** Returns a further sentence if arithmetic rules out `wantedHz`, or nearly does. Otherwise it is empty. */
+function ceilingText(run: RunResult, wantedHz: number): string {
+  const ceiling = ceilingOf(run);
+  return wantedHz < nearLimitShare * ceiling.hz ? '' : `. ${ceilingWords(run)}`;
+}
+
+export function ceilingWords(run: RunResult): string {
+  const { hz, of } = ceilingOf(run);
+  const keys = run.keys === 1 ? 'The one key allows' : 'The hottest key allows';
+  const clients = `With their jobs${run.load.targetHz === null ? ' and pauses' : ''}, ${run.contenders} ${plural(run.contenders, 'client allows', 'clients allow')}`;
+  return `${of === 'keys' ? keys : clients} at most ${formatNumber(hz)} ${nounOf(run)}s per second${of === 'keys' && run.keys > 1 ? ' in all' : ''}`;
+}
 
 function backlogText(run: RunResult): string {
   const call = run.calls?.calls.find(({ series = [] }) => backlogGrows(series));
   const backlog = (call?.series ?? run.series).at(-1)?.planned?.backlog;
   if (!pileUp(run) || backlog === undefined) return '';
-  return ` The backlog${call === undefined ? '' : ` of ${call.name}`} kept growing, to ${formatCount(backlog)} at the end.`;
+  return `. The backlog${call === undefined ? '' : ` of ${call.name}`} kept growing, to ${formatCount(backlog)} at the end`;
 }
 
-/**
- * Describes server outages, and whether the run kept up with a fixed or rising `--rate`.
- * @param hasCause True if the report has already said what the calls of an app wait for.
- */
-export function diagnosisOf(run: RunResult, hasCause = false): readonly string[] {
-  const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText : rampTexts)(run, hasCause)];
+/** Describes server outages, and whether the run kept up with a fixed or rising `--rate`. */
+export function diagnosisOf(run: RunResult): readonly string[] {
+  const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText : rampTexts)(run)];
   return texts.map((text) => `${run.strategy}${text.startsWith('cannot') ? '' : ':'} ${text}.`);
 }
 
@@ -86,16 +89,16 @@ function isBehind({ series, load }: RunResult, at: number): boolean {
   return load.shape !== 'bursts' && rateHzAt(series, at) < keptUpShare * wantedHz - chanceHz;
 }
 
-function rateText(run: RunResult, hasCause: boolean): readonly string[] {
+function rateText(run: RunResult): readonly string[] {
   const { load, throughputHz, faults } = run;
   if (run.grants === 0 && run.grantsInWindow === 0) return [];
   if (rateReached(run))
     return overloadOfRun(run) === 'key' && faults.length === 0
-      ? [`cannot sustain ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${keyLimitText(run)}`]
+      ? [`cannot sustain ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${ceilingWords(run)}`]
       : [];
   const [wanted, reached] = [dueHzOf(run), throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   if (missedRateBeforeFault(run)) {
-    const limit = overloadOfRun(run) === 'key' ? `. ${keyLimitText(run)}` : '';
+    const limit = overloadOfRun(run) === 'key' ? `. ${ceilingWords(run)}` : '';
     return [
       `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second, and was already behind before the fault${limit}`,
     ];
@@ -104,65 +107,20 @@ function rateText(run: RunResult, hasCause: boolean): readonly string[] {
     return [
       `with ${wasHit(run) ? faultTitle([run]) : 'this outage'}, the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`,
     ];
-  return [overloadText(run, hasCause)];
+  return [overloadText(run)];
 }
 
-function overloadText(run: RunResult, hasCause: boolean): string {
-  const { load, series, throughputHz, resources } = run;
+function overloadText(run: RunResult): string {
+  const { load, series, throughputHz } = run;
   const [wanted, reached] = [dueHzOf(run), throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   const behind = [...series.keys()].filter((at) => isBehind(run, at));
   const isPartly = behind.length > 0 && behind.length < series.length / 2;
-  const when = isPartly ? ` It fell behind at ${momentText(run, startMs(series, behind[0]!))}.` : '';
-  const cause = causeOf(
-    run,
-    resources.limitedBy,
-    hasCause,
-    overloadOfRun(run) === 'key' ? Infinity : (throughputHz ?? 0),
-  );
-  const result = cause.isOfLock
-    ? `cannot sustain ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
-    : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
-  return `${result}.${when}${backlogText(run)} ${cause.text}`;
-}
-
-interface Cause {
-  /** True if the bottleneck is the lock or its servers. False if it is lockbench, the machine or too few clients. */
-  readonly isOfLock: boolean;
-  readonly text: string;
-}
-
-function causeOf(run: RunResult, limitedBy: Resources['limitedBy'], hasCause: boolean, reachedHz: number): Cause {
-  const { keys, keyChoice, contenders, calls } = run;
-  const isSpread = keys > 1 && keys >= contenders && (keyChoice === 'own' || keyChoice === 'uniform');
-  if (reachedHz >= nearLimitShare * keyLimitOf(run) && !isSpread) return { isOfLock: true, text: keyLimitText(run) };
-  if (limitedBy === 'server') return { isOfLock: true, text: 'The limit is the server, which used a whole core' };
-  if (limitedBy === 'generator' && calls !== undefined)
-    return {
-      isOfLock: false,
-      text: 'The limit is the CPU time of the workers, which also run your code. Use more --workers',
-    };
-  if (limitedBy === 'generator')
-    return {
-      isOfLock: false,
-      text: 'The limit is lockbench, whose workers had no free time. Use more --workers, or --machines',
-    };
-  if (limitedBy === 'machine' && hasCause) return { isOfLock: false, text: 'All cores of this machine were busy, too' };
-  if (limitedBy === 'machine')
-    return {
-      isOfLock: false,
-      text: 'The limit is this machine, whose cores were all busy. Run the servers or the clients on other machines',
-    };
-  if (calls !== undefined)
-    return { isOfLock: true, text: 'The servers and workers had free time, so the limit is what the calls wait for' };
-  if (isSpread)
-    return {
-      isOfLock: false,
-      text: `The limit is the number of clients, because all ${contenders} were busy. Use ${run.load.suggestedClients === undefined ? 'more --contenders' : `-c ${run.load.suggestedClients}`}`,
-    };
-  return {
-    isOfLock: true,
-    text: `The limit is the lock, because its clients wait for ${keys === 1 ? 'one key' : 'the same keys'}`,
-  };
+  const when = isPartly ? `. It fell behind at ${momentText(run, startMs(series, behind[0]))}` : '';
+  const result =
+    overloadOfRun(run) === 'key'
+      ? `cannot sustain ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
+      : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
+  return result + when + backlogText(run) + ceilingText(run, dueHzOf(run));
 }
 
 /** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */
@@ -206,19 +164,9 @@ function waitingText(run: RunResult): string {
   return `${start} to at least ${formatUs(highestUs)}, and ${formatCount(open)} ${plural(open, 'request')} never ended`;
 }
 
-/** Returns the sentence that names the limit of a ramp. Null after errors or faults, which have causes of their own. */
-function rampCause(run: RunResult, { at, why }: RampCapacity, hasCause: boolean): string | null {
-  const points = run.series.slice(at, at + 3);
-  if (run.faults.length > 0 || (why === 'lost' && points.some(({ planned }) => planned?.failed))) return null;
-  const [[, [usual]]] = groupBy(points, ({ limitedBy }) => String(limitedBy)).sort(
-    ([, a], [, b]) => b.length - a.length,
-  );
-  return causeOf(run, usual.limitedBy ?? 'unknown', hasCause, points[0].wantedHz ?? 0).text;
-}
-
 function capacityText(run: RunResult, { hz, why, name, shownHz }: RampCapacity & { readonly name?: string }): string {
   const isMix = name !== undefined && (run.calls?.calls.length ?? 0) > 1;
-  const subject = `${wasHit(run) ? `with ${faultTitle([run])}, ` : ''}${isMix ? name : 'the load'}`;
+  const subject = isMix ? name : 'the load';
   if (hz === null) return `${subject} is not sustained even at the start of the ramp: ${overloadTexts[why]}`;
   const above =
     shownHz === undefined ? '. Above that rate' : ', which leaves a reserve for uneven requests. At higher rates';
@@ -227,17 +175,15 @@ function capacityText(run: RunResult, { hz, why, name, shownHz }: RampCapacity &
 
 const hasRampFigures = (run: RunResult): boolean => isRamp(run) && run.series.length > 0 && run.grants > 0;
 
-function rampTexts(run: RunResult, hasCause: boolean): readonly string[] {
+function rampTexts(run: RunResult): readonly string[] {
   if (!hasRampFigures(run)) return [];
-  if (longestOutage(run, run.faults) !== null)
-    return ['this ramp shows no capacity, because an outage has interrupted it. Run it without the fault'];
+  if (wasHit(run)) return ['this ramp shows no capacity, because a fault has disturbed it. Run it without the fault'];
   const capacity = capacityOf(run);
   const limits = thresholdTexts(run, capacity);
   const growth = growthOf(run.series);
-  // After a fault, the waits say nothing about the rate.
-  const waiting = wasHit(run) ? [] : [waitingText(run)];
+  const waiting = [waitingText(run)];
   if (capacity === null) return limits.length > 0 && growth === null ? limits : [...limits, ...waiting];
-  const result = [capacityText(run, capacity), rampCause(run, capacity, hasCause) ?? []].flat().join('. ');
+  const result = capacityText(run, capacity) + ceilingText(run, run.series[capacity.at]?.wantedHz ?? 0);
   return [result, ...limits, ...(growth === null || growth.at > capacity.at ? [] : waiting)];
 }
 
@@ -272,11 +218,7 @@ export function loadNotes(runs: readonly RunResult[]): readonly Note[] {
     .flatMap((run) => diagnosisOf(run));
   const locks = runs.filter((run) => !runsWithoutLock(run) && hasRampFigures(run));
   if (locks.length < 2 || !runs.every(isPlainRamp)) return noted('always', texts);
-  const limits = sentencesOf(locks, (run) => {
-    const capacity = capacityOf(run);
-    const cause = capacity && rampCause(run, capacity, false);
-    return [...(cause === null ? [] : [cause.replace(/^The/, 'the')]), ...thresholdTexts(run, capacity)];
-  });
+  const limits = sentencesOf(locks, (run) => thresholdTexts(run, capacityOf(run)));
   return [...noted('always', [rampConclusion(locks), ...limits]), ...noted('in full report', texts)];
 }
 

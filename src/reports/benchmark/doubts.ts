@@ -19,7 +19,7 @@ export function doubtFindings(result: Result): Finding[] {
   const { runs } = result;
   // The reasons why runs are invalid. `invalidityFindings` reports them, so they are not repeated as warnings.
   const known = runs.flatMap((run) => invalidity(run).map(sentence));
-  // Skips runs that did not reach their `--rate` or used a rising rate. `diagnosisOf` explains their bottleneck.
+  // In an overload or a ramp, requests are expected to start late.
   const open = runs.filter((run) => rateReached(run) && run.load.rampToHz === undefined);
   const warnings = result.warnings.filter((text) => !known.some((reason) => text.includes(reason)));
   const incomplete = createFinding('warning', null, `the results are incomplete: ${partialText(result)}`);
@@ -28,14 +28,14 @@ export function doubtFindings(result: Result): Finding[] {
     ...warnings.map((text) => createFinding('warning', null, text)),
     ...runs.flatMap((run) => run.incidents.map((incident) => createFinding('warning', run, incident))),
     ...runs.filter(isOfLock).flatMap(errors),
-    ...saturatedGenerators(open.filter(isOfLock)),
+    ...saturatedGenerators(runs.filter(isOfLock)),
     ...doubt(
       runs.filter(({ warmup, grants }) => grants > 0 && (warmup?.unsteady ?? 0) > 0),
       'the speed was not steady at the end of the warm-up, so the lock may be faster than shown. Use a longer --duration or --warmup',
     ),
     ...lateStarts(open),
     ...crowdedMachines(runs),
-    ...saturatedServers(open),
+    ...saturatedServers(runs),
     ...lateEventLoops(runs),
   ];
 }
@@ -125,7 +125,7 @@ function crowdedMachines(runs: readonly RunResult[]): Finding[] {
 
 function saturatedServers(runs: readonly RunResult[]): Finding[] {
   const limited = runs.filter(({ resources }) => resources.limitedBy === 'server');
-  return limited.length === 0 ? [] : [createFinding('note', limited, 'the CPU of the servers limited the throughput')];
+  return limited.length === 0 ? [] : [createFinding('note', limited, 'a server used a whole core')];
 }
 
 function lateEventLoops(runs: readonly RunResult[]): Finding[] {

@@ -1,7 +1,7 @@
 /** The conclusion of a run with faults: which locks kept working. */
 import { formatMs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
-import { failedShare } from '../../measure/metrics/failed.js';
+import { sharesOf } from '../../measure/metrics/failed.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { inWords, plural } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf, shownFaults, wasHit } from './contestant.js';
@@ -32,7 +32,8 @@ function alsoBefore(runs: readonly RunResult[]): string {
 
 /** Returns the clause that must follow "had no outage" if requests have failed or become slow. */
 function drawbackOf(run: RunResult): string {
-  if (hasManyFailures(run)) return `, but ${shareText(failedShare(run))} of its requests failed${alsoBefore([run])}`;
+  if (hasManyFailures(run))
+    return `, but ${shareText(sharesOf(run).failed)} of its requests failed${alsoBefore([run])}`;
   for (const fault of shownFaults(run)) {
     const [before, during] = [medianCell(fault, 'before'), medianCell(fault, 'during')];
     if ((during.value ?? 0) > slowerFactor * (before.value ?? Infinity))
@@ -41,8 +42,13 @@ function drawbackOf(run: RunResult): string {
   return '';
 }
 
+function cutOffText({ cutOff, contenders }: RunResult): string {
+  return `${cutOff?.clients} of ${contenders} clients cut off for ${formatMs(cutOff?.ms ?? null)}`;
+}
+
 function oneLockText(run: RunResult): string {
   const outage = longestOutage(run, run.faults);
+  if (outage === null && run.cutOff) return `${run.strategy} had ${cutOffText(run)}`;
   if (outage === null) return `${run.strategy} had no outage${drawbackOf(run)}`;
   const length = formatMs(outage.ms);
   if (outage.untilMs === null) return `${run.strategy} did not recover in the remaining ${length} of the run`;
@@ -56,10 +62,12 @@ function severalLocksText(runs: readonly RunResult[]): string {
   if (stuck.length === runs.length) return stuckText;
   if (working.length === 0)
     return `${shortNamesOf(runs)} had an outage, and ${stuck.length === 0 ? 'then recovered' : stuckText}`;
+  const partly = working.filter(({ cutOff }) => cutOff);
+  if (partly.length > 0) return stuck.length > 0 ? stuckText : `${shortNamesOf(partly)} had clients cut off`;
   const only = working.length < runs.length ? 'only ' : '';
   const failures = working.some(hasManyFailures) ? ` (but requests failed${alsoBefore(working)})` : '';
   const workingText = `${only}${shortNamesOf(working)} had no outage${failures}`;
-  return stuck.length === 0 ? workingText : `${workingText}, and ${stuckText}`;
+  return stuck.length === 0 ? workingText : `${stuckText}, and ${workingText}`;
 }
 
 export function faultAnswer(runs: readonly RunResult[]): readonly string[] {

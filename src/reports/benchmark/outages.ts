@@ -2,6 +2,7 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatMs, formatSettingMs, noFigure } from '../../base/units.js';
+import { takesDown } from '../../judge/checks/shared/servers-down.js';
 import { tooFarServers } from '../../rules/zones.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
@@ -20,7 +21,13 @@ function outageCell(run: RunResult): Cell {
 /** Returns a column with each lock's longest outage. Empty if there was neither a fault nor an outage. */
 export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   const hasOutage = runs.some((run) => !runsWithoutLock(run) && longestOutage(run) !== null);
-  return hasOutage || hasFaults(runs) ? [{ title: 'outage', cells: runs.map(outageCell) }] : [];
+  const columns: Column[] = hasOutage || hasFaults(runs) ? [{ title: 'outage', cells: runs.map(outageCell) }] : [];
+  const cells = runs.map(({ cutOff, contenders }): Cell =>
+    cutOff ? { text: `${cutOff.clients} of ${contenders}`, level: 'warning' } : { text: 'none' },
+  );
+  if (runs.some(({ cutOff }) => cutOff))
+    columns.push({ title: 'clients cut off', head: ['clients', 'cut off'], cells });
+  return columns;
 }
 
 export function timerText({ words, option, productMs }: FailureTimer, timerMs: number): string {
@@ -68,12 +75,23 @@ function outageReasons(run: RunResult): readonly string[] {
   return reasons;
 }
 
+/** Returns whether a promotion was seen, or the lock came back after its timer while its servers were still lost. */
+function hadElection(run: RunResult, timerMs: number): boolean {
+  return shownFaults(run).some((fault) => {
+    const { ms = 0, untilMs = null } = longestOutage(run, [fault]) ?? {};
+    const losesServers = takesDown.has(fault.name) && (fault.clients.length === 0 || fault.zone !== undefined);
+    return (
+      fault.steps.length > 0 ||
+      (losesServers && ms >= timerMs && untilMs !== null && untilMs < (fault.healedMs ?? Infinity))
+    );
+  });
+}
+
 function timerNotes(runs: readonly RunResult[]): readonly Note[] {
   const timers = runs.flatMap((run) => {
     const { strategy, timerMs } = run;
     const timer = failureTimerOf(run);
-    const hitsServers = shownFaults(run).some(({ servers, steps }) => servers.length + steps.length > 0);
-    if (timerMs === undefined || timer === null || !hitsServers || whyNoFailover(run) !== null) return [];
+    if (timerMs === undefined || timer === null || !hadElection(run, timerMs) || whyNoFailover(run) !== null) return [];
     const usual = timer.productMs === null ? 'a hosted address' : `default ${formatSettingMs(timer.productMs)}`;
     return {
       short: `${strategy} ${formatSettingMs(timerMs)} (${usual})`,

@@ -13,7 +13,9 @@ import { failedColumns, latencyCell, medianColumns, tailOf, waitColumn, type Sta
 function freeKeyColumns(runs: readonly RunResult[]): readonly Column[] {
   if (runs.every(({ freeKey }) => freeKey === null)) return [];
   const latencies = runs.map(({ freeKey }) => freeKey?.acquireUs ?? null);
-  const group = runs.some(({ zones }) => zones !== undefined) ? 'free key' : 'free key, full load';
+  const [{ contenders }] = runs;
+  const isAlike = runs.every((run) => run.zones === undefined && run.contenders === contenders);
+  const group = isAlike ? `free key, ${contenders} ${plural(contenders, 'client')}` : 'free key';
   return speedColumns(group, 'lock', latencies, runs.map(freeRateHz));
 }
 
@@ -120,7 +122,7 @@ function contentionText(runs: readonly RunResult[]): string {
     ({ contenders, keys }) =>
       `${keys === 1 ? 'one key' : `${keys} keys`}, ${contenders} ${plural(contenders, 'client')}`,
   );
-  return new Set(texts).size > 1 ? 'with contention' : (texts.at(0) ?? '');
+  return new Set(texts).size > 1 ? 'under load' : (texts.at(0) ?? '');
 }
 
 /** @param mayPraise False if green would suggest that all locks are equally safe. */

@@ -19,6 +19,7 @@ import {
   type TestCase,
   type TestSuite,
   type Timeline,
+  type Table,
 } from '../shared/page.js';
 import { safetyAnswer, statementsOf } from './answer.js';
 import { behaviourFindings } from './behaviour.js';
@@ -202,7 +203,7 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
   };
 }
 
-function mainTables({ runs, baseline }: Result): readonly Block[] {
+export function mainTables({ runs, baseline }: Result): readonly Table[] {
   const failovers = failoverRuns(runs);
   if (failovers.length > 0) return [failoverTable(failovers)];
   if (shareZones(runs)) return [zonesTable(runs)];
@@ -243,7 +244,7 @@ function blocksOf(result: Result): readonly Block[] {
 }
 
 /** Returns the report section "What stands out", with the most serious findings first. */
-function findingsOf(result: Result): Block[] {
+export function findingsOf(result: Result): Block[] {
   if (hasCalls(result.runs)) return findingsBlock(doubtFindings(result));
   const all = [
     ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({ ...one, isInAnswer: true })),

@@ -1,19 +1,21 @@
 /** The sentences about the speed of one lock, and about the differences between several. */
 import { formatNumber, formatUs } from '../../base/units.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
+import { ceilingOf } from '../../measure/metrics/capacity.js';
 import { estimateUs, freeLockUsOf, tripsToLock } from '../../measure/metrics/estimate.js';
 import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
-import { failedShare } from '../../measure/metrics/failed.js';
+import { sharesOf } from '../../measure/metrics/failed.js';
 import { inWords, plural } from '../shared/text.js';
 import { numberCell } from '../shared/page.js';
-import { isRamp, rangeText, runsWithoutLock, throughputOf } from './contestant.js';
+import { isRamp, rangeText, runsWithoutLock, throughputOf, nounOf } from './contestant.js';
 import { costsAnswer, estimateText, tripsText } from './costs.js';
+import { ceilingWords } from './diagnosis.js';
 import { hasManyFailures, inProse, latencyCell, shareText } from './waits.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;
-/** If the lock is held for less than this share of the time, the report says that it was mostly idle. */
-const busyShare = 0.5;
+/** From this share of a ceiling, jobs and pauses take more time than the lock, and a ratio understates its speed. */
+const pacedShare = 0.5;
 
 export function speedAnswer(result: Result): readonly string[] {
   const { runs } = result;
@@ -34,11 +36,27 @@ export function speedAnswer(result: Result): readonly string[] {
 /** An average says little about a ramp, or about a run with faults. */
 const isSteady = (run: RunResult): boolean => run.faults.length === 0 && !isRamp(run);
 
-function waitRange(runs: readonly RunResult[]): readonly string[] {
+export function throughputRange(runs: readonly RunResult[]): readonly string[] {
+  const locks = runs.filter((run) => !runsWithoutLock(run) && isSteady(run));
+  const range = rangeText(locks, (run) => numberCell(throughputOf(run), formatNumber));
+  return range === null ? [] : [`Under this load, the ${nounOf(runs[0])}s per second are ${range}.`];
+}
+
+/** Names the ceiling of the fastest closed loop, if it came near it. */
+function ceilingTexts(runs: readonly RunResult[]): readonly string[] {
+  const closed = runs.filter((run) => !runsWithoutLock(run) && isSteady(run) && run.load.targetHz === null);
+  const fastest = closed.sort((a, b) => (b.throughputHz ?? 0) - (a.throughputHz ?? 0)).at(0);
+  if (fastest === undefined || (fastest.throughputHz ?? 0) < pacedShare * ceilingOf(fastest).hz) return [];
+  return [`${ceilingWords(fastest)}. For the top speed, use --hold 0 --think 0.`];
+}
+
+export function waitRange(runs: readonly RunResult[]): readonly string[] {
   const range = rangeText(runs, ({ waitUs }) => latencyCell(waitUs, 'mean'));
   if (runs.length < 2 || range === null || !runs.every(isSteady)) return [];
   if (runs.some(hasManyFailures))
-    return [`The share of failed requests is ${rangeText(runs, (run) => numberCell(failedShare(run), shareText))}.`];
+    return [
+      `The share of failed requests is ${rangeText(runs, (run) => numberCell(sharesOf(run).failed, shareText))}.`,
+    ];
   return [`Under this load, the mean wait is ${range}.`];
 }
 
@@ -47,18 +65,19 @@ function freeKeyText(run: RunResult): readonly string[] {
   const count = tripsToLock(run);
   const freeUs = freeLockUsOf(run);
   if (freeUs === null) return loadText(run);
+  const what = run.freeLockUs === undefined ? `with ${run.contenders} busy clients, a lock` : 'a free lock';
   if (hasNoFreeRate(run) || standstillMs !== undefined) return [];
   const trips = count ? `${tripsText(count)}: ` : '';
   const away =
     estimateUs(run) === null ? '' : `, and an estimated ${estimateText(estimateUs(run))} with the servers 1 ms away`;
-  return [`${run.strategy}: a free lock takes ${trips}${formatUs(freeUs)} here (median)${away}.`];
+  return [`${run.strategy}: ${what} takes ${trips}${formatUs(freeUs)} here (median)${away}.`];
 }
 
 function loadText(run: RunResult): readonly string[] {
   const { strategy, contenders, waitUs } = run;
   if (!throughputOf(run) || waitUs.mean === null || !isSteady(run)) return [];
   const outcome = hasManyFailures(run)
-    ? `but ${shareText(failedShare(run))} of the requests failed`
+    ? `but ${shareText(sharesOf(run).failed)} of the requests failed`
     : `after a mean wait of ${inProse(latencyCell(waitUs, 'mean'))}`;
   return [
     `${strategy}: ${contenders} ${plural(contenders, 'client gets', 'clients get')} ${formatNumber(throughputOf(run))} locks per second, ${outcome}.`,
@@ -83,20 +102,15 @@ function hotKeyRanking(result: Result): readonly string[] {
   const { runs, comparisons } = result;
   const compared = comparisons.filter(({ measurement }) => measurement !== 'free');
   if (compared.every((one) => one.ratio === null && !hasNoLocks(one, runs))) return [];
+  const ceiling = ceilingTexts(runs);
+  if (ceiling.length > 0) return [[...throughputRange(runs), ...ceiling].join(' ')];
   const [{ contenders, keys, keyChoice }] = runs;
   const load =
     keyChoice === 'own' || contenders === 1
       ? 'Without contention'
       : `When ${contenders} clients compete for ${keys === 1 ? 'the same lock' : `${keys} locks`}`;
   const isBusy = runs.some(({ resources }) => resources.limitedBy === 'machine');
-  const ranking = rankingText(compared, load + (isBusy || keyChoice === 'own' ? sharedCoresText(result) : ''), runs);
-  const isIdle =
-    keys < contenders && runs.filter((run) => !runsWithoutLock(run)).every((run) => useShare(run) < busyShare);
-  return [
-    isIdle && !compared.some((one) => isApart(one) || one.ratio === null)
-      ? `${ranking} Most of the time, no client held the lock, because clients pause between two attempts to get it.`
-      : ranking,
-  ];
+  return [rankingText(compared, load + (isBusy || keyChoice === 'own' ? sharedCoresText(result) : ''), runs)];
 }
 
 export function useShare({ throughputHz, holdMs, latencyUs, keys }: RunResult): number {
@@ -111,7 +125,7 @@ function hasNoLocks({ other, measurement }: Comparison, runs: readonly RunResult
   return (measurement === 'free' ? run?.freeKey : run)?.throughputHz === 0;
 }
 
-/** Returns text such as "Without contention, single is 3.1 ± 0.3 times as fast as redlock." */
+/** Returns text such as "Without contention, single is 2.8 to 3.4 times as fast as redlock." */
 function rankingText(compared: readonly Comparison[], where: string, runs: readonly RunResult[]): string {
   const [{ fastest, measurement }] = compared;
   const measured = compared.filter((one) => !hasNoLocks(one, runs));
@@ -134,8 +148,7 @@ function rankingText(compared: readonly Comparison[], where: string, runs: reado
 }
 
 function ratioText({ ratio }: Comparison): string {
-  const { estimate, low, high } = ratio!;
-  const half = (high - low) / 2;
-  const digits = half >= 1 ? 0 : half >= 0.095 ? 1 : 2;
-  return `${estimate.toFixed(digits)} ± ${Math.max(half, 10 ** -digits).toFixed(digits)}`;
+  const { low, high } = ratio!;
+  const digits = high - low < 0.2 ? 2 : 1;
+  return `${low.toFixed(digits)} to ${high.toFixed(digits)}`;
 }

@@ -1,14 +1,13 @@
 /** The columns and notes about waits. A failure is no quick success, and an unfinished wait is only a lower bound. */
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, LatencySummary, RunResult } from '../../contract/index.js';
-import { failedShare } from '../../measure/metrics/failed.js';
-import { requestsOf } from '../../measure/metrics/capacity.js';
+import { failedShare, sharesOf } from '../../measure/metrics/failed.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { noted } from '../shared/first-screen.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { distortingShare } from '../shared/timeline.js';
-import { hasFaults, namesOf, shownFaults } from './contestant.js';
+import { hasFaults, namesOf, shownFaults, shortNamesOf } from './contestant.js';
 
 export type Statistic = 'mean' | 'p50' | 'p90' | 'p95' | 'p99';
 export const phases = ['before', 'during', 'after'] as const;
@@ -72,25 +71,29 @@ export function medianColumns(runs: readonly RunResult[]): readonly Column[] {
   return known.length < 2 ? [] : known.slice(0, 2);
 }
 
-function failedCell(run: RunResult): Cell {
-  const cell = numberCell(failedShare(run), shareText);
-  return hasManyFailures(run) ? { ...cell, level: 'warning' } : cell;
-}
-
-function openCell(run: RunResult): Cell {
-  const { asked, open } = requestsOf(run);
-  const unsent = run.unsent ?? { count: 0, open: 0, surplus: 0 };
-  const share = (open + unsent.open) / Math.max(1, asked + unsent.count - unsent.surplus);
-  const cell = numberCell(share, shareText);
-  return share >= distortingShare ? { ...cell, level: 'warning' } : cell;
-}
-
-/** Returns the share of failed requests. It counts only finished ones, so many unfinished ones get a column too. */
+/** Returns a column for each kind of loss that occurs. Unfinished requests get one only if they are many. */
 export function failedColumns(runs: readonly RunResult[]): readonly Column[] {
-  if (!hasFaults(runs) && !runs.some(failedShare)) return [];
-  const failed: Column = { title: 'failed', cells: runs.map(failedCell) };
-  const open: Column = { title: 'still open', head: ['still', 'open'], cells: runs.map(openCell) };
-  return open.cells.some(({ level }) => level === 'warning') ? [failed, open] : [failed];
+  const cellsOf = (kind: keyof ReturnType<typeof sharesOf>, warnsFrom: number): Cell[] =>
+    runs.map((run) => {
+      const share = sharesOf(run)[kind];
+      return { ...numberCell(share, shareText), ...((share ?? 0) >= warnsFrom && { level: 'warning' }) };
+    });
+  const columns: Column[] = [];
+  const open = cellsOf('open', distortingShare);
+  if (hasFaults(runs) || runs.some(failedShare))
+    columns.push({ title: 'failed', cells: cellsOf('failed', notableShare) });
+  if (open.some(({ level }) => level)) columns.push({ title: 'still open', head: ['still', 'open'], cells: open });
+  if (runs.some(({ cutShortJobs }) => cutShortJobs))
+    columns.push({ title: 'cut short', head: ['cut', 'short'], cells: cellsOf('cutShort', Number.MIN_VALUE) });
+  return columns;
+}
+
+export function cutShortTexts(runs: readonly RunResult[]): readonly string[] {
+  const worst = runs.toSorted((a, b) => (sharesOf(b).cutShort ?? 0) - (sharesOf(a).cutShort ?? 0)).at(0);
+  if (!worst?.cutShortJobs || hasFaults(runs)) return [];
+  return [
+    `${worst.strategy}: in ${shareText(sharesOf(worst).cutShort)} of the requests, the lease ended before the job did.`,
+  ];
 }
 
 function unsentTexts(runs: readonly RunResult[]): readonly string[] {
@@ -116,6 +119,11 @@ export function waitNotes(runs: readonly RunResult[], columns: readonly Column[]
   const hasBounds = columns.some(({ cells }) => cells.some(({ text }) => text.startsWith('≥')));
   const hasWaits = columns.some(({ title }) => title.startsWith('wait'));
   const texts = [...unsentTexts(runs), ...fewClientsTexts(runs)];
+  const omitting = runs.filter(({ load, outages, unsent }) => load.targetHz === null && outages?.length && !unsent);
+  if (hasWaits && omitting.length > 0)
+    texts.push(
+      `${shortNamesOf(omitting)}: clients stop asking in an outage, so the waits can be too short. Use --rate.`,
+    );
   if (hasWaits && runs.some(hasManyFailures))
     texts.push('A wait also ends when its request fails, so a short one can be a failure.');
   if (hasBounds) texts.push('≥: at least, because some requests had not ended when the run did.');

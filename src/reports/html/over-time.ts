@@ -198,11 +198,15 @@ function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
     {
       name: '',
       look: 'errors',
-      values: perSecond(({ planned, errors }) =>
-        series.some((one) => one.planned?.failed) ? planned!.failed : errors,
+      values: perSecond(({ planned, errors, ended = planned }) =>
+        series.some((one) => one.planned?.failed) ? ended?.failed : errors,
       ),
     },
-    { name: 'gave up', look: 'dotted', values: perSecond(({ planned, failed }) => planned?.gaveUp ?? failed) },
+    {
+      name: 'gave up',
+      look: 'dotted',
+      values: perSecond(({ planned, failed, ended = planned }) => ended?.gaveUp ?? failed),
+    },
     { name: 'open', look: 'thin', values: perSecond(({ planned }) => planned?.open) },
   ];
   const shown = lines.filter(({ values }) => values.some((value) => value !== 0));

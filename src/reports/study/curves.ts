@@ -22,7 +22,7 @@ export interface StudyCurve {
   readonly found: readonly (RunResult | null)[];
 }
 
-export function curvesOf(study: Study, option: string): readonly StudyCurve[] {
+function curvesOf(study: Study, option: string): readonly StudyCurve[] {
   const { values } = study.options.find(({ name }) => name === option)!;
   return [...measuredLocks(study)].flatMap(([strategy, measured]) =>
     groupBy(measured, ({ settings }) => settingsText(without(settings, option))).map(([text, of]) => ({
@@ -41,8 +41,8 @@ export function curvesOf(study: Study, option: string): readonly StudyCurve[] {
 export function trendsOf(study: Study): readonly Trend[] {
   const names = study.options.map(({ name }) => name);
   const [{ name, values }] = [...study.options].sort((a, b) => b.values.length - a.values.length);
-  // Uses --contenders as the load axis only if no other option varies. Otherwise, the curves would cross too often.
-  const load = names.includes('rate') ? 'rate' : names.join() === 'contenders' ? 'contenders' : undefined;
+  // Uses the clients as the load axis only if no other option varies. Otherwise, the curves would cross too often.
+  const load = names.includes('rate') ? 'rate' : ['contenders', 'clients'].find((one) => one === names.join());
   const percentile = highPercentile(study);
   const lines = `The thick line is the ${percentile}, and the thin line is the median.`;
   return [

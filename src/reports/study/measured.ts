@@ -1,6 +1,6 @@
 import type { Result, RunResult, Settings } from '../../contract/index.js';
 import { invalidity } from '../../measure/metrics/run-validity.js';
-import type { Study } from '../../measure/studies/study.js';
+import { type Study, settingsText } from '../../measure/studies/study.js';
 
 /** The result of one lock with one combination of option values. */
 export interface Measured {
@@ -28,4 +28,15 @@ export function isValid(run: RunResult): boolean {
 
 export function without(settings: Settings, option: string): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => name !== option));
+}
+
+/** Appends the values to the name of each lock, because the same lock appears in several runs. */
+export function withSettings(result: Result, settings: Settings): Result {
+  const values = settingsText(settings);
+  const runs = result.runs.map((run) => ({
+    ...run,
+    strategy: `${run.strategy} ${values}`,
+    ...(run.failover && { failover: { ...run.failover, lock: `${run.failover.lock} ${values}` } }),
+  }));
+  return { ...result, runs, warnings: result.warnings.map((text) => `${values}: ${text}`), comparisons: [] };
 }

@@ -17,20 +17,21 @@ const contended = studyOf({ contenders: ['1', '16'] }, ({ contenders }) => {
 });
 
 describe('the report of a study', () => {
-  it('says how the option changes the waiting time, and what no lock can change', () => {
-    const answer = studyPage(contended).answer.join('\n');
-    expect(answer).toMatch(/^single: 9 of 10 requests wait less than .* with --contenders 1, but up to .* 16/);
-    expect(answer).toMatch(/^redlock: 9 of 10/m);
-    expect(answer).toContain('no lock design can give more than 50 locks per second. After each lock, a client pauses');
+  it('gives each lock and value a row of the ordinary table', () => {
+    expect(printed(table, studyPage(contended))).toMatch(
+      /^single, 1 .* 2\.00ms .*\nredlock, 1 .*\nsingle, 16 .* 900ms /m,
+    );
   });
 
-  it('does not mention the limit if clients ask for fewer locks', () => {
-    const study = studyOf({ ttl: ['1s', '2s'] }, () => [
-      run('single', { contenders: 1, keys: 1, workload: 'hold', holdMs: 20 }),
-    ]);
-    const { answer } = studyPage(study);
-    expect(answer.join()).not.toContain('no lock design can give more');
-    expect(answer[0]).toBe('single: --ttl makes no clear difference to how long clients wait for the lock.');
+  it('begins with the value that cuts jobs short, and gives it a column', () => {
+    const requests = { asked: 200, succeeded: 200, gaveUp: 0, failed: 0, open: 0 };
+    const page = studyPage(
+      studyOf({ ttl: ['5s', '100ms'] }, ({ ttl }) => [
+        run('single', { requests, ...(ttl === '100ms' && { cutShortJobs: 24 }) }),
+      ]),
+    );
+    expect(page.answer).toEqual(['single --ttl 100ms: in 12 % of the requests, the lease ended before the job did.']);
+    expect(printed(table, page)).toMatch(/^5s .* 0 % .*\n100ms .* 12 % /m);
   });
 
   it('has a row for each combination, also in CSV and Markdown', () => {
@@ -53,8 +54,8 @@ describe('the report of a study', () => {
       runs: [{ ...first, result: { ...first.result!, exitCode: 5 } }, ...others],
     });
     expect(page.outcome).toBe('failed');
-    expect(page.answer[0]).toMatch(/^In 1 of 2 runs, with --ttl 50ms, work went wrong\. setnx: two clients held/);
-    expect(printed(table, page)).toContain('BROKEN: setnx');
+    expect(page.answer[0]).toMatch(/^setnx --ttl 50ms: two clients held/);
+    expect(printed(table, page)).toMatch(/^setnx, 50ms .* BROKEN$/m);
   });
 
   it('draws each measured value, with the option on the x-axis', () => {
@@ -92,8 +93,6 @@ describe('the report of a study', () => {
       [800, 8000],
       [1000, 50_000],
     ]);
-    expect(page.answer[0]).toContain('clients wait much longer with 800 or more requests per second (p99 8.00ms');
-    expect(page.answer[1]).toContain('redlock: clients do not wait clearly longer, even with 1,600 requests');
     expect(printed(html, page).match(/class="ring"/g)).toHaveLength(2);
   });
 
@@ -124,16 +123,14 @@ describe('the report of a study', () => {
 
     it('says first that they are not valid, and concludes nothing from them', () => {
       const page = pageWith(['1s', '2s', '3s']);
-      expect(page.answer[0]).toMatch(/^In 3 of 3 runs, .* not valid.* 600 times per second, but reached only 300/);
-      expect(page.answer[1]).toBe(
-        'single: not decided: how --ttl changes the waiting time, because 3 of 3 results are not valid.',
-      );
+      expect(page.answer[0]).toMatch(/^single --ttl 1s.* 600 locks per second/);
+      expect(JSON.stringify(page.notes)).not.toContain('mean wait');
       expect(page.trends).toEqual([]);
     });
 
     it('compares only the other runs, and marks them in the table', () => {
       const page = pageWith(['2s']);
-      expect(page.answer[1]).toMatch(/--ttl makes no clear difference .*, in the 2 of 3 results that are valid/);
+      expect(page.notes?.find(({ text }) => text.includes('mean wait'))?.text).toMatch(/--ttl 1s and .* --ttl 3s/);
       expect(printed(table, page)).toMatch(/^1s .* yes\n2s .* NO\n3s .* yes$/m);
       expect(page.trends!.map(({ curves }) => curves[0].points.map(({ x }) => x))).toEqual([
         [0, 2],

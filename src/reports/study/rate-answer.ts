@@ -1,42 +1,14 @@
 /** Writes the sentences of a report that say how many requests per second a lock can handle. */
 import type { RunResult } from '../../contract/index.js';
-import { formatCount, formatNumber, formatUs } from '../../base/units.js';
-import { overloadOfRun, rateReached, startedOnTime } from '../../measure/metrics/run-validity.js';
+import { formatCount, formatNumber } from '../../base/units.js';
+import { overloadOfRun, startedOnTime } from '../../measure/metrics/run-validity.js';
 import { rateRangeOf, type RatedRun } from '../../measure/studies/rate-search.js';
 import type { Study } from '../../measure/studies/study.js';
 import { keyLimitOf } from '../../measure/metrics/capacity.js';
 import { overloadTexts } from '../benchmark/diagnosis.js';
 import { thresholdText } from '../benchmark/facts.js';
 import { inWords } from '../shared/text.js';
-import { curvesOf } from './curves.js';
-import { bendOf, highPercentile, runsWith } from './load.js';
 import { measuredLocks } from './measured.js';
-
-/** Says for each lock at which rate clients begin to wait much longer. */
-export function loadAnswer(study: Study): readonly string[] {
-  const percentile = highPercentile(study);
-  const curves = curvesOf(study, 'rate').flatMap(({ strategy, text, found }) => {
-    const runs = runsWith(percentile, found);
-    if (runs.length < 2) return [];
-    return { lock: text === '' ? strategy : `${strategy} with ${text}`, runs, bend: bendOf(runs, percentile) };
-  });
-  const textOf = (run: RunResult): string => `${percentile} ${formatUs(run.waitUs[percentile])}`;
-  // If the benchmark varies several options, shows only the lock that is overloaded first. The table shows the rest.
-  const shown =
-    study.options.length === 1
-      ? curves
-      : [...curves]
-          .sort((a, b) => (a.bend?.load.targetHz ?? Infinity) - (b.bend?.load.targetHz ?? Infinity))
-          .slice(0, 1);
-  return shown.map(({ lock, runs, bend }) => {
-    const [first, last] = [runs[0], runs.at(-1)!];
-    if (bend === null)
-      return `${lock}: clients do not wait clearly longer, even with ${rateText(last)} requests per second (${textOf(last)}).`;
-    if (!rateReached(bend))
-      return `${lock}: ${rateText(bend)} requests per second are too many. Clients reached only ${formatCount(startedOnTime(bend) ? bend.throughputHz : bend.load.achievedHz)}.`;
-    return `${lock}: clients wait much longer with ${rateText(bend)} or more requests per second (${textOf(bend)}, but ${textOf(first).replace(`${percentile} `, '')} with ${rateText(first)}).`;
-  });
-}
 
 function rateText({ load }: RunResult): string {
   return (load.targetHz ?? 0).toLocaleString('en-US');

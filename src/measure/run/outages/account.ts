@@ -1,5 +1,6 @@
 /** Adds the outages of a round to its figures, and the requests that a closed loop did not send in them. */
-import type { RunResult, UnsentRequests } from '../../../contract/index.js';
+import type { MeasuredOutage, RunResult, UnsentRequests } from '../../../contract/index.js';
+import { lengthOf } from '../../../rules/outages.js';
 import { withLowerBounds } from '../../metrics/failed.js';
 import { summariseLatency } from '../../record/hdr.js';
 import { addHistogram, quantileNs } from '../../record/histogram.js';
@@ -7,9 +8,10 @@ import { slotMsOf } from '../../record/request-log.js';
 import { withMedians, withQuantiles } from '../../record/request-series.js';
 import type { Histograms, Round } from '../../record/round.js';
 import type { MeasuredRound } from '../measure.js';
+import { findCutOffs, hasFailedIn, hasLoopRun } from './cut-off.js';
 import { findOutages, outagesToStore, withSilentServers } from './find-outages.js';
 import type { GrantGaps } from './grant-gaps.js';
-import { correctionOf } from './unsent.js';
+import { correctionOf, type Correction } from './unsent.js';
 import { judgeFailover } from '../failover/recovery-verdict.js';
 
 /** @param histograms Receives the added waits. */
@@ -18,6 +20,7 @@ export function withOutages(
   { spec, measured }: Pick<MeasuredRound, 'spec' | 'measured'>,
   gaps: GrantGaps,
   histograms: Histograms,
+  workerGaps: readonly GrantGaps[] = [],
 ): Round {
   const { plan, strategy, shape } = spec;
   const { course, history } = round;
@@ -36,10 +39,28 @@ export function withOutages(
   const slotMs = slotMsOf(plan);
   const started = measured.faults.filter(({ record }) => record.startedMs !== null);
   const faultMs = Math.min(...started.map(({ preparationStartMs }) => preparationStartMs));
-  const loop = { logs, slotMs, faultMs, clients: plan.workers * plan.contenders, warmup: gaps.warmup };
-  const correction = shape.open || started.length === 0 ? null : correctionOf(loop, outages);
-  if (correction !== null) addHistogram(histograms.wait, correction.waits);
-  const allLogs = [...logs, { call: null, slots: correction?.slots ?? [], responseNs: null }];
+  const { reports } = measured;
+  // Without a fault, a time without grants can also be a stall of this machine.
+  const isProven = (outage: MeasuredOutage): boolean =>
+    reports.every((report) => hasLoopRun(report, outage)) &&
+    (withSilentServers(outage, silences).silentServers.length > 0 ||
+      reports.some((report) => hasFailedIn(report, outage, slotMs)));
+  const shared = started.length > 0 ? outages : outages.filter(isProven);
+  const cutOffs = findCutOffs(workerGaps, reports, { ...facts, slotMs, sharedOutages: outages });
+  const troubleMs =
+    started.length > 0 ? faultMs : Math.min(...[...shared, ...cutOffs.flat()].map(({ fromMs }) => fromMs));
+  const loop = { logs, slotMs, faultMs: troubleMs, clients: plan.workers * plan.contenders, warmup: gaps.warmup };
+  const ofWorker = (own: readonly MeasuredOutage[], at: number): Correction | null =>
+    correctionOf({ ...loop, logs: reports[at].requests, clients: plan.contenders, warmup: workerGaps[at].warmup }, own);
+  const corrections = shape.open
+    ? []
+    : [correctionOf(loop, shared), ...cutOffs.map(ofWorker)].filter((one) => one !== null);
+  for (const { waits } of corrections) addHistogram(histograms.wait, waits);
+  const allLogs = [...logs, ...corrections.map(({ slots }) => ({ call: null, slots, responseNs: null }))];
+  const cutOff = {
+    clients: plan.contenders * cutOffs.filter(({ length }) => length > 0).length,
+    ms: Math.max(...cutOffs.flat().map(lengthOf)),
+  };
 
   const run = strategy.failover;
   const judged =
@@ -53,7 +74,11 @@ export function withOutages(
     outages: stored,
     history: { ...history, faults: history.faults.map((fault) => withMedians(fault, allLogs, slotMs)) },
     ...(course && { course: { ...course, outages: stored.map((outage) => withSilentServers(outage, silences)) } }),
-    ...(correction && { unsent: correction.unsent, series: withQuantiles(round.series, allLogs, slotMs) }),
+    ...(cutOff.clients > 0 && { cutOff }),
+    ...(corrections.length > 0 && {
+      unsent: totalUnsent(corrections),
+      series: withQuantiles(round.series, allLogs, slotMs),
+    }),
   };
 }
 
@@ -67,19 +92,30 @@ function cutShortIn({ outages = [], series, requests, unsent }: Round): number {
   return (waiting ?? 0) + (unsent?.open ?? 0);
 }
 
+function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
+  const total = (name: keyof UnsentRequests): number =>
+    parts.reduce((sum, { unsent }) => sum + (unsent?.[name] ?? 0), 0);
+  return { count: total('count'), failed: total('failed'), open: total('open'), surplus: total('surplus') };
+}
+
 /** Combines the outages and the waits of all rounds. */
 export function accountOf(
   rounds: readonly Round[],
   waits: Float64Array,
-): Pick<RunResult, 'waitUs' | 'outages' | 'unsent'> {
-  const total = (name: keyof UnsentRequests): number =>
-    rounds.reduce((sum, { unsent }) => sum + (unsent?.[name] ?? 0), 0);
-  const unsent = { count: total('count'), failed: total('failed'), open: total('open'), surplus: total('surplus') };
+): Pick<RunResult, 'waitUs' | 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs'> {
+  const unsent = totalUnsent(rounds);
+  const cutOff = rounds
+    .flatMap((round) => round.cutOff ?? [])
+    .sort((one, other) => other.ms - one.ms)
+    .at(0);
+  const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
   const summary = summariseLatency(waits, unsent.count);
   const cutShort = rounds.reduce((sum, round) => sum + cutShortIn(round), 0);
   return {
     waitUs: withLowerBounds(summary, cutShort / Math.max(1, summary.count + unsent.count)),
     outages: rounds.flatMap(({ outages = [] }) => outages),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
+    ...(cutOff && { cutOff }),
+    ...(cutShortJobs > 0 && { cutShortJobs }),
   };
 }

@@ -42,18 +42,20 @@ export class GrantGaps {
   }
 
   rows(rows: GrantRows): void {
-    for (let row = 0; row < rows.count; row += 1) {
-      if ((rows.flags[row] & rowFlags.unknown) !== 0) continue;
-      const enterMs = (rows.enterNs[row] - this.#openNs) / 1e6;
-      if (enterMs < 0) {
-        this.warmup.grants += 1;
-        this.warmup.fromMs = Math.min(this.warmup.fromMs, enterMs);
-      } else if (rows.contender[row] < this.clients) {
-        this.#endGap(Math.min(enterMs, this.#closeMs));
-        this.#addDemand(rows.key[row], enterMs - rows.acquireUs[row] / 1000, enterMs, false);
-      }
-      if (rows.contender[row] < this.clients || isLongJob(rows, row)) this.#addHolder(rows, row, enterMs);
+    for (let row = 0; row < rows.count; row += 1) this.row(rows, row);
+  }
+
+  row(rows: GrantRows, row: number): void {
+    if ((rows.flags[row] & rowFlags.unknown) !== 0) return;
+    const enterMs = (rows.enterNs[row] - this.#openNs) / 1e6;
+    if (enterMs < 0) {
+      this.warmup.grants += 1;
+      this.warmup.fromMs = Math.min(this.warmup.fromMs, enterMs);
+    } else if (rows.contender[row] < this.clients) {
+      this.#endGap(Math.min(enterMs, this.#closeMs));
+      this.#addDemand(rows.key[row], enterMs - rows.acquireUs[row] / 1000, enterMs, false);
     }
+    if (rows.contender[row] < this.clients || isLongJob(rows, row)) this.#addHolder(rows, row, enterMs);
   }
 
   /** Call it once, after all rows. */

@@ -19,7 +19,7 @@ export interface ClosedLoop {
   readonly logs: readonly LoggedRequests[];
   readonly slotMs: number;
   readonly clients: number;
-  /** The time at which lockbench began to prepare the first fault. */
+  /** The time at which lockbench began to prepare the first fault. Without a fault, the start of the first outage. */
   readonly faultMs: number;
   readonly warmup: { readonly grants: number; readonly fromMs: number };
 }

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+import { faultOf } from '../../../judge/checks/testing.js';
+import { resultOfRecords, type WrittenRequest, type WrittenRound } from '../records.testing.js';
+import { planOf } from '../testing.js';
+
+/** A client that gets its own key every 10 ms for 6 s. If it stalls, its request at 1 s takes 3 s. */
+function requestsOf(worker: number, stalls: boolean): WrittenRequest[] {
+  const all = Array.from({ length: 600 }, (_, at) => ({ worker, key: worker, at: 10 * at, wait: 1 }));
+  return stalls ? all.toSpliced(100, 301, { ...all[100], wait: 3000 }) : all;
+}
+
+async function runOf(stalls: boolean[], more: Partial<WrittenRound>) {
+  const load = { workers: '2', contenders: '1', keys: '2', workload: 'hold', duration: '6s' };
+  const plan = await planOf({ strategy: 'single', ...load, threshold: 'wait.p90<100ms' });
+  const requests = stalls.flatMap((one, worker) => requestsOf(worker, one));
+  const { runs, exitCode } = await resultOfRecords(plan, [{ ms: 6000, requests, ...more }]);
+  return { ...runs[0], exitCode };
+}
+
+const record = { ...faultOf('cut', ['primary'], 1000, 4000), clients: ['worker 1'] };
+const cut = { measured: { faults: [{ record, preparationStartMs: 1000 }] } };
+const silent = {
+  course: { startedAt: '', limits: [], outages: [{ fromMs: 1000, untilMs: 4000, silentServers: ['primary'] }] },
+};
+const stoodStill = { reports: [{}, { eventLoopDelayMsMax: 2900 }] };
+
+it('adds the 299 requests that a worker did not send while it was cut off', async () => {
+  const run = await runOf([false, true], cut);
+  expect(run).toMatchObject({ exitCode: 4, outages: [], cutOff: { clients: 1, ms: 3000 }, unsent: { count: 299 } });
+  // The slowest 120 of 1,200 requests began in the first 1.2 s of the 3 s.
+  expect((run.waitUs.p90 ?? 0) / 1e6).toBeCloseTo(1.8, 1);
+});
+
+it('corrects an outage of silent servers without a fault', async () => {
+  const run = await runOf([true, true], silent);
+  expect(run).toMatchObject({ exitCode: 4, unsent: { count: 598 } });
+  expect(run.cutOff).toBeUndefined();
+});
+
+it.each([
+  ['one worker only waits', [false, true], {}],
+  ['another worker was cut off', [true, false], cut],
+  ['the worker itself stood still', [false, true], { ...cut, ...stoodStill }],
+  ['the servers answered', [true, true], {}],
+  ['the machine stood still', [true, true], { ...silent, ...stoodStill }],
+])('corrects nothing if %s', async (_, stalls, more) => {
+  const { unsent, cutOff } = await runOf(stalls, more);
+  expect([unsent, cutOff]).toEqual([undefined, undefined]);
+});
