@@ -188,7 +188,7 @@ describe('html', () => {
     const text = printed(html, severalRunsPage([one, other]));
     expect(text).toContain('single (2026-03-02, run 2)');
     expect(text).toContain('These are 2 separate runs');
-    expect(text).toContain('with contention');
+    expect(text).toContain('under load');
   });
 
   it('draws faults, violations and the steps that led to them', () => {

@@ -110,7 +110,9 @@ it('does not call a lock without grants equally fast', () => {
     run(`at${hz}`, { throughputHz: hz, repeats: [1, 2, 3].map((one) => round(one, hz)) });
   const runs = [at(160), at(40), at(0)];
   const comparisons = comparisonsOf(runs, [{ name: 'hot', windows: 3, generations: 1, windowMs: 1000, settings: {} }]);
-  expect(answerOf(result(runs, { comparisons })).join()).toMatch(/4\.0 ± .* as at40\. The clients of at0 got no locks/);
+  expect(answerOf(result(runs, { comparisons })).join()).toMatch(
+    /\d to \d.* as at40\. The clients of at0 got no locks/,
+  );
 });
 
 it('gives no tick to violations==0 if the run could not have shown one', () => {

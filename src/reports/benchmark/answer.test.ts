@@ -36,7 +36,7 @@ describe('the first lines of a report', () => {
     expect(text).not.toContain('0 locks per second');
     const row = text.split('\n').find((line) => line.startsWith('single  '))!;
     expect(row.split(/\s+/)).not.toContain('0');
-    expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).toContain('a free lock takes');
+    expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).toContain('a lock takes');
   });
 
   it('say that a run was too short, if a fault blocked the lock from its first holder to the end', () => {
@@ -61,7 +61,7 @@ describe('the first lines of a report', () => {
     };
     const text = answer('single', { freeKey });
     expect(text).toContain('lockbench itself was stopped for 20.0 s');
-    expect(text).not.toContain('a free lock takes');
+    expect(text).not.toContain('a lock takes');
   });
 
   it('say why late releases were not tested', () => {
@@ -131,7 +131,7 @@ describe('the first lines of a report', () => {
   });
 
   it('compare the same values as the table below', () => {
-    const runs = [run('a'), run('b')];
+    const runs = ['a', 'b'].map((name) => run(name, { holdMs: 0, thinkMs: 0 }));
     const ratio = { estimate: 1, low: 0.5, high: 2 };
     const comparisons = (['free', 'hot'] as const).map((measurement) => {
       return { measurement, fastest: 'a', other: 'b', ratio };
@@ -166,4 +166,18 @@ it('says that a unique key has prevented the damage, but only if it has', () => 
   );
   expect(answerWith(2, 1310)).not.toContain('unique key');
   expect(answerWith(0, 0)).not.toContain('unique key');
+});
+
+it('gives no ratio near the ceiling of clients ÷ (hold + pause)', () => {
+  const load = { contenders: 64, keys: 64, keyChoice: 'own', workload: 'hold', holdMs: 2, thinkMs: 14 } as const;
+  const runs = [run('a', { ...load, throughputHz: 3600 }), run('b', { ...load, throughputHz: 2000 })];
+  const comparison = {
+    measurement: 'chosen',
+    fastest: 'a',
+    other: 'b',
+    ratio: { estimate: 1.8, low: 1.7, high: 1.9 },
+  } as const;
+  const text = answerOf(result(runs, { comparisons: [comparison] })).join();
+  expect(text).toContain('64 clients allow at most 4,000 locks per second');
+  expect(text).not.toContain('times as fast');
 });

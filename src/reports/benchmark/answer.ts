@@ -7,7 +7,7 @@ import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { codeHint, lockNotes } from '../shared/lock-findings.js';
 import { growthText, worstGrowth } from '../shared/growth.js';
-import { inWords, plural } from '../shared/text.js';
+import { inWords, plural, groupBy } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
 import {
   checkedGrants,
@@ -60,7 +60,11 @@ export function statementsOf(result: Result, comparison?: readonly string[]): re
   if (runs.length === 0) return [];
   if (runs.some(({ calls }) => calls !== undefined))
     return noted('always', [...runs.flatMap(callsTexts), ...partialAnswer(result)]);
-  const searches = runs.flatMap(({ strategy, lockTest }) =>
+  const searched = groupBy(runs, (run) => (comparison ? run.design : run.strategy)).map(([strategy, [run]]) => ({
+    ...run,
+    strategy,
+  }));
+  const searches = searched.flatMap(({ strategy, lockTest }) =>
     lockTest === undefined ? [] : lockNotes(strategy, lockTest),
   );
   const hasUntested = runs.some(({ verdicts }) =>
@@ -99,7 +103,7 @@ export function statementsOf(result: Result, comparison?: readonly string[]): re
     ...tableNotes(runs),
     ...noted('always', [
       ...(hasUntested ? [] : searches),
-      ...runs.flatMap(growthAnswer),
+      ...searched.flatMap(growthAnswer),
       ...(comparison ? [] : untriedAnswer(runs)),
     ]),
     ...noted(isUndecided ? 'always' : optional, cleanAnswer(runs)),
@@ -312,7 +316,9 @@ function cleanAnswer(runs: readonly RunResult[]): string[] {
     return ['Not decided: one client cannot show whether two can have the lock at the same time. Use -c 2 or more.'];
   if (locks.length > 0 && locks.every((run) => run.keyChoice === 'own' && heldTwice(run) === 'not decided'))
     return ['Not decided: whether two clients can have the lock at once, because each client has its own key.'];
-  const power = detectionPowerOf(runs);
+  // Separate runs have a control each, and none of these speaks for all.
+  const hasOneControl = new Set(locks.map(({ detectionPower }) => detectionPower?.violationsPer1000)).size <= 1;
+  const power = hasOneControl ? detectionPowerOf(runs) : null;
   if (power?.violationsPer1000 === 0 && locks.some((run) => heldTwice(run) !== 'BROKEN'))
     return [
       'Not decided: whether two clients can have the lock at once. Here, no jobs overlap even without a lock. Use fewer --keys, more load or a longer --hold.',

@@ -61,7 +61,7 @@ function severalLocksText(runs: readonly RunResult[]): string {
   const stuckText = `${shortNamesOf(stuck)} did not recover in this run`;
   if (stuck.length === runs.length) return stuckText;
   if (working.length === 0)
-    return `${shortNamesOf(runs)} had an outage, and ${stuck.length === 0 ? 'then recovered' : stuckText}`;
+    return stuck.length === 0 ? `${shortNamesOf(runs)} had an outage, and then recovered` : stuckText;
   const partly = working.filter(({ cutOff }) => cutOff);
   if (partly.length > 0) return stuck.length > 0 ? stuckText : `${shortNamesOf(partly)} had clients cut off`;
   const only = working.length < runs.length ? 'only ' : '';

@@ -10,6 +10,7 @@ const lost = (longestGap: FaultRecord['longestGap'], more: Partial<FaultRecord> 
   fault({
     name: 'kill',
     servers: ['primary'],
+    clients: [],
     startedMs: 1000,
     healedMs: 99_000,
     gapBeforeMs: 40,
@@ -42,7 +43,7 @@ it('tells the outages first, names their timer, and does not clear a failover', 
     inZones('redlock', { ms: 60, untilMs: 1060 }),
   ];
   expect(answerOf(result(runs))[0]).toBe(
-    'After the loss of zone 1 (kill), only redlock had no outage, and single did not recover in this run.',
+    'After the loss of zone 1 (kill), single did not recover in this run, and only redlock had no outage.',
   );
   for (const part of [
     'on a primary after 1400ms here',

@@ -22,12 +22,12 @@ const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
 
 export function firstScreenOf({ answer, notes, blocks }: Page): FirstScreen {
   if (notes === undefined) return { top: answer, tables: [], notes: [], rest: blocks };
-  const text = answer.join(' ');
-  const conclusion = firstSentence.exec(text)?.[0] ?? text;
+  const [text = '', ...others] = answer;
+  const conclusion = (others.length === 0 && firstSentence.exec(text)?.[0]) || text;
   const reasons = text.slice(conclusion.length).trim();
   const tables = blocks.filter((block) => block.kind === 'table' && block.isDetail !== true);
   return {
-    top: conclusion === '' ? [] : [conclusion],
+    top: conclusion === '' ? [] : [conclusion, ...others],
     tables,
     notes: reasons === '' ? notes : [...noted('always', [reasons]), ...notes],
     rest: blocks.filter((block) => !tables.includes(block)),

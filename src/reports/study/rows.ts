@@ -12,7 +12,7 @@ import { thresholdFacts } from '../benchmark/facts.js';
 import { outageColumns } from '../benchmark/outages.js';
 import { throughputRange, waitRange } from '../benchmark/speed.js';
 import { failedColumns } from '../benchmark/waits.js';
-import { noted, summaryOf } from '../shared/first-screen.js';
+import { noted } from '../shared/first-screen.js';
 import type { Block, Cell, Note, Page, Table } from '../shared/page.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
@@ -88,5 +88,7 @@ export function reportOfRows(study: Study): Pick<Page, 'answer' | 'notes' | 'blo
   const notes = notesOf(study, all).map((note, at): Note =>
     at < mostNotes ? note : { ...note, shown: 'in full report' },
   );
-  return { ...summaryOf(notes), blocks };
+  // Each lock has its own highest rate, and all of them are the answer.
+  const count = isDetail ? searchAnswer(study).length : 1;
+  return { answer: notes.slice(0, count).map(({ text }) => text), notes: notes.slice(count), blocks };
 }

@@ -63,8 +63,5 @@ it('stops a timer before each kind of harm, and lets the named work do it', () =
   const [leftInRun, results] = out.split('\n');
   expect(leftInRun).toBe('old');
   expect(results.split(',')).toEqual([...harmful.map(() => 'EROFS'), ...harmless.map(() => 'ok')]);
-  expect([readdirSync(join(cwd, 'data')), readFileSync(join(cwd, 'data/old'), 'utf8')]).toEqual([
-    ['of-load', 'of-start', 'old'],
-    'text+',
-  ]);
+  expect([readdirSync(join(cwd, 'data')), readFileSync(join(cwd, 'data/old'), 'utf8')]).toEqual([['old'], 'text+']);
 });

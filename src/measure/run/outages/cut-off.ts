@@ -79,7 +79,11 @@ export function findCutOffs(
     const blocked = blockedTimes(worker, gaps.length, facts);
     const proven = (part: MeasuredOutage): MeasuredOutage[] => {
       if (hasFailedIn(report, part, slotMs)) return [part];
-      return blocked.map((span) => ({ ...part, ...overlapOf(part, span) }));
+      return blocked.map((span) => ({
+        ...part,
+        ...overlapOf(part, span),
+        hasEnded: part.hasEnded || span.untilMs < part.untilMs,
+      }));
     };
     return ofWorker
       .close(report.failures)
